@@ -36,7 +36,7 @@ from emulators.simulation.untimed import (
     Bounds,
     EnabledAction,
     ScheduleOptions,
-    UntimedEmulator,
+    ScheduleTiming,
     representative,
 )
 from emulators.stdlib.loader import Program
@@ -223,7 +223,7 @@ class RandomPolicy(SchedulePolicy):
         self._longest = draws.choice(LENGTHS)
         self._fault = draws.choice((0.3, 0.1, 0.03))
 
-    def move(self, emulator: UntimedEmulator, menu: Sequence[EnabledAction], count: int) -> int:
+    def move(self, emulator: ScheduleTiming, menu: Sequence[EnabledAction], count: int) -> int:
         """Draw which action of `menu` happens next, and return its index. Raises `EndOfSchedule`
         after the longest run.
 
@@ -241,7 +241,7 @@ class RandomPolicy(SchedulePolicy):
             weights = _without_timeouts(weights, menu, emulator.timeouts())
         return self._random.choices(range(len(menu)), weights)[0]
 
-    def _weight(self, option: EnabledAction, emulator: UntimedEmulator) -> float:
+    def _weight(self, option: EnabledAction, emulator: ScheduleTiming) -> float:
         kind, device, _, serial = option
         if kind in _FAULTS:
             return self._fault / 10

@@ -29,7 +29,7 @@ from emulators.kernel.decisions import Decision, ReplayDiverged
 from emulators.simulation.untimed import (
     Bounds,
     EnabledAction,
-    UntimedEmulator,
+    ScheduleTiming,
     representative,
 )
 from emulators.trace.events import RawEnvelope
@@ -83,7 +83,7 @@ def _type(envelope: RawEnvelope) -> str:
     return envelope[4].__name__
 
 
-def step_of(option: EnabledAction, emulator: UntimedEmulator) -> Step:
+def step_of(option: EnabledAction, emulator: ScheduleTiming) -> Step:
     """Return the step of a schedule that describes a possible action of a run."""
     kind, device, task, serial = option
     if kind not in _OF_MESSAGES:
@@ -96,7 +96,7 @@ def step_of(option: EnabledAction, emulator: UntimedEmulator) -> Step:
 
 
 def option_of(
-    step: Step, menu: Sequence[EnabledAction], emulator: UntimedEmulator
+    step: Step, menu: Sequence[EnabledAction], emulator: ScheduleTiming
 ) -> EnabledAction | None:
     """Return the possible action of a run that a step describes, or None if there is none."""
     serial = None
@@ -120,7 +120,7 @@ class ScheduleRecorder:
     def __init__(self, policy: SchedulePolicy) -> None:
         self.policy = policy
         self.steps: list[Step] = [BEGIN]
-        self.emulator: UntimedEmulator | None = None
+        self.emulator: ScheduleTiming | None = None
         self.enough: Callable[[], bool] = lambda: False
         self._sends = 0
 
@@ -173,7 +173,7 @@ class SchedulePolicy:
     def __init__(self, bounds: Bounds) -> None:
         self.bounds = bounds
 
-    def move(self, emulator: UntimedEmulator, menu: Sequence[EnabledAction], count: int) -> int:
+    def move(self, emulator: ScheduleTiming, menu: Sequence[EnabledAction], count: int) -> int:
         """Choose the next action, and return its index in `menu`; `len(menu)` means no fault.
 
         Raises `EndOfSchedule` to end the run.
@@ -209,7 +209,7 @@ class ScheduleReplayer(SchedulePolicy):
         """Whether all steps of the schedule were taken."""
         return not self._left
 
-    def move(self, emulator: UntimedEmulator, menu: Sequence[EnabledAction], count: int) -> int:
+    def move(self, emulator: ScheduleTiming, menu: Sequence[EnabledAction], count: int) -> int:
         """Return the index in `menu` of the next step of the schedule that is possible."""
         while self._left:
             step = self._left.pop()
@@ -223,7 +223,7 @@ class ScheduleReplayer(SchedulePolicy):
                 raise ScheduleMismatch(f"its step {place}, {_step_text(step)!r}, is not possible")
         return self.at_end(emulator, menu)
 
-    def at_end(self, emulator: UntimedEmulator, menu: Sequence[EnabledAction]) -> int:
+    def at_end(self, emulator: ScheduleTiming, menu: Sequence[EnabledAction]) -> int:
         """Raise `EndOfSchedule` after the last step; subclasses choose further actions here."""
         raise EndOfSchedule
 

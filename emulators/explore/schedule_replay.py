@@ -41,7 +41,7 @@ from emulators.simulation.untimed import (
     OF_WORK,
     Bounds,
     ScheduleOptions,
-    UntimedEmulator,
+    ScheduleTiming,
     representative,
 )
 from emulators.stdlib.loader import Program
@@ -286,14 +286,14 @@ def run_schedule(
         ) as run,
     ):
         emulator = run.emulator
-        assert isinstance(emulator, UntimedEmulator)
+        assert isinstance(emulator.timing, ScheduleTiming)
         judges = [*(one.judge for one in emulator.properties[1:]), no_failure]
 
         def violations() -> list[Violation]:
             found = [one.violation for one in judges if one.violation is not None]
             return [*found, *conditions.violations.values()]
 
-        steps.emulator, emulator.on_quiescent = emulator, conditions.check
+        steps.emulator, emulator.timing.on_quiescent = emulator.timing, conditions.check
         if moves is None:
             steps.enough = lambda: bool(violations())
         try:

@@ -25,7 +25,7 @@ from emulators.simulation.untimed import (
     Bounds,
     EnabledAction,
     ScheduleOptions,
-    UntimedEmulator,
+    ScheduleTiming,
 )
 from emulators.stdlib.loader import Program
 
@@ -247,7 +247,7 @@ class _FairReplayer(ScheduleReplayer):
         self._held = held
         self._delay_left = _LONGEST_DELAY
 
-    def at_end(self, emulator: UntimedEmulator, menu: Sequence[EnabledAction]) -> int:
+    def at_end(self, emulator: ScheduleTiming, menu: Sequence[EnabledAction]) -> int:
         """Choose the action of the next device in turn, and return its index in `menu`."""
         possible = [one for one in menu if one.kind not in _FAULTS]
         held = option_of(self._held, menu, emulator) if self._held is not None else None

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import random
 from collections.abc import Callable, Sequence
+from functools import partial
 from math import trunc
 from typing import Any, Protocol, TypeVar
 
@@ -93,6 +94,17 @@ class Recording:
         value = self._inner.bits(count)
         self.taken.append(value)
         return value
+
+
+class Intercepted:
+    """Source of decisions that lets a function take each one: `around(draw)` returns `draw()`."""
+
+    def __init__(self, inner: DecisionSource, around: Callable[[Callable[[], Any]], Any]) -> None:
+        self.between: Callable[..., Callable[[], int]]
+        self.between = lambda low, high: partial(around, inner.between(low, high))
+        self.below = lambda count: around(partial(inner.below, count))
+        self.random = lambda: around(inner.random)
+        self.bits = lambda count: around(partial(inner.bits, count))
 
 
 class ReplayDiverged(BaseException):

@@ -97,6 +97,8 @@ class Scheduler:
         self.steps = 0
         self.inputs = 0
         """How often a task has read the clock or drawn a number."""
+        self.actual_duration: Callable[[int], int] = int
+        """Returns how many ticks a wait really takes; by a real clock, more than were requested."""
         self.switch_directly_timed = False
         self.switch_directly_ready = False
         self.deadline = sys.maxsize
@@ -224,9 +226,13 @@ class Scheduler:
             heappush(timers, entry)
         self.suspend()
 
+    def local_time(self) -> int:
+        """Return the time that the running task reads from its clock."""
+        return self.now
+
     def time_after(self, duration: int) -> int:
-        """Return the time `duration` ticks from now."""
-        return self.now + duration
+        """Return the local time at which a wait of `duration` ticks ends."""
+        return self.local_time() + self.actual_duration(duration)
 
     def yield_until_ready(self) -> None:
         """Suspend the running task until it is made ready; run the next ready one.
@@ -277,6 +283,10 @@ class Scheduler:
         if self.task() is not None and self.current is not None:
             self.ready.appendleft(self.current)
             self.suspend()
+
+    def progress(self) -> int:
+        """Return a number that grows as long as no task runs for ever."""
+        return self.steps + self.now
 
     def peek(self) -> int | None:
         """Return the time at which the next task or timer is due, or None if there is none."""

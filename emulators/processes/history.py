@@ -17,7 +17,7 @@ from typing import Any, BinaryIO
 
 import msgspec
 
-from emulators.kernel.decisions import Decision, DecisionSource
+from emulators.kernel.decisions import Decision
 from emulators.kernel.time_units import seconds
 from emulators.processes.real_time_scheduler import NEVER
 from emulators.trace.causality import STEPS
@@ -121,39 +121,6 @@ class DeviceHistory(Observer):
             self.clock[self._index] += 1
         line = encode_lines([line_of_event(event)])
         self._records.append((RecordKind.EVENT, time, line, message, tuple(self.clock)))
-
-
-class LoggedDecisions:
-    """Random source of a device that records every number it returns."""
-
-    def __init__(
-        self, inner: DecisionSource, history: DeviceHistory, now: Callable[[], int]
-    ) -> None:
-        self._inner = inner
-        self._history = history
-        self._now = now
-
-    def between(self, low: int, high: int) -> Callable[[], int]:
-        """Return a function that draws a duration in ticks, without recording it."""
-        return self._inner.between(low, high)
-
-    def below(self, count: int) -> int:
-        """Return a random integer from 0 to `count` - 1."""
-        return self._note(self._inner.below(count))
-
-    def random(self) -> float:
-        """Return a number from 0.0 up to, not including, 1.0."""
-        value = self._inner.random()
-        self._history.log_decision(self._now(), value)
-        return value
-
-    def bits(self, count: int) -> int:
-        """Return a whole number of `count` random bits."""
-        return self._note(self._inner.bits(count))
-
-    def _note(self, value: int) -> int:
-        self._history.log_decision(self._now(), value)
-        return value
 
 
 _OTHERS = ("todo", "lose", "duplicate")

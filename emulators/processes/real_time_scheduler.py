@@ -13,41 +13,13 @@ from collections.abc import Callable
 from heapq import heappop
 from typing import Protocol
 
-from emulators.kernel.decisions import DecisionSource
+from emulators.kernel.decisions import Decision, DecisionSource, Intercepted
 from emulators.kernel.scheduler import Resumable, Scheduler, Task, Timer, _nothing
-from emulators.kernel.time_units import TICKS_PER_SECOND, seconds, ticks
+from emulators.kernel.time_units import TICKS_PER_SECOND, seconds
 
 NEVER = 1 << 52
 """Ticks of a wait that does not end, or of a message that does not arrive: 142 years."""
 _MANY = 4096
-
-
-class MeasuredTimeScheduler(Scheduler):
-    """Base class of schedulers whose waits take longer or shorter than a device requests.
-
-    How long they last is measured by the real clock, or read from the recording of a real run.
-    """
-
-    clock_read_duration = ticks(0.0001)
-
-    def actual_duration(self, duration: int) -> int:
-        """Return how many ticks a requested wait of `duration` ticks really takes."""
-        raise NotImplementedError
-
-    def pause_until_message(self, low: int, high: int, until: int | None) -> None:
-        """Suspend the task for `low` to `high` ticks, or until a message arrives.
-
-        `until` is the arrival of a message that is known already, or None.
-        """
-        raise NotImplementedError
-
-    def pause(self, duration: int) -> None:
-        """Suspend the running task for some time."""
-        super().pause(self.actual_duration(duration))
-
-    def time_after(self, duration: int) -> int:
-        """Return the time at which a wait of `duration` ticks from now ends."""
-        return self.now + self.actual_duration(duration)
 
 
 class DecisionLog(Protocol):
@@ -74,7 +46,7 @@ class _Pause:
         self.timer: Timer | None = None
 
 
-class RealTimeScheduler(MeasuredTimeScheduler):
+class RealTimeScheduler(Scheduler):
     """Scheduler that runs the tasks of one device by the real clock.
 
     No two events of a run have the same time: those of device `index` are at ticks with this
@@ -87,21 +59,33 @@ class RealTimeScheduler(MeasuredTimeScheduler):
         choices: DecisionSource,
         index: int,
         number_of_devices: int,
-        wait: Callable[[float | None], object],
         log: DecisionLog | None = None,
     ) -> None:
         super().__init__(choices)
         self.began = time.perf_counter()
         self.ahead = 0
         self.waiting = self.waits_forever = False
-        self._wait = wait
+        self.wait: Callable[[float | None], object] = lambda seconds: None
+        self.actual_duration = self._measured_duration
         self._log = log
+        if log is not None:
+            self.choices = Intercepted(choices, self._logged)
         self._index, self._step = index, number_of_devices
         self._taken: set[int] = set()
         self._most_taken = _MANY
         self._arrived = 0
         self._pauses: list[_Pause] = []
         self._bounds = random.Random(index)
+
+    def _logged(self, draw: Callable[[], Decision]) -> Decision:
+        assert self._log is not None
+        value = draw()
+        self._log.log_decision(self.now, value)
+        return value
+
+    def progress(self) -> int:
+        """Return a number that also grows while the device waits."""
+        return super().progress() + (self.clock() if self.waiting else 0)
 
     # -- the clock
 
@@ -152,7 +136,7 @@ class RealTimeScheduler(MeasuredTimeScheduler):
 
     # -- waiting
 
-    def actual_duration(self, duration: int) -> int:
+    def _measured_duration(self, duration: int) -> int:
         """Return how long a wait of `duration` ticks takes by the real clock, and log it."""
         lasts = self.unique_time(max(self.clock(), self.now) + duration) - self.now
         if self._log is not None:
@@ -228,6 +212,6 @@ class RealTimeScheduler(MeasuredTimeScheduler):
     def _pass(self, duration: float | None) -> None:
         self.waiting, self.waits_forever = True, duration is None
         try:
-            self._wait(duration)
+            self.wait(duration)
         finally:
             self.waiting = self.waits_forever = False

@@ -11,339 +11,180 @@ from functools import partial
 from heapq import heapify
 from typing import Any
 
-from emulators.errors import Failure
-from emulators.kernel.decisions import DecisionSource, Seeded
-from emulators.kernel.scheduler import Scheduler
+from emulators.kernel.decisions import Decision, Intercepted, Seeded
 from emulators.kernel.time_units import ticks
 from emulators.MessageStub import MessageStub
 from emulators.network.scenario import Network
-from emulators.network.topology import Graph
-from emulators.processes.codec import Codec
-from emulators.processes.device_emulator import restore_stable
-from emulators.processes.real_time_scheduler import NEVER, MeasuredTimeScheduler
+from emulators.processes.real_time_scheduler import NEVER
+from emulators.processes.real_timing import restore_stable
 from emulators.processes.separate_memory import (
     LOST,
     IsolatedDevices,
-    SerializingPort,
-    stagger_starts,
+    ProcessTiming,
 )
-from emulators.simulation.event_timing import LATENCY, EventTiming
+from emulators.simulation.event_timing import LATENCY, POLL
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
-from emulators.simulation.stepping_emulator import Action, SteppingEmulator, SteppingPort
+from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.trace.events import (
+    CALL,
     RawEnvelope,
     RawEvent,
-    all_immutable,
-    has_slots,
 )
-
-
-class CountedDecisions:
-    """Random source that calls `before` ahead of each draw, and gets the number from `inner`."""
-
-    def __init__(self, inner: DecisionSource, before: Callable[[], object]) -> None:
-        self._inner = inner
-        self._before = before
-
-    def between(self, low: int, high: int) -> Callable[[], int]:
-        """Return a function that draws a duration in ticks."""
-        inner = self._inner.between(low, high)
-
-        def duration() -> int:
-            self._before()
-            return inner()
-
-        return duration
-
-    def below(self, count: int) -> int:
-        """Return a random integer from 0 to `count` - 1."""
-        self._before()
-        return self._inner.below(count)
-
-    def random(self) -> float:
-        """Return a number from 0.0 up to, not including, 1.0."""
-        self._before()
-        return self._inner.random()
-
-    def bits(self, count: int) -> int:
-        """Return a whole number of `count` random bits."""
-        self._before()
-        return self._inner.bits(count)
-
-
-class ReplayedTimeScheduler(MeasuredTimeScheduler):
-    """Scheduler whose waits last as long as in the recording.
-
-    After `stop_replaying` they last as long as in any simulation.
-    """
-
-    def __init__(self, choices: DecisionSource) -> None:
-        super().__init__(choices)
-        self._departed = False
-        self.count_decisions(lambda: None)
-
-    def count_decisions(self, before: Callable[[], object]) -> None:
-        """Set the function to call ahead of each random draw or wait."""
-        self.choices = CountedDecisions(self.choices, before)
-        self._duration = self.choices.between(LOST, NEVER + 1)
-
-    def stop_replaying(self, choices: DecisionSource) -> None:
-        """Draw all further decisions from `choices`, because the run departs from the recording."""
-        self.choices = choices
-        self._departed = True
-
-    def actual_duration(self, duration: int) -> int:
-        """Return how long a wait took in the recording."""
-        return duration if self._departed else self._duration()
-
-    def pause_until_message(self, low: int, high: int, until: int | None) -> None:
-        """Suspend the running task as long as in the recording."""
-        lasts = self.choices.between(low, high)() if self._departed else self._duration()
-        Scheduler.pause(self, lasts)
-
-
-class ReexecutionPort(SerializingPort):
-    """Port of a replayed device, which stops where the device stopped in the recorded run."""
-
-    __slots__ = ()
-
-    def fields_for_observers(self, fields: dict[str, Any], data: bytes) -> dict[str, Any]:
-        """Return a copy of the fields of a message, because observers keep them here."""
-        _, copied = self.simulation.codec_of(self.index).decode(data)
-        return dict(copied)
-
-    def receive(self) -> MessageStub | None:
-        """Return the message that arrived first, or None."""
-        self.simulation.stop_at_end_of_log(self.index)
-        return super().receive()
-
-    def send(self, message: MessageStub) -> None:
-        """Send a message of this device."""
-        self.simulation.stop_at_end_of_log(self.index)
-        super().send(message)
-
-
-class ReplayedTiming(EventTiming):
-    """Timing of a recorded run: the latencies are those of the recording."""
-
-    simulation: Reexecution
-
-    def __init__(self, simulation: Reexecution) -> None:
-        scheduler: Any = simulation.scheduler
-        scheduler.count_decisions(simulation.count_decision)
-        super().__init__(simulation)
-        self.latency = self.scheduler.choices.between(LOST, NEVER + 1)
-        self.round_duration = self.poll_duration = lambda: 0
-
-
-class Reexecution(Simulation):
-    """Simulation that replays a run which was recorded in real processes.
-
-    `lives` are all lives of all devices, as `Incarnation.as_list` in `history` returns them; `end`
-    is the time at which the recording ends, in ticks. A device that was killed is suspended after
-    the last event that was logged of it.
-    """
-
-    name = "process"
-    port_type = ReexecutionPort
-
-    def __init__(
-        self,
-        number_of_devices: int,
-        kind: IsolatedDevices,
-        *,
-        lives: list[list[Any]],
-        end: int,
-        **options: Any,
-    ) -> None:
-        self._devices = kind
-        self._lives = lives
-        self._end = end
-        self._remaining = {life[0]: life[4] for life in lives if not life[1]}
-        self._in_critical_section: set[int] = set()
-        network: Network | None = options.pop("network", None)
-        self._duplicates = network is not None and network.duplicate > 0
-        self._fifo = bool(options.pop("fifo", False))  # times of arrival are those of the recording
-        options["observers"] = [*options.get("observers", ()), self]
-        options.pop("latency", None)
-        super().__init__(number_of_devices, kind, timing=ReplayedTiming, **options)
-
-    @property
-    def graph(self) -> Graph | None:
-        """The channels between devices; None if all are neighbors."""
-        return self._devices.graph
-
-    def codec_of(self, index: int) -> Codec:
-        """Return the codec for the messages of a device."""
-        return self._devices.codecs[index]
-
-    def _begin(self) -> None:
-        scheduler = self.scheduler
-        stagger_starts(scheduler, self.ports)
-        for device, number, began, killed, *rest in self._lives:
-            port = self.ports[device]
-            if killed is not None:
-                scheduler.call_at(killed, partial(self._crash, port))
-            if number:
-                scheduler.call_at(began, partial(self._restart, port, *rest))
-        scheduler.deadline = self._end
-        scheduler.call_at(self._end + 1, lambda: None)  # tasks that wait for ever wait until then
-
-    def _crash(self, port: Port) -> None:
-        self._in_critical_section.discard(port.index)
-        if not port.ended:
-            self.lifecycle.crash(port)
-        port.inbox[:] = [one for one in port.inbox if one[0] > self.scheduler.now]
-        heapify(port.inbox)
-        self.stop_when_all_ended()
-
-    def _restart(self, port: Port, items: int, kept: str = "") -> None:
-        self._remaining[port.index] = items
-        self.lifecycle.restart(port, stable=False)
-        if not port.ended:
-            restore_stable(port.device, self.codec_of(port.index), bytes.fromhex(kept))
-
-    def all_ended(self) -> bool:
-        """Whether `run` of every device has ended, and none will be restarted."""
-        later = any(number and began > self.scheduler.now for _, number, began, *_ in self._lives)
-        return super().all_ended() and not later
-
-    # -- the end of the log of a device
-
-    def on_event(self, event: RawEvent) -> None:
-        """Count an event of a device, to know how many are left in its history."""
-        if event[2] in self._remaining and event[0] not in _NOT_LOGGED:
-            self._remaining[event[2]] -= 1
-
-    def emit(self, kind: str, device: int | None, subject: Any = None) -> None:
-        """Report an event to all observers if it also happened in the recorded run."""
-        if device is not None and kind not in _NOT_LOGGED:
-            self.stop_at_end_of_log(device)
-        super().emit(kind, device, subject)
-
-    def stop_at_end_of_log(self, device: int) -> None:
-        """Suspend the running task for ever if its device did nothing more in the recording."""
-        if self._remaining.get(device, 0) <= 0 and self.scheduler.task() is not None:
-            self.scheduler.suspend()
-
-    def count_decision(self) -> None:
-        """Count a decision of the running device, as an entry in its log."""
-        task = self.scheduler.task()
-        port = self.scheduler.callback_owner if task is None else task.owner
-        if port is not None:
-            self.stop_at_end_of_log(port.index)
-            self._remaining[port.index] = self._remaining.get(port.index, 0) - 1
-
-    def report(self, failure: Failure) -> None:
-        """Add a failure to the report, without ending the run earlier than the recording."""
-        deadline = self.scheduler.deadline
-        super().report(failure)
-        self.scheduler.deadline = deadline
-
-    # -- what devices do
-
-    def dispatch(self, target: Port, envelope: RawEnvelope, data: bytes) -> None:
-        """Send a message that is converted to bytes, and a duplicate if the recording has one."""
-        if self._duplicates and self.scheduler.choices.below(2):
-            copy = self.duplicate(target.index, envelope)
-            self._transmit(target, envelope, data)
-            copy = (envelope[7] + self.timing.latency(), *copy[1:])
-            self._transmit(target, copy, data)
-        else:
-            self._transmit(target, envelope, data)
-
-    def _transmit(self, target: Port, envelope: RawEnvelope, data: bytes) -> None:
-        """Put a message into the inbox of its receiver, unless it was lost in the recording."""
-        if envelope[0] - envelope[7] == LOST:
-            self.lose(int(target.index), envelope, "loss")
-            return
-        cls, fields = self.codec_of(target.index).decode(data)
-        plain = all_immutable(map(type, fields.values())) and not has_slots(cls)
-        target.enqueue((*envelope[:4], cls, fields, plain, envelope[7]))
-
-    def enter(self, index: int) -> None:
-        """Record that a device enters the critical section, even if another one is inside."""
-        self.check_thread()
-        self.emit("enter", index)
-        self._in_critical_section.add(index)
-
-    def leave(self, index: int) -> None:
-        """Record that a device leaves the critical section."""
-        if index in self._in_critical_section and not self.closed:
-            self._in_critical_section.discard(index)
-            self.emit("leave", index)
-
 
 _NOT_LOGGED = frozenset({"todo", "crash", "restart", "lose", "duplicate"})
 """Kinds of events that are not counted as entries in the log of a device."""
 
 
-class SteppedReexecutionPort(SteppingPort, ReexecutionPort):
-    """Port for replaying real processes in steps: the run stops at every message."""
+def replaying_emulator(
+    number_of_devices: int,
+    kind: IsolatedDevices,
+    *,
+    in_steps: bool,
+    lives: list[list[Any]],
+    end: int,
+    network: Network | None,
+    fifo: bool,
+    **options: Any,
+) -> Simulation:
+    """Return an emulator with a `ReplayedTiming`: faults and latencies are the recorded ones."""
+    options.pop("latency", None)
+    duplicates = network is not None and network.duplicate > 0
+    options["timing"] = lambda run: ReplayedTiming(run, kind, lives, end, duplicates, fifo)
+    if in_steps:
+        return SteppingEmulator(number_of_devices, kind, **options | {"synchronous": False})
+    return Simulation(number_of_devices, kind, **options)
 
-    __slots__ = ()
-    simulation: Any
 
-    def receive(self) -> MessageStub | None:
-        """Return a message that has arrived, or None; receiving one counts as a step."""
-        self.simulation.stop_at_end_of_log(self.index)
-        return super().receive()
+class ReplayedTiming(ProcessTiming):
+    """Timing of a run that was recorded in real processes.
 
-
-class SteppedReexecution(Reexecution, SteppingEmulator):
-    """Replays a run of real processes in single steps.
-
-    When the user acts, for example drops a message, the run departs from the recording. From then
-    on it is an ordinary simulation.
+    `lives` are all lives of all devices, as `Incarnation.as_list` in `history` returns them; `end`
+    is the time at which the recording ends, in ticks. A device that was killed is suspended after
+    the last event that was logged of it. When a person acts, for example drops a message, the run
+    departs from the recording and goes on as an ordinary simulation.
     """
 
-    port_type = SteppedReexecutionPort
+    controls_devices = True
 
-    def __init__(self, number_of_devices: int, kind: Any, **options: Any) -> None:
+    def __init__(
+        self,
+        simulation: Simulation,
+        devices: IsolatedDevices,
+        lives: list[list[Any]],
+        end: int,
+        duplicates: bool,
+        fifo: bool,
+    ) -> None:
+        scheduler = simulation.scheduler
+        scheduler.choices = Intercepted(scheduler.choices, self._count_decision)
+        super().__init__(simulation, devices)
+        self._lives, self._end = lives, end
+        self._duplicates, self._was_fifo = duplicates, fifo
+        self._remaining = {life[0]: life[4] for life in lives if not life[1]}
         self._departed = False
-        options["synchronous"] = False
-        super().__init__(number_of_devices, kind, **options)
+        recorded = scheduler.choices.between(LOST, NEVER + 1)
+        self.latency = self.round_duration = self.poll_duration = recorded
+        scheduler.actual_duration = lambda requested: recorded()
+        simulation.grace = NEVER  # a failure does not end the run earlier than the recording
+        for kind, listeners in simulation.listeners.items():
+            if kind not in _NOT_LOGGED:
+                listeners.insert(0, self._count_event)
 
-    # -- departing from the recording
+    def begin(self) -> None:
+        """Start the devices, and schedule their recorded crashes and restarts."""
+        super().begin()
+        scheduler, simulation = self.scheduler, self.simulation
+        for device, number, began, killed, *rest in self._lives:
+            port = simulation.ports[device]
+            if killed is not None:
+                scheduler.call_at(killed, partial(self._crash, port))
+            if number:
+                simulation.lifecycle.returning += 1
+                scheduler.call_at(began, partial(self._restart, port, *rest))
+        scheduler.deadline = self._end
+        scheduler.call_at(self._end + 1, lambda: None)  # tasks that wait for ever wait until then
 
-    def act(self, kind: str, subject: int = 0) -> Action:
-        """Carry out an action of the user, after which the run departs from the recording."""
-        action = super().act(kind, subject)
-        self._leave_recording()
-        return action
+    def _crash(self, port: Port) -> None:
+        if self._departed:
+            return
+        self.simulation.inside.discard(port.index)
+        if not port.ended:
+            self.simulation.lifecycle.crash(port)
+        port.inbox[:] = [one for one in port.inbox if one[0] > self.scheduler.now]
+        heapify(port.inbox)
+        self.simulation.stop_when_all_ended()
 
-    def _act_as_planned(self) -> None:
-        due = bool(self._planned and self._planned[0].step <= self.steps)
-        super()._act_as_planned()
-        if due:
-            self._leave_recording()
+    def _restart(self, port: Port, items: int, kept: str = "") -> None:
+        self.simulation.lifecycle.returning -= 1
+        if self._departed:
+            return
+        self._remaining[port.index] = items
+        self.simulation.lifecycle.restart(port, stable=False)
+        if not port.ended:
+            restore_stable(port.device, self.codecs[port.index], bytes.fromhex(kept))
 
-    def _leave_recording(self) -> None:
-        """Continue as an ordinary simulation, with new random decisions."""
+    def person_acted(self, step: int) -> None:
+        """Depart from the recording: all further decisions are random."""
         if self._departed:
             return
         self._departed = True
-        scheduler: Any = self.scheduler
-        choices = Seeded(self.seed + self.steps)
-        scheduler.stop_replaying(choices)
-        self._events.latency = choices.between(*map(ticks, LATENCY))
-        most = self._end if self.limits.time is None else ticks(self.limits.time)
-        scheduler.deadline = max(scheduler.now, most)
-        ports: Any = self.ports.values()
-        for port in ports:
-            port.use(self.timing)
-            port.fifo = self._fifo
+        scheduler, simulation = self.scheduler, self.simulation
+        choices = scheduler.choices = Seeded(simulation.seed + step)
+        scheduler.actual_duration = self.round_duration = int
+        self.latency = choices.between(*map(ticks, LATENCY))
+        self.poll_duration = choices.between(*POLL)
+        self.fifo = self._was_fifo
+        limit = simulation.limits.time
+        scheduler.deadline = max(scheduler.now, self._end if limit is None else ticks(limit))
+        simulation.connect_ports()
 
-    def stop_at_end_of_log(self, device: int) -> None:
-        """Suspend the running task if its device did nothing more in the recording."""
-        if not self._departed:
-            super().stop_at_end_of_log(device)
+    # -- the end of the log of a device
 
-    def _crash(self, port: Port) -> None:
-        if not self._departed:
-            super()._crash(port)
+    def _stop_at_end_of_log(self, device: int) -> None:
+        """Suspend the running task for ever if its device did nothing more in the recording."""
+        is_over = self._remaining.get(device, 0) <= 0 and not self._departed
+        if is_over and self.scheduler.task() is not None:
+            self.scheduler.suspend()
 
-    def _restart(self, port: Port, items: int, kept: str = "") -> None:
-        if not self._departed:
-            super()._restart(port, items, kept)
+    def _count_event(self, event: RawEvent) -> None:
+        """Count an event as an entry in the log of its device, before any observer hears of it."""
+        kind, _, device, _ = event
+        if device is not None and kind not in ("send", "receive"):
+            self._stop_at_end_of_log(device)
+        if device in self._remaining and kind != CALL:
+            self._remaining[device] -= 1
+
+    def _count_decision(self, draw: Callable[[], Decision]) -> Decision:
+        """Return a decision of the running device, and count it as an entry in its log."""
+        task = self.scheduler.task()
+        port = self.scheduler.callback_owner if task is None else task.owner
+        if port is not None:
+            self._stop_at_end_of_log(port.index)
+            self._remaining[port.index] = self._remaining.get(port.index, 0) - 1
+        return draw()
+
+    # -- messages
+
+    def before_send(self, port: Port) -> None:
+        """Stop a device that did not get as far as this message."""
+        self._stop_at_end_of_log(port.index)
+
+    def pack(self, index: int, message: MessageStub) -> dict[str, Any]:
+        """Convert a message to bytes; return a copy of its fields, which observers keep."""
+        super().pack(index, message)
+        return self.unpack(index, self.data)[1]
+
+    def is_duplicated(self) -> bool:
+        """Return whether the recording has a duplicate of the message that is being sent."""
+        return self._duplicates and bool(self.scheduler.choices.below(2))
+
+    def carry(self, target: Port, envelope: RawEnvelope) -> None:
+        """Send a message on, as an object of the receiver's own classes."""
+        content = self.unpack(target.index, self.data)
+        self.simulation.transmit(target, (*envelope[:4], *content, envelope[7]))
+
+    def take(self, port: Port) -> RawEnvelope | None:
+        """Remove and return the message that arrived first, or None."""
+        self._stop_at_end_of_log(port.index)
+        return super().take(port)

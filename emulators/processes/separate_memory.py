@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Callable
+from functools import partial
 from types import ModuleType
 from typing import Any, NamedTuple
 
@@ -17,17 +18,17 @@ from emulators.EmulatorStub import EmulatorStub, set_active_emulator
 from emulators.errors import StudentError, Unresponsive
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active_scheduler
+from emulators.kernel.time_units import ticks
 from emulators.legacy_syntax import factory_uses_calls
 from emulators.Medium import CallMedium, Medium
 from emulators.MessageStub import MessageStub
 from emulators.network.scenario import Network
 from emulators.network.topology import Graph
 from emulators.processes.codec import MOST_BYTES, ClassRegistry, Codec, attributes_of
-from emulators.processes.real_time_scheduler import MeasuredTimeScheduler
-from emulators.simulation.event_timing import POLL, EventPort
+from emulators.simulation.event_timing import EventTiming
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
-from emulators.trace.events import all_immutable, copy_fields
+from emulators.trace.events import RawEnvelope, all_immutable, copy_fields, has_slots
 
 
 class LoadedExercise(NamedTuple):
@@ -175,94 +176,67 @@ _MOST_MESSAGE = MOST_BYTES - (1 << 20)
 """Bytes of the largest message: its frame has some more."""
 
 
-class _NeighborPorts:
-    """The ports that one device can send to: those of its neighbors."""
+class ProcessTiming(EventTiming):
+    """Base class of the timings of real processes, live and replayed; also their serializer.
 
-    def __init__(self, ports: Any, reached: set[int]) -> None:
-        self._ports, self._reached = ports, reached
-
-    def get(self, destination: Any, /) -> Any:
-        """Return the port of a device, or None where there is no channel."""
-        return self._ports.get(destination) if destination in self._reached else None
-
-
-class SerializingPort(EventPort):
-    """Port that converts each message to bytes and back, as between processes.
-
-    Its `simulation` carries the bytes with `dispatch`, returns the codec of a device with
-    `codec_of`, and has the channels in `graph`.
+    A message is lost if its latency is `LOST`.
     """
 
-    __slots__ = ()
-    simulation: Any
-    scheduler: MeasuredTimeScheduler
+    def __init__(self, simulation: Simulation, devices: IsolatedDevices) -> None:
+        super().__init__(simulation)
+        self.codecs = devices.codecs
+        self.data = b""  # of the message that is being sent
+        self.scheduler.clock_read_duration = ticks(0.0001)
+        simulation.graph, simulation.serializer = devices.graph, self
 
-    def __init__(self, index: int, medium: Medium, simulation: Simulation) -> None:
-        super().__init__(index, medium, simulation)
-        graph = simulation.graph
-        if graph is not None:
-            self.ports = _NeighborPorts(self.ports, {index, *graph.neighbors[index]})
+    def begin(self) -> None:
+        """Start the devices one tick after another, so that no two events have the same time."""
+        scheduler, devices = self.scheduler, len(self.simulation.ports)
+        while scheduler.ready:
+            task: Any = scheduler.ready.popleft()
+            scheduler.call_at(devices + task.owner.index, partial(scheduler.wake, task))
 
-    def send(self, message: MessageStub) -> None:
-        """Convert a message to bytes, report it to the observers, and send it."""
-        simulation = self.simulation
-        if self.ident() != self.thread:
-            simulation.check_thread()
+    def pack(self, index: int, message: MessageStub) -> dict[str, Any]:
+        """Convert a message of a device to bytes; return its fields for the observers."""
         cls = type(message)
-        if cls in self.known_types:
-            fields = message.__dict__.copy()
-        else:
-            simulation.check_message(message)
-            fields = attributes_of(message)
+        fields = attributes_of(message) if has_slots(cls) else message.__dict__.copy()
         if not all_immutable(map(type, fields.values())):
             copy_fields(fields)  # what its receiver cannot copy, its sender is told
-        data = simulation.codec_of(self.index).encode(cls, fields)
-        if len(data) > _MOST_MESSAGE:
+        self.data = self.codecs[index].encode(cls, fields)
+        if len(self.data) > _MOST_MESSAGE:
             raise StudentError(
-                f"the message is too large for real processes: {len(data):,} bytes, at most "
+                f"the message is too large for real processes: {len(self.data):,} bytes, at most "
                 f"{_MOST_MESSAGE:,} are sent at once",
                 "send it in several messages",
             )
-        simulation.sent = serial = simulation.sent + 1
-        destination = fields.get("_destination")
-        now = self.scheduler.now
-        arrives = now + self.latency()
-        observed = self.fields_for_observers(fields, data)
-        envelope = (arrives, serial, self.index, destination, cls, observed, False, now)
-        try:
-            target = self.ports.get(destination)
-        except TypeError:  # not even something that could be an index
-            target = None
-        if target is None:
-            simulation.report_undeliverable(envelope)
-            return
-        event = ("send", now, self.index, envelope)
-        for hear in self.send_listeners:
-            hear(event)
-        simulation.dispatch(target, envelope, data)
-        if serial >= simulation.most_messages:
-            simulation.stop_at_message_limit()
-
-    def _poll(self) -> int:
-        if self.scheduler.task() is not None:
-            self.scheduler.pause_until_message(*POLL, self._next_arrival())
-        return self.scheduler.now
-
-    def fields_for_observers(self, fields: dict[str, Any], data: bytes) -> dict[str, Any]:
-        """Return the fields of a message for observers, which only read them."""
         return fields
 
-    def _next_arrival(self) -> int | None:
-        now = self.scheduler.now
-        return min((envelope[0] for envelope in self.inbox if envelope[0] > now), default=None)
+    def unpack(self, index: int, data: Any) -> tuple[type[MessageStub], dict[str, Any], bool]:
+        """Return class and fields of a message to a device, and whether they are immutable."""
+        cls, fields = self.codecs[index].decode(data)
+        return cls, fields, all_immutable(map(type, fields.values())) and not has_slots(cls)
 
+    def transmit(self, target: Port, envelope: RawEnvelope) -> None:
+        """Send the message that was packed last, and perhaps a duplicate; either may be lost."""
+        simulation = self.simulation
+        copy = simulation.duplicate(target.index, envelope) if self.is_duplicated() else None
+        self._travel(target, envelope)
+        if copy is not None:
+            self._travel(target, (envelope[7] + simulation.timing.latency(), *copy[1:]))
 
-def stagger_starts(scheduler: Any, ports: dict[Any, Port]) -> None:
-    """Start the devices one tick after another, so that no two events have the same time."""
-    many = len(ports)
-    while scheduler.ready:
-        task = scheduler.ready.popleft()
-        scheduler.call_at(many + task.owner.index, lambda task=task: scheduler.wake(task))
+    def _travel(self, target: Port, envelope: RawEnvelope) -> None:
+        if envelope[0] - envelope[7] == LOST:
+            self.simulation.lose(target.index, envelope, "loss")
+        else:
+            self.carry(target, envelope)
+
+    def is_duplicated(self) -> bool:
+        """Decide whether the message that is being sent arrives twice."""
+        raise NotImplementedError
+
+    def carry(self, target: Port, envelope: RawEnvelope) -> None:
+        """Take the bytes of the message that is being sent to their device."""
+        raise NotImplementedError
 
 
 def draw_topology(network: Network | None, devices: int, seed: int) -> Graph | None:

@@ -8,6 +8,7 @@ import importlib
 import sys
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
@@ -34,8 +35,8 @@ from emulators.simulation.simulation import Simulation
 from emulators.simulation.stepping_emulator import Action, SteppingEmulator
 from emulators.simulation.untimed import (
     ScheduleOptions,
-    UntimedEmulator,
     UntimedScheduler,
+    scheduled_emulator,
 )
 from emulators.stdlib.loader import PROJECT, Loader, Program, capture_output
 from emulators.SyncEmulator import SyncEmulator
@@ -125,19 +126,18 @@ class RunConfig:
         return options
 
     def emulator(self) -> Callable[..., Simulation]:
-        """Return the emulator class for this type of run."""
+        """Return the constructor of an emulator with the timing and the options of this run."""
+        options = self.options() | ({"actions": self.actions} if self.type == "stepping" else {})
         if self.real_run is not None:
-            from emulators.processes.replay_in_simulator import Reexecution, SteppedReexecution
+            from emulators.processes.replay_in_simulator import replaying_emulator
 
-            return SteppedReexecution if self.type == "stepping" else Reexecution
-        return EMULATORS[self.type] if self.plan is None else UntimedEmulator
+            return partial(replaying_emulator, in_steps=self.type == "stepping", **options)
+        if self.plan is not None:
+            return partial(scheduled_emulator, plan=self.plan, **options)
+        return partial(EMULATORS[self.type], **options)
 
     def scheduler(self, choices: DecisionSource) -> Scheduler:
         """Return a new scheduler for this type of run."""
-        if self.real_run is not None:
-            from emulators.processes.replay_in_simulator import ReplayedTimeScheduler
-
-            return ReplayedTimeScheduler(choices)
         return Scheduler(choices) if self.plan is None else UntimedScheduler(choices)
 
     def choices(self, drawn: DecisionSource) -> DecisionSource:

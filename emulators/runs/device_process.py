@@ -39,8 +39,8 @@ from emulators.processes.child_process import (
     take_standard_output,
 )
 from emulators.processes.codec import Transport
-from emulators.processes.device_emulator import SingleDeviceEmulator, first_message_number
 from emulators.processes.history import DeviceHistory
+from emulators.processes.real_timing import ProcessSetup, RealTiming, first_message_number
 from emulators.processes.rendezvous import Rendezvous
 from emulators.processes.separate_memory import IsolatedDevices, LoadedExercise, draw_topology
 from emulators.runs.config import RunConfig, load
@@ -62,7 +62,7 @@ class DeviceProcess:
     def __init__(self, orders: BinaryIO, reports: BinaryIO) -> None:
         self._orders = orders
         self._reports = pipes.PipeWriter(reports)
-        self._emulator: SingleDeviceEmulator | None = None
+        self._timing: RealTiming | None = None
         self._wire: Transport | None = None
         self._meeting: Rendezvous | None = None
         self._came: list[Any] = []
@@ -90,16 +90,16 @@ class DeviceProcess:
         self._reports.write(pipes.Ready(self._wire.address))
         go = self._wait_for_order(pipes.Go)
         self._wire.connect(go.addresses if go is not None else {})
-        self._emulator = emulator = self._built(job, network, apart, self._wire)
+        self._timing = timing = self._built(job, network, apart, self._wire)
         self._reports.write(pipes.Built())
         begin = self._wait_for_order(pipes.Begin)
         if begin is not None:
             if job.began is None:
-                emulator.time.began = begin.began
-            emulator.wait_for_others(_PATIENCE)
+                timing.scheduler.began = begin.began
+            timing.wait_for_others(_PATIENCE)
             self._reports.write(pipes.Met())
-            emulator.run()
-        self._finish(emulator, self._wire)
+            timing.simulation.run()
+        self._finish(timing, self._wire)
 
     # -- the run
 
@@ -133,7 +133,7 @@ class DeviceProcess:
         return wire
 
     def _clock(self) -> int:
-        return self._emulator.time.clock() if self._emulator is not None else 0
+        return self._timing.scheduler.clock() if self._timing is not None else 0
 
     def _note(self, text: str) -> None:
         self._reports.write(pipes.Note(text))
@@ -145,15 +145,13 @@ class DeviceProcess:
 
     def _built(
         self, job: pipes.Job, network: Network, apart: IsolatedDevices, wire: Transport
-    ) -> SingleDeviceEmulator:
+    ) -> RealTiming:
         history = None
         if job.recorded:
             history = DeviceHistory(
                 job.index, job.devices, self._publish, first=first_message_number(job.life)
             )
-        return SingleDeviceEmulator(
-            job.devices,
-            apart,
+        return ProcessSetup(
             index=job.index,
             transport=wire,
             seed=job.seed,
@@ -167,6 +165,9 @@ class DeviceProcess:
             rendezvous=self._meeting,
             on_end=self._ended,
             before_waiting=lambda: self._send_news(history, wire),
+        ).build(
+            job.devices,
+            apart,
             observers=[Reporter(self._reports)],
             console=QuietConsole(not job.quiet, reports=False, logs=not job.quiet),
             limits=Limits(messages=job.most_messages),
@@ -197,21 +198,21 @@ class DeviceProcess:
         self._hand_on(None)
         self._reports.write(pipes.Ended())
 
-    def _finish(self, emulator: SingleDeviceEmulator, wire: Transport) -> None:
-        self._hand_on(emulator.history)
-        emulator.say_goodbye()
+    def _finish(self, timing: RealTiming, wire: Transport) -> None:
+        self._hand_on(timing.history)
+        timing.say_goodbye()
         wire.flush(_LINGER)
         self._reports.write(
             pipes.Stopped(
-                emulator.scheduler.now,
-                emulator.all_ended(),
-                emulator.stopped_by,
-                emulator.counted(),
+                timing.scheduler.now,
+                timing.simulation.all_ended(),
+                timing.simulation.stopped_by,
+                timing.counted(),
                 wire.dropped,
             )
         )
         if self._wait_for_order(pipes.PrintResult) is not None:
-            emulator.print_result()
+            timing.simulation.print_result()
             self._hand_on(None)
             self._reports.write(pipes.Printed())
         wire.close()
@@ -232,7 +233,7 @@ class DeviceProcess:
                 self._reports.write(self._pong(order.number))
             elif isinstance(order, pipes.Stop):
                 self._stop(order.reason)
-            elif isinstance(order, pipes.Go) and self._emulator is not None:
+            elif isinstance(order, pipes.Go) and self._timing is not None:
                 self._moved.append(order.addresses)  # a device was started again
             else:
                 with self._news:
@@ -241,11 +242,11 @@ class DeviceProcess:
 
     def _pong(self, number: int) -> pipes.Pong:
         """Return the answer to a ping: the statistics so far, and whether the device waits."""
-        if self._emulator is None:
+        if self._timing is None:
             return pipes.Pong(number, {}, False, "")
         try:
-            idle, standing = self._emulator.blocked_at()
-            return pipes.Pong(number, self._emulator.counted(), idle, standing, time.monotonic())
+            idle, standing = self._timing.blocked_at()
+            return pipes.Pong(number, self._timing.counted(), idle, standing, time.monotonic())
         except RuntimeError:  # it counted at the same moment
             return pipes.Pong(number, {}, False, "")
 
@@ -265,21 +266,21 @@ class DeviceProcess:
         with self._news:
             self._stopped = reason
             self._news.notify()
-        emulator, wire = self._emulator, self._wire
-        if emulator is None or wire is None:
+        timing, wire = self._timing, self._wire
+        if timing is None or wire is None:
             return
-        emulator.scheduler.stop(reason)
+        timing.scheduler.stop(reason)
         wire.wake()
-        threading.Thread(target=self._hurry, args=(emulator,), daemon=True).start()
+        threading.Thread(target=self._hurry, args=(timing,), daemon=True).start()
 
-    def _hurry(self, emulator: SingleDeviceEmulator) -> None:
+    def _hurry(self, timing: RealTiming) -> None:
         """Interrupt student code that continues after the end of the run."""
-        thread = emulator.scheduler.thread
-        while not emulator.closed:
+        thread = timing.scheduler.thread
+        while not timing.simulation.closed:
             time.sleep(_BUSY)
             place = location_of_frame(sys._current_frames().get(thread))
-            if place is not None and isinstance(emulator.scheduler.current, Task):
-                emulator.hurried = True
+            if place is not None and isinstance(timing.scheduler.current, Task):
+                timing.hurried = True
                 ctypes.pythonapi.PyThreadState_SetAsyncExc(
                     ctypes.c_ulong(thread), ctypes.py_object(Killed)
                 )
@@ -307,7 +308,7 @@ class DeviceProcess:
 
     def _give_up(self, place: SourceLocation) -> None:
         """Report that the student's code cannot be interrupted, before the process ends."""
-        when = self._emulator.when() if self._emulator is not None else "in its constructor"
+        when = self._timing.when() if self._timing is not None else "in its constructor"
         self._reports.write(
             pipes.Failed(
                 Failure(

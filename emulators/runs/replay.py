@@ -8,7 +8,13 @@ from typing import Any, NoReturn
 
 import msgspec
 
-from emulators.kernel.decisions import Decision, DecisionSource, ReplayDiverged, Replayed
+from emulators.kernel.decisions import (
+    Decision,
+    DecisionSource,
+    Intercepted,
+    ReplayDiverged,
+    Replayed,
+)
 from emulators.kernel.time_units import seconds
 from emulators.trace.events import Observer, RawEvent
 from emulators.trace.recording import NOT_FINITE, Line, Recorded, encode_lines, line_of_event
@@ -38,7 +44,17 @@ class Replay(Observer):
 
     def choices(self) -> DecisionSource:
         """Return the decisions of the recording."""
-        return _Decisions(self)
+        return Intercepted(Replayed(self.next_decision), self._decide)
+
+    def _decide(self, draw: Callable[[], Decision]) -> Decision:
+        """Return a recorded decision; stop the replay if the program needs another kind."""
+        try:
+            return draw()
+        except ReplayDiverged as diverged:
+            while not self._expected and self._read():
+                pass
+            recorded = words(self._expected[0]) if self._expected else "the recording ends here"
+            self.depart(recorded, str(diverged))
 
     def _read(self) -> bool:
         """Read the next line of the recording; return False at its end."""
@@ -85,12 +101,6 @@ class Replay(Observer):
         self._expected.popleft()
         self.events += 1
 
-    def ask_for_another(self, now: str) -> NoReturn:
-        """Stop the replay: the program needs another kind of decision than was recorded."""
-        while not self._expected and self._read():
-            pass
-        self.depart(words(self._expected[0]) if self._expected else "the recording ends here", now)
-
     def depart(self, recorded: str, now: str) -> NoReturn:
         """Stop the replay, and store where it first differs from the recording."""
         if self._departure is None:
@@ -117,27 +127,6 @@ class Replay(Observer):
                 f"  recorded: {words(self._expected[0])}\n  now:      the program has ended"
             )
         return str(self._departure or "")
-
-
-class _Decisions(Replayed):
-    """Source of recorded decisions, which stops the replay at one that does not fit."""
-
-    def __init__(self, replay: Replay) -> None:
-        super().__init__(replay.next_decision)
-        self._replay = replay
-
-    def random(self) -> float:
-        """Return the recorded number between 0.0 and 1.0."""
-        try:
-            return super().random()
-        except ReplayDiverged as departed:
-            self._replay.ask_for_another(str(departed))
-
-    def _whole(self, low: int, high: int, what: str) -> int:
-        try:
-            return super()._whole(low, high, what)
-        except ReplayDiverged as departed:
-            self._replay.ask_for_another(str(departed))
 
 
 def _same(one: Line, other: Line) -> bool:

@@ -282,7 +282,6 @@ def prepared(
             network=network,
             within=loader.in_sys_modules,
             console=console,
-            **{**config.options(), **_actions(config)},
         )
         emulator.must_end = "termination" in promised(config.lecture, config.algorithm)
         if replayed is not None:
@@ -311,11 +310,6 @@ def _leave(scheduler: Scheduler) -> None:
     scheduler.stop("departed")
     if scheduler.task() is not None:
         scheduler.suspend()
-
-
-def _actions(config: RunConfig) -> dict[str, Any]:
-    plan = {} if config.plan is None else {"plan": config.plan}
-    return {"actions": config.actions, **plan} if config.type == "stepping" else {}
 
 
 @contextlib.contextmanager
@@ -447,9 +441,6 @@ def in_steps(config: RunConfig, *, quiet: bool = True) -> tuple[RunConfig, Stepp
                 program.clear()  # mended, the file is read again
                 raise
             judges, witnesses = _judges(config, loader, kind)
-        more: dict[str, Any] = {} if config.plan is None else {"plan": config.plan}
-        if config.real_run is not None:
-            more = {"lives": config.real_run.lives, "end": config.real_run.end}
         made: Any = config.emulator()
         emulator: SteppingEmulator = made(
             config.devices,
@@ -461,14 +452,10 @@ def in_steps(config: RunConfig, *, quiet: bool = True) -> tuple[RunConfig, Stepp
             observers=[*observers, *witnesses],
             scheduler=scheduler,
             actions=actions,
-            latency=config.latency,
-            fifo=config.fifo,
-            synchronous=synchronous,
-            short_timeouts=config.short_timeouts,
+            steps=None,
             properties=judges,
             network=network_of(config, loader),
             within=loader.in_sys_modules,
-            **more,
         )
         return emulator
 

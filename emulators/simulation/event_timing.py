@@ -12,11 +12,10 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import ROUND, seconds, ticks
-from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.simulation.port import Port
 from emulators.simulation.timing import Timing
-from emulators.trace.events import RawEnvelope, new, open_envelope
+from emulators.trace.events import RawEnvelope
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -29,77 +28,8 @@ POLL = (ticks(0.001), ticks(0.01))
 """Ticks that pass when a device looks into its empty inbox again without waiting."""
 
 
-class EventPort(Port):
-    """Port of an asynchronous network: its inbox is a heap, ordered by time of arrival."""
-
-    __slots__ = ("fifo",)
-
-    def __init__(self, index: int, medium: Medium, simulation: Simulation) -> None:
-        super().__init__(index, medium, simulation)
-        self.fifo = simulation.fifo is True
-        self.polls = -1  # when an empty inbox was last looked into
-
-    def enqueue(self, envelope: RawEnvelope) -> None:
-        """Accept a message, which arrives after its latency; a FIFO channel keeps the order."""
-        if self.fifo:
-            sender = envelope[2]
-            arrives = self.latest[sender] = max(envelope[0], self.latest.get(sender, 0))
-            envelope = (arrives, *envelope[1:])
-        heappush(self.inbox, envelope)
-        if self.waiters:
-            self.timing.wake_at(self, envelope[0])
-
-    def receive(self) -> MessageStub | None:
-        """Return the message that arrived first, or None.
-
-        Looking again into an empty inbox lets others run and a little virtual time pass.
-        """
-        inbox = self.inbox
-        now = self.scheduler.now
-        if self.ident() != self.thread:
-            self.simulation.check_thread()
-        if not inbox or inbox[0][0] > now:
-            if self.polls == now:
-                now = self._poll()
-            if not inbox or inbox[0][0] > now:
-                self.polls = now
-                return None
-        self.last = envelope = heappop(inbox)
-        event = ("receive", now, self.index, envelope)
-        for hear in self.receive_listeners:
-            hear(event)
-        if envelope[6]:  # what `opened` does, without the call: most messages are plain
-            message: MessageStub = new(envelope[4])
-            message.__dict__ = envelope[5].copy()
-            return message
-        return open_envelope(envelope)
-
-    def note_empty_inbox(self) -> None:
-        """Let a little virtual time pass when the device polls an empty inbox again."""
-        if self.polls == self.scheduler.now:
-            self._poll()
-        self.polls = self.scheduler.now
-
-    def _poll(self) -> int:
-        """Let a little virtual time pass for the device; return the new time."""
-        if self.scheduler.task() is not None:
-            self.scheduler.pause(self.timing.poll_duration())
-        return self.scheduler.now
-
-    def wait_for_next_round(self) -> None:
-        """Let a random duration of virtual time pass: there are no rounds here."""
-        scheduler, main = self.scheduler, self.main
-        if scheduler.current is not main or main is None or self.ident() != self.thread:
-            self.own_task()
-        if scheduler.now >= self.simulation.next_look:
-            self.simulation.plan_look()
-        scheduler.pause(self.timing.round_duration())
-
-
 class EventTiming(Timing):
     """Timing of an asynchronous network. `latency`: lowest and highest, in virtual seconds."""
-
-    port_type: type[Port] = EventPort
 
     def __init__(self, simulation: Simulation, latency: tuple[float, float] = LATENCY) -> None:
         super().__init__(simulation)
@@ -110,6 +40,51 @@ class EventTiming(Timing):
             self.latency = int  # 0: the channels know it themselves
         self.round_duration = between(*PAUSE)
         self.poll_duration = between(*POLL)
+        self.fifo = simulation.fifo is True
+
+    def put(self, port: Port, envelope: RawEnvelope) -> None:
+        """Put a message into an inbox, which is a heap by time of arrival."""
+        if self.fifo:
+            sender = envelope[2]
+            arrives = port.latest[sender] = max(envelope[0], port.latest.get(sender, 0))
+            envelope = (arrives, *envelope[1:])
+        heappush(port.inbox, envelope)
+        if port.waiters:
+            self.wake_at(port, envelope[0])
+
+    def take(self, port: Port) -> RawEnvelope | None:
+        """Remove and return the message that arrived first, or None.
+
+        Looking again into an empty inbox lets others run and a little virtual time pass.
+        """
+        inbox = port.inbox
+        now = self.scheduler.now
+        if inbox and inbox[0][0] <= now:
+            return heappop(inbox)
+        if port.polled_at == now and self.scheduler.task() is not None:
+            self.poll(port)
+            now = self.scheduler.now
+            if inbox and inbox[0][0] <= now:
+                return heappop(inbox)
+        port.polled_at = now
+        return None
+
+    def found_nothing(self, port: Port) -> None:
+        """Let a little virtual time pass when a device asks in vain again."""
+        if port.polled_at == self.scheduler.now and self.scheduler.task() is not None:
+            self.poll(port)
+        port.polled_at = self.scheduler.now
+
+    def poll(self, port: Port) -> None:
+        """Suspend the running task between two looks into an empty inbox."""
+        self.scheduler.pause(self.poll_duration())
+
+    def wait(self, port: Port, task: Task) -> None:
+        """Let a random duration of virtual time pass: there are no rounds here."""
+        scheduler = self.scheduler
+        if scheduler.now >= self.simulation.next_look:
+            self.simulation.plan_look()
+        scheduler.pause(self.round_duration())
 
     def take_over(self) -> None:
         """Let all messages in transit arrive now."""
@@ -122,7 +97,7 @@ class EventTiming(Timing):
             port.inbox[:] = [(now, *one[1:]) for one in (*port.inbox, *port.arriving)]
             port.arriving.clear()
             heapify(port.inbox)
-            port.polls = -1
+            port.polled_at = -1
 
     def hand_over(self) -> None:
         """Wake the devices that wait for messages."""
@@ -184,4 +159,4 @@ class EventTiming(Timing):
     def now(self) -> float:
         """Return the virtual time in seconds."""
         self.scheduler.inputs += 1
-        return seconds(self.scheduler.now)
+        return seconds(self.scheduler.local_time())

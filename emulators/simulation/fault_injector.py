@@ -22,8 +22,8 @@ from emulators.network.faults import Crash, Partition, Pause
 from emulators.network.latency import Latency
 from emulators.network.scenario import Network
 from emulators.network.topology import Graph
-from emulators.simulation.faulty_channel import Channel, ChannelBehaviour, OutgoingChannels
-from emulators.simulation.port import Port, StoppedDeviceStub, port_type
+from emulators.simulation.faulty_channel import Channel, ChannelBehavior
+from emulators.simulation.port import Port, StoppedDeviceStub
 from emulators.trace.events import RawEnvelope
 
 if TYPE_CHECKING:
@@ -52,7 +52,6 @@ class FaultInjector:
     """The network of one run: applies the topology and the faults of its scenario.
 
     `barriers` tells whether anything but the channels themselves stops messages just now.
-    `returning` counts the devices that are down and will begin anew.
     """
 
     def __init__(self, simulation: Simulation, network: Network, number_of_devices: int) -> None:
@@ -65,7 +64,6 @@ class FaultInjector:
         if network.topology is not None:
             self.graph = network.topology.graph(number_of_devices, self.choices)
         self.barriers = False
-        self.returning = 0
         self.frozen: dict[int, int] = {}
         self.slow: dict[int, float] = {}
         self._paused: list[tuple[int, Pause]] = []
@@ -73,7 +71,8 @@ class FaultInjector:
         self._down: dict[int, int] = {}
         self._held: list[tuple[RawEnvelope, Port]] = []
         self._plan: list[tuple[int, int, Action]] = []
-        self._conducts: dict[Any, ChannelBehaviour] = {}
+        self._behaviors: dict[Any, ChannelBehavior] = {}
+        self._channels: dict[tuple[int, int], Channel | None] = {}
         self.liars: dict[int, Liar] = {}
         self.places: dict[int, type] = {}
         for byzantine in network.byzantine:
@@ -100,45 +99,38 @@ class FaultInjector:
 
     # -- channels
 
-    def port_type(self, index: int, usual: type[Port]) -> type[Port]:
-        """Return the class of a device's port: a special one for byzantine and paused devices."""
-        paused = any(index == device for device, _ in self._pauses)
-        return port_type(usual, lies=index in self.liars, slow=paused)
+    def transmit(self, target: Port, envelope: RawEnvelope) -> None:
+        """Send a message through its channel, which is created when it is first used."""
+        ends = envelope[2], target.index
+        try:
+            channel = self._channels[ends]
+        except KeyError:
+            behavior = self._to_itself() if ends[0] == ends[1] else self.behavior(*ends)
+            channel = self._channels[ends] = Channel(target, behavior, self) if behavior else None
+        if channel is None:
+            self.simulation.timing.put(target, envelope)
+        else:
+            channel.transmit(envelope)
 
-    def reaches(self, source: int, destination: int) -> bool:
-        """Return whether there is a channel from one device to another."""
-        return self.graph is None or destination in self.graph.neighbors[source]
-
-    def conduct(self, source: int, destination: int) -> ChannelBehaviour:
-        """Return the behaviour of a channel: probabilities of faults, latency and order."""
+    def behavior(self, source: int, destination: int) -> ChannelBehavior:
+        """Return the behavior of a channel: probabilities of faults, latency and order."""
         network = self.network
         links = tuple(rule for rule in network.links if rule.concerns(source, destination))
         faults = tuple(rule for rule in network.corruptions if rule.concerns(source, destination))
-        if (links, faults) not in self._conducts:
+        if (links, faults) not in self._behaviors:
             usual: dict[str, Any] = {
                 name: getattr(network, name) for name in ("loss", "duplicate", "latency", "fifo")
             }
             for rule in links:
                 usual = rule.over(usual)
-            self._conducts[links, faults] = ChannelBehaviour(self, usual, faults)
-        return self._conducts[links, faults]
+            self._behaviors[links, faults] = ChannelBehavior(self, usual, faults)
+        return self._behaviors[links, faults]
 
-    def keeps_order(self, source: int, destination: int) -> bool:
-        """Return whether a channel is FIFO."""
-        return self.conduct(source, destination).fifo
-
-    def to_itself(self, port: Port) -> Channel | Port:
-        """Return the channel of a device to itself, which has latency but no faults."""
+    def _to_itself(self) -> ChannelBehavior | None:
+        """Return the behavior of a device's channel to itself: a latency, if any, but no faults."""
         latency = self.network.latency if self.network.delay_self else _AT_ONCE
-        if latency is None:
-            return port
         usual = {"loss": 0.0, "duplicate": 0.0, "fifo": self.network.fifo, "latency": latency}
-        return Channel(port.index, port, ChannelBehaviour(self, usual), self)
-
-    def wire(self) -> None:
-        """Connect the ports of all devices by channels."""
-        for port in self.simulation.ports.values():
-            port.ports = OutgoingChannels(port.index, self)
+        return None if latency is None else ChannelBehavior(self, usual)
 
     def cross(self, envelope: RawEnvelope, target: Port) -> None:
         """Deliver a message to its port, unless a partition or a crash prevents it."""
@@ -151,7 +143,7 @@ class FaultInjector:
                 return None
         if envelope[0] < self._down.get(target.index, 0):
             return self.lose(envelope, f"device {target.index} is down")
-        return target.enqueue(envelope)
+        return self.simulation.timing.put(target, envelope)
 
     def lose(self, envelope: RawEnvelope, reason: str) -> None:
         """Report that a message is lost, with the reason."""
@@ -271,7 +263,7 @@ class FaultInjector:
         if port.ended:
             return
         if crash.recovery is not None:
-            self.returning += 1
+            simulation.lifecycle.returning += 1
         simulation.lifecycle.crash(port)
         until = sys.maxsize
         if crash.recovery is not None:
@@ -293,10 +285,38 @@ class FaultInjector:
             heapify(port.inbox)
 
     def _recover(self, port: Port, crash: Crash) -> None:
-        self.returning -= 1
+        self.simulation.lifecycle.returning -= 1
         if port.ended:  # unless a person was faster
             self.simulation.lifecycle.restart(port, stable=crash.storage == "stable")
         self.simulation.stop_when_all_ended()
+
+    def pauses(self, index: int) -> bool:
+        """Return whether the scenario pauses a device, or slows it down, at some time."""
+        return any(index == device for device, _ in self._pauses)
+
+    def wait_out_pause(self, port: Port) -> None:
+        """Suspend the running task of a device for as long as the device is paused."""
+        simulation, scheduler = self.simulation, self.simulation.scheduler
+        task = scheduler.task()
+        if task is None or task.owner is not port:
+            return
+        while simulation.in_rounds and port.index in self.frozen:
+            simulation.timing.wait(port, task)
+        if not simulation.in_rounds:
+            while self.frozen.get(port.index, 0) > scheduler.now:
+                scheduler.pause(self.frozen[port.index] - scheduler.now)
+
+    def wait_slowly(self, port: Port) -> None:
+        """Let a device wait for its next round, as many times longer as it is slower."""
+        simulation, scheduler = self.simulation, self.simulation.scheduler
+        task, factor, began = port.own_task(), self.slow.get(port.index, 1.0), scheduler.now
+        simulation.timing.wait(port, task)
+        if simulation.in_rounds:
+            for _ in range(round(factor) - 1):
+                simulation.timing.wait(port, task)
+        else:
+            scheduler.pause(round((scheduler.now - began) * (factor - 1)))
+        self.wait_out_pause(port)
 
     def _pause(self, index: int, pause: Pause) -> None:
         what = None if pause.factor is None else f"{pause.factor:g} times slower"
@@ -332,13 +352,14 @@ class DeviceLifecycle:
 
     def __init__(self, simulation: Simulation, number_of_devices: int) -> None:
         self._simulation = simulation
-        self._life = [0] * number_of_devices
+        self.crashes = [0] * number_of_devices
+        self.returning = 0  # restarts that are still to come
         self._stable: dict[int, dict[str, Any]] = {}
 
     def call(self, index: int, callback: Callable[[], Any]) -> Callable[[], Any]:
         """Return a function that calls `callback` unless device `index` has crashed since."""
-        life = self._life[index]
-        return lambda: callback() if self._life[index] == life else None
+        life = self.crashes[index]
+        return lambda: callback() if self.crashes[index] == life else None
 
     def crash(self, port: Port) -> None:
         """Stop a running device, as a crash does."""
@@ -351,8 +372,8 @@ class DeviceLifecycle:
         for task in [task for task in simulation.scheduler.tasks if task.owner is port]:
             simulation.scheduler.kill(task)
         self._forget_the_dead()
-        self._life[port.index] += 1
-        simulation.leave_critical_section(port.index)
+        self.crashes[port.index] += 1
+        simulation.inside.discard(port.index)
         simulation.emit("crash", port.index)
 
     def restart(self, port: Port, stable: bool = True) -> None:

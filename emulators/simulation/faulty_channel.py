@@ -1,8 +1,7 @@
 """Channels with faults, between the port that sends a message and the port that receives it.
 
-A port looks up the port of its destination and puts the envelope there. In a network with faults,
-it finds a `Channel` instead, which loses, duplicates, corrupts or delays the envelope and then does
-the same. So a run without faults pays nothing for them.
+A port hands each message to the timing model. In a network with faults it hands it to a `Channel`,
+which loses, duplicates, corrupts or delays it first. So a run without faults pays nothing for them.
 """
 
 from __future__ import annotations
@@ -23,7 +22,7 @@ if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
 
-class ChannelBehaviour:
+class ChannelBehavior:
     """Probabilities of faults, latency and order, shared by all channels that have the same."""
 
     def __init__(
@@ -45,21 +44,20 @@ class ChannelBehaviour:
 class Channel:
     """The channel from one device to another."""
 
-    __slots__ = ("chance", "conduct", "fault_injector", "latest", "source", "target")
+    __slots__ = ("chance", "behavior", "fault_injector", "latest", "target")
 
     def __init__(
-        self, source: int, target: Port, conduct: ChannelBehaviour, fault_injector: FaultInjector
+        self, target: Port, behavior: ChannelBehavior, fault_injector: FaultInjector
     ) -> None:
-        self.source = source
         self.target = target
-        self.conduct = conduct
+        self.behavior = behavior
         self.fault_injector = fault_injector
         self.chance: Callable[[], float] = fault_injector.choices.random
         self.latest = 0
 
-    def enqueue(self, envelope: RawEnvelope) -> None:
+    def transmit(self, envelope: RawEnvelope) -> None:
         """Send a message through the channel, which may lose or duplicate it."""
-        duplicate = self.conduct.duplicate
+        duplicate = self.behavior.duplicate
         if duplicate and self.chance() < duplicate:
             copy = self.fault_injector.simulation.duplicate(self.target.index, envelope)
             self._travel(envelope)
@@ -68,34 +66,34 @@ class Channel:
             self._travel(envelope)
 
     def _travel(self, envelope: RawEnvelope) -> None:
-        conduct = self.conduct
-        if conduct.loss and self.chance() < conduct.loss:
+        behavior = self.behavior
+        if behavior.loss and self.chance() < behavior.loss:
             return self.fault_injector.lose(envelope, "on its way")
-        if conduct.corruptions:
+        if behavior.corruptions:
             envelope = self._corrupted(envelope)
         if self.fault_injector.simulation.in_rounds:
-            envelope = self._late_by_rounds(envelope, conduct)
+            envelope = self._late_by_rounds(envelope, behavior)
         else:
-            envelope = self._late(envelope, conduct)
+            envelope = self._late(envelope, behavior)
         if self.fault_injector.barriers:
             self.fault_injector.cross(envelope, self.target)
         else:
-            self.target.enqueue(envelope)
+            self.fault_injector.simulation.timing.put(self.target, envelope)
 
-    def _late(self, envelope: RawEnvelope, conduct: ChannelBehaviour) -> RawEnvelope:
+    def _late(self, envelope: RawEnvelope, behavior: ChannelBehavior) -> RawEnvelope:
         arrives = envelope[0]
-        if conduct.in_time is not None:
-            arrives = envelope[7] + conduct.in_time()
-        if conduct.fifo:
+        if behavior.in_time is not None:
+            arrives = envelope[7] + behavior.in_time()
+        if behavior.fifo:
             arrives = self.latest = max(arrives, self.latest)
         return (arrives, *envelope[1:])
 
-    def _late_by_rounds(self, envelope: RawEnvelope, conduct: ChannelBehaviour) -> RawEnvelope:
+    def _late_by_rounds(self, envelope: RawEnvelope, behavior: ChannelBehavior) -> RawEnvelope:
         """Deliver a message some rounds later; a FIFO channel keeps the order."""
         simulation = self.fault_injector.simulation
-        rounds = 1 if conduct.in_rounds is None else conduct.in_rounds() // ROUND
+        rounds = 1 if behavior.in_rounds is None else behavior.in_rounds() // ROUND
         due = simulation.number_of_rounds + rounds
-        if conduct.fifo:
+        if behavior.fifo:
             due = self.latest = max(due, self.latest)
         if due <= simulation.number_of_rounds + 1:
             return envelope
@@ -104,42 +102,12 @@ class Channel:
         return (envelope[0] + late, *envelope[1:])
 
     def _corrupted(self, envelope: RawEnvelope) -> RawEnvelope:
-        for corruption in self.conduct.corruptions:
+        for corruption in self.behavior.corruptions:
             changed = corruption.applied(envelope, self.fault_injector.choices)
             if changed is not None:
                 envelope = changed
                 self.fault_injector.simulation.emit("corrupt", self.target.index, envelope)
         return envelope
-
-
-class OutgoingChannels:
-    """The channels from one device to others, each created when it is first used."""
-
-    def __init__(self, source: int, fault_injector: FaultInjector) -> None:
-        self._source = source
-        self._hazards = fault_injector
-        self._made: dict[Any, Channel | Port] = {}
-
-    def get(self, destination: Any, /) -> Channel | Port | None:
-        """Return the channel to a device, or None where there is none."""
-        link = self._made.get(destination)
-        return self._make(destination) if link is None else link
-
-    def _make(self, destination: Any) -> Channel | Port | None:
-        fault_injector = self._hazards
-        target: Port | None = fault_injector.simulation.ports.get(destination)
-        if target is None:
-            return None
-        link: Channel | Port | None
-        if target.index == self._source:
-            link = fault_injector.to_itself(target)
-        elif fault_injector.reaches(self._source, target.index):
-            conduct = fault_injector.conduct(self._source, target.index)
-            link = Channel(self._source, target, conduct, fault_injector)
-        else:
-            return None
-        self._made[destination] = link
-        return link
 
 
 class Unreached:
@@ -153,7 +121,9 @@ class Unreached:
         """Report a message to a device that does not exist or is no neighbor, once per address."""
         sender, address = envelope[2], repr(envelope[3])
         exists = self._exists(envelope[3])
-        known = (sender, address) if exists else address
+        known: object = (sender, address) if exists else address
+        if self._simulation.serializer is not None:  # no process knows what others have reported
+            known = (sender, self._simulation.lifecycle.crashes[sender], address)
         if known in self._told:
             return
         self._told.add(known)

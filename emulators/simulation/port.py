@@ -1,16 +1,15 @@
 """Ports: the connection of each device to the network, with its inbox.
 
-Every message passes here, so this is the fast path of a run: ports are wired to the mediums of
-their devices directly. What a timing model adds is in round_timing.py and event_timing.py.
+A message takes the same path in every run: `Port.send`, its channel if that has faults, `put` and
+`take` of the timing model, `Port.receive`. This is the fast path, so the methods of a port are
+assigned to the medium of its device.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Coroutine, Generator
-from heapq import heapify
+from collections.abc import Callable, Collection, Coroutine, Generator, Iterable
 from inspect import iscoroutinefunction, isgeneratorfunction
-from operator import itemgetter
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Any
 
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
@@ -19,29 +18,16 @@ from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Task
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
-from emulators.trace.events import IMMUTABLE, RawEnvelope, copy_message_fields, open_envelope
+from emulators.trace.events import IMMUTABLE, RawEnvelope, copy_message_fields, new, open_envelope
 
 if TYPE_CHECKING:
-    from emulators.simulation.fault_injector import FaultInjector
     from emulators.simulation.simulation import Simulation
     from emulators.simulation.timing import Timing
 
 
+Transmit = Callable[["Port", RawEnvelope], None]
+"""Takes a message to the port of its destination."""
 _MOST_CALLS_OF_DEAD = 10
-
-
-class Target(Protocol):
-    """Interface of what a message is put into: the port of its destination, or a channel to it."""
-
-    def enqueue(self, envelope: RawEnvelope) -> None:
-        """Accept a message that was sent."""
-
-
-class Targets(Protocol):
-    """Interface of a table that finds the port or channel for each destination."""
-
-    def get(self, destination: Any, /) -> Target | None:
-        """Return the port or channel that leads to a device, or None if there is none."""
 
 
 def run_device(device: Device) -> None:
@@ -58,10 +44,7 @@ def run_device(device: Device) -> None:
 
 
 class Port:
-    """Connection of one device to the network: its inbox, its tasks and its statistics.
-
-    Each timing model has a subclass, with its ways to accept a message, to receive one and to wait.
-    """
+    """Connection of one device to the network: it copies, numbers and reports messages."""
 
     __slots__ = (
         "arriving",
@@ -79,12 +62,14 @@ class Port:
         "latest",
         "main",
         "medium",
+        "polled_at",
         "polls",
-        "ports",
+        "reachable",
         "scheduler",
         "simulation",
         "thread",
         "timing",
+        "transmit",
         "waiters",
     )
 
@@ -98,23 +83,24 @@ class Port:
         self.known_types = simulation.known_types
         self.ident = self.scheduler.ident
         self.thread = self.scheduler.thread
-        self.use(simulation.timing)
-        self.ports: Targets = simulation.ports
+        self.reachable = simulation.ports
         self.device: Any = None
         self.main: Task | None = None
         self.inbox: list[RawEnvelope] = []
         self.arriving: list[RawEnvelope] = []
         self.latest: dict[Any, int] = {}
         self.begun = self.ended = False
-        self.polls = 0
+        self.polls = 0  # how often the inbox was found empty in this round
+        self.polled_at = -1  # when it was last found empty, where there are no rounds
         self.waiters: list[Task] = []
         self.last: RawEnvelope | None = None
         self.connect_medium()
 
-    def use(self, timing: Timing) -> None:
-        """Set the timing model that holds from now on."""
-        self.timing: Any = timing  # the class of a port knows which one it is
+    def connect(self, timing: Timing, transmit: Transmit) -> None:
+        """Set the timing model, and the function that takes a message to another port."""
+        self.timing = timing
         self.latency = timing.latency
+        self.transmit = transmit
 
     def connect_medium(self) -> None:
         """Connect the device's medium to this port."""
@@ -146,16 +132,14 @@ class Port:
                     fields, plain = copy_message_fields(message), False
                     break
         else:
-            simulation.check_message(message)
-            simulation.check_sender(self.index, message)
-            fields, plain = copy_message_fields(message), False
+            fields, plain = simulation.checked_copy(self.index, message), False
         simulation.sent = serial = simulation.sent + 1
         destination = fields.get("_destination")
         now = self.scheduler.now
         arrives = now + self.latency()
         envelope = (arrives, serial, self.index, destination, cls, fields, plain, now)
         try:
-            target = self.ports.get(destination)
+            target = self.reachable.get(destination)
         except TypeError:  # not even something that could be an index
             target = None
         if target is None:
@@ -163,42 +147,41 @@ class Port:
         event = ("send", now, self.index, envelope)
         for hear in self.send_listeners:
             hear(event)
-        target.enqueue(envelope)
+        self.transmit(target, envelope)
         if serial >= simulation.most_messages:
             simulation.stop_at_message_limit()
 
-    def enqueue(self, envelope: RawEnvelope) -> None:
-        """Accept a message that is on its way to this device."""
-        raise NotImplementedError
-
     def receive(self) -> MessageStub | None:
         """Return a message that has arrived at this device, or None."""
-        raise NotImplementedError
+        if self.ident() != self.thread:
+            self.simulation.check_thread()
+        envelope = self.timing.take(self)
+        return None if envelope is None else self.deliver(envelope)
 
     def receive_from(self, sources: Collection[int]) -> MessageStub | None:
         """Return the first message that one of these devices has sent; all others stay."""
-        if self.ident() != self.thread:
-            self.simulation.check_thread()
-        now = self.scheduler.now
-        found = [one for one in self.inbox if one[2] in sources and one[0] <= now]
-        if not found:
-            self.note_empty_inbox()
-            return None
-        self.last = envelope = min(found, key=itemgetter(0, 1))
-        self.inbox.remove(envelope)
-        heapify(self.inbox)
-        event = ("receive", now, self.index, envelope)
+        self.simulation.check_thread()
+        envelope = self.timing.take_from(self, sources)
+        return None if envelope is None else self.deliver(envelope)
+
+    def deliver(self, envelope: RawEnvelope) -> MessageStub:
+        """Report that the device receives a message, and return its own copy."""
+        self.last = envelope
+        event = ("receive", self.scheduler.now, self.index, envelope)
         for hear in self.receive_listeners:
             hear(event)
+        if envelope[6]:  # what `open_envelope` does, without the call: most messages are plain
+            message: MessageStub = new(envelope[4])
+            message.__dict__ = envelope[5].copy()
+            return message
         return open_envelope(envelope)
-
-    def note_empty_inbox(self) -> None:
-        """React to a device that has found its inbox empty: each timing model overrides this."""
-        raise NotImplementedError
 
     def wait_for_next_round(self) -> None:
         """Suspend the running task of this device until its next round."""
-        raise NotImplementedError
+        task = self.main
+        if task is None or self.scheduler.current is not task or self.ident() != self.thread:
+            task = self.own_task()
+        self.timing.wait(self, task)
 
     def connect_medium_to(self, emulator: EmulatorStub) -> None:
         """Connect the device's medium to another emulator."""
@@ -219,6 +202,63 @@ class Port:
         return task
 
 
+class ControlledPort(Port):
+    """Port at which a run intervenes: it makes single steps, pauses the device or lets it lie."""
+
+    __slots__ = ("liar", "pauses")
+
+    def __init__(self, index: int, medium: Medium, simulation: Simulation) -> None:
+        super().__init__(index, medium, simulation)
+        injector = simulation.fault_injector
+        self.liar = None if injector is None else injector.liars.get(index)
+        self.pauses = injector if injector is not None and injector.pauses(index) else None
+
+    def work(self) -> None:
+        """Run the device, after its pause."""
+        if self.pauses is not None:
+            self.pauses.wait_out_pause(self)
+        super().work()
+
+    def send(self, message: MessageStub) -> None:
+        """Send a message, or those that a byzantine device makes of it; each is a step."""
+        simulation = self.simulation
+        messages: Iterable[MessageStub] = (message,)
+        if self.liar is not None:
+            simulation.check_thread()
+            simulation.check_message(message)
+            own = (0, 0, 0, None, type(message), copy_message_fields(message), False, 0)
+            messages = self.liar.sends(open_envelope(own))
+        for one in messages:
+            if self.pauses is not None and not simulation.in_rounds:
+                self.pauses.wait_out_pause(self)
+            self.timing.before_send(self)
+            super().send(one)
+            simulation.stepped(None)
+
+    def receive(self) -> MessageStub | None:
+        """Return a message, or None if there is none or a person has picked another one."""
+        simulation = self.simulation
+        if self.pauses is not None and not simulation.in_rounds:
+            self.pauses.wait_out_pause(self)
+        if simulation.picked and simulation.holds_back(self):
+            self.timing.found_nothing(self)
+            return None
+        return super().receive()
+
+    def deliver(self, envelope: RawEnvelope) -> MessageStub:
+        """Return the device's copy of a message; receiving it is a step."""
+        message = super().deliver(envelope)
+        self.simulation.stepped(self)
+        return message
+
+    def wait_for_next_round(self) -> None:
+        """Wait for the next round; a slow device waits for several, a paused one longer."""
+        if self.pauses is None:
+            super().wait_for_next_round()
+        else:
+            self.pauses.wait_slowly(self)
+
+
 class StoppedDeviceStub(EmulatorStub):
     """Emulator of a stopped device: every call ends the task that makes it.
 
@@ -229,60 +269,14 @@ class StoppedDeviceStub(EmulatorStub):
         self._simulation = simulation
         self._calls = 0
 
-    def _end(self) -> Any:
+    def _end(self, *arguments: Any, **named: Any) -> Any:
         self._calls += 1
         if self._calls <= _MOST_CALLS_OF_DEAD:
             raise Killed
         return self._simulation.scheduler.suspend()
 
-    def queue(self, index: int, message: MessageStub) -> None:
-        """End the calling task."""
-        self._end()
-
-    def dequeue(self, index: int) -> MessageStub | None:
-        """End the calling task."""
-        self._end()
-        return None
-
-    def dequeue_from(self, index: int, sources: Collection[int]) -> MessageStub | None:
-        """End the calling task."""
-        self._end()
-        return None
-
-    def await_from(self, index: int, sources: Collection[int]) -> MessageStub | None:
-        """End the calling task."""
-        self._end()
-        return None
-
-    def done(self, index: int) -> None:
-        """End the calling task."""
-        self._end()
-
-    def await_message(self, index: int, timeout: float | None) -> MessageStub | None:
-        """End the calling task."""
-        self._end()
-        return None
-
-    def set_timer(self, index: int, delay: float, callback: Callable[[], Any]) -> None:
-        """End the calling task."""
-        self._end()
-
-    def log(self, index: int, text: str, name: str = "") -> None:
-        """End the calling task."""
-        self._end()
-
-    def note(self, index: int, kind: str, subject: Any) -> None:
-        """End the calling task."""
-        self._end()
-
-    def draw(self, count: int) -> int:
-        """End the calling task."""
-        self._end()
-        return 0
-
-    def enter(self, index: int) -> None:
-        """End the calling task."""
-        self._end()
+    queue = dequeue = dequeue_from = await_message = await_from = done = _end
+    set_timer = log = note = draw = enter = _end
 
     def leave(self, index: int) -> None:
         """Do nothing: a stopped device is in no critical section."""
@@ -299,82 +293,3 @@ class StoppedDeviceStub(EmulatorStub):
     def ids(self) -> list[int]:
         """The indices of all devices."""
         return self._simulation.ids
-
-
-def port_type(usual: type[Port], lies: bool, slow: bool) -> type[Port]:
-    """Return the class for a device's port: a subclass for byzantine and for paused devices."""
-    habits = (*((ByzantinePort,) if lies else ()), *((PausedPort,) if slow else ()))
-    if not habits:
-        return usual
-    return type(usual.__name__, (*habits, usual), {"__slots__": ()})
-
-
-class ByzantinePort(Port):
-    """Port of a byzantine device, which sends other messages than its program says."""
-
-    __slots__ = ()
-
-    def send(self, message: MessageStub) -> None:
-        """Send the false messages that a byzantine device makes of a message, if any."""
-        simulation = self.simulation
-        simulation.check_thread()
-        simulation.check_message(message)
-        private = open_envelope(
-            (0, 0, 0, None, type(message), copy_message_fields(message), False, 0)
-        )
-        assert simulation.fault_injector is not None
-        for said in simulation.fault_injector.liars[self.index].sends(private):
-            super().send(said)
-
-
-class PausedPort(Port):
-    """Port of a device that is paused or slow for some time."""
-
-    __slots__ = ()
-
-    def work(self) -> None:
-        """Run the device after its pause."""
-        self._stand_still()
-        super().work()
-
-    def send(self, message: MessageStub) -> None:
-        """Send a message, after the pause of the device."""
-        self._stand_still_in_time()
-        super().send(message)
-
-    def receive(self) -> MessageStub | None:
-        """Return a message that has arrived, or None, after the pause of the device."""
-        self._stand_still_in_time()
-        return super().receive()
-
-    def wait_for_next_round(self) -> None:
-        """Wait for the next round; a slow device waits for several, a paused one longer."""
-        simulation, scheduler = self.simulation, self.scheduler
-        factor = self._hazards.slow.get(self.index, 1.0)
-        began = scheduler.now
-        super().wait_for_next_round()
-        if simulation.in_rounds:
-            for _ in range(round(factor) - 1):
-                super().wait_for_next_round()
-        else:
-            scheduler.pause(round((scheduler.now - began) * (factor - 1)))
-        self._stand_still()
-
-    @property
-    def _hazards(self) -> FaultInjector:
-        assert self.simulation.fault_injector is not None
-        return self.simulation.fault_injector
-
-    def _stand_still(self) -> None:
-        frozen: Any = self._hazards.frozen
-        while self.simulation.in_rounds and self.index in frozen:
-            super().wait_for_next_round()
-        self._stand_still_in_time()
-
-    def _stand_still_in_time(self) -> None:
-        scheduler = self.scheduler
-        task = scheduler.task()
-        if self.simulation.in_rounds or task is None or task.owner is not self:
-            return
-        while self._hazards.frozen.get(self.index, 0) > scheduler.now:
-            scheduler.pause(self._hazards.frozen[self.index] - scheduler.now)

@@ -18,7 +18,7 @@ from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.MessageStub import MessageStub
 from emulators.simulation.port import Port
 from emulators.simulation.timing import Timing
-from emulators.trace.events import RawEnvelope, new, open_envelope
+from emulators.trace.events import RawEnvelope
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -31,88 +31,6 @@ _LONGEST_ROUND = ticks(600)
 """Ticks of virtual time after which a round that is held up never ends."""
 
 
-class RoundPort(Port):
-    """Port of a synchronous network: messages arrive in the next round."""
-
-    __slots__ = ()
-
-    def enqueue(self, envelope: RawEnvelope) -> None:
-        """Accept a message, which arrives when the next round begins."""
-        if not self.arriving:
-            self.timing.ports_with_mail.append(self)
-        self.arriving.append(envelope)
-
-    def receive(self) -> MessageStub | None:
-        """Return one of the messages that arrived before this round, or None."""
-        if self.ident() != self.thread:
-            self.simulation.check_thread()
-        inbox = self.inbox
-        if not inbox:
-            self.note_empty_inbox()
-            return None
-        self.last = envelope = inbox.pop() if len(inbox) == 1 else self._picked(inbox)
-        event = ("receive", self.scheduler.now, self.index, envelope)
-        for hear in self.receive_listeners:
-            hear(event)
-        if envelope[6]:  # what `opened` does, without the call: most messages are plain
-            message: MessageStub = new(envelope[4])
-            message.__dict__ = envelope[5].copy()
-            return message
-        return open_envelope(envelope)
-
-    def note_empty_inbox(self) -> None:
-        """Count how often the device finds its inbox empty; raise an error for an endless loop."""
-        self.polls += 1
-        if self.polls > MOST_POLLS:
-            self._refuse_polling()
-
-    def _picked(self, inbox: list[RawEnvelope]) -> RawEnvelope:
-        """Remove a random message from the inbox and return it; a FIFO channel keeps the order."""
-        number = self.scheduler.choices.below(len(inbox))
-        sender = inbox[number][2]
-        fifo = self.simulation.fifo
-        if fifo and (fifo is True or self._keeps_order(sender)):
-            number = min(
-                (place for place, other in enumerate(inbox) if other[2] == sender),
-                key=lambda place: inbox[place][1],
-            )
-        envelope = inbox[number]
-        last = inbox.pop()
-        if number < len(inbox):
-            inbox[number] = last
-        return envelope
-
-    def _keeps_order(self, sender: int) -> bool:
-        """Whether the channel from a sender is FIFO."""
-        fault_injector = self.simulation.fault_injector
-        return fault_injector is not None and fault_injector.keeps_order(sender, self.index)
-
-    def _refuse_polling(self) -> None:
-        error = PollingError(
-            f"it asked for a message {MOST_POLLS} times in round "
-            f"{self.simulation.number_of_rounds} without calling wait_for_next_round()",
-            "in a synchronous network nothing new arrives within a round: "
-            "call self.medium.wait_for_next_round() in the loop",
-        )
-        if self.polls > 2 * MOST_POLLS and self.scheduler.task() is not None:
-            # The exception is swallowed in the loop: report it from here, and do not come back.
-            self.simulation.refuse(self, error)
-        raise error
-
-    def wait_for_next_round(self) -> None:
-        """Suspend the device until all devices have finished this round."""
-        scheduler = self.scheduler
-        main = self.main
-        self.polls = 0
-        if main is None or scheduler.current is not main or self.ident() != self.thread:
-            self.timing.waiting_threads.append(self.own_task())
-        else:
-            timing = self.timing
-            timing.devices_still_working -= 1
-            timing.waiting_tasks.append(main)
-        scheduler.yield_until_ready()
-
-
 _by_number = attrgetter("number")
 
 
@@ -120,7 +38,6 @@ class RoundTiming(Timing):
     """Timing of a synchronous network, whose rounds last 0.1 virtual seconds."""
 
     in_rounds = True
-    port_type: type[Port] = RoundPort
 
     def __init__(self, simulation: Simulation) -> None:
         super().__init__(simulation)
@@ -141,6 +58,68 @@ class RoundTiming(Timing):
         if now < end:  # asked for at every message: max() takes longer
             return end - now
         return 0
+
+    def put(self, port: Port, envelope: RawEnvelope) -> None:
+        """Accept a message, which arrives when the next round begins."""
+        if not port.arriving:
+            self.ports_with_mail.append(port)
+        port.arriving.append(envelope)
+
+    def take(self, port: Port) -> RawEnvelope | None:
+        """Remove and return one of the messages that arrived before this round, or None."""
+        inbox = port.inbox
+        if inbox:
+            return inbox.pop() if len(inbox) == 1 else self._take_any(port)
+        if port.polls:
+            self.found_nothing(port)
+        else:  # the usual case, without a call
+            port.polls = 1
+        return None
+
+    def _take_any(self, port: Port) -> RawEnvelope:
+        """Remove and return the message that a person has picked, or else a random one.
+
+        A FIFO channel keeps its order.
+        """
+        inbox, simulation = port.inbox, self.simulation
+        for number, envelope in enumerate(inbox if simulation.picked else ()):
+            if envelope[1] == simulation.picked:
+                return inbox.pop(number)
+        number = self.scheduler.choices.below(len(inbox))
+        sender = inbox[number][2]
+        if simulation.fifo and simulation.keeps_order(sender, port.index):
+            number = min(
+                (place for place, other in enumerate(inbox) if other[2] == sender),
+                key=lambda place: inbox[place][1],
+            )
+        inbox[number], inbox[-1] = inbox[-1], inbox[number]
+        return inbox.pop()
+
+    def found_nothing(self, port: Port) -> None:
+        """Count how often a device finds its inbox empty; raise an error for an endless loop."""
+        port.polls += not self.simulation.picked
+        if port.polls <= MOST_POLLS:
+            return
+        error = PollingError(
+            f"it asked for a message {MOST_POLLS} times in round "
+            f"{self.simulation.number_of_rounds} without calling wait_for_next_round()",
+            "in a synchronous network nothing new arrives within a round: "
+            "call self.medium.wait_for_next_round() in the loop",
+        )
+        if port.polls > 2 * MOST_POLLS and self.scheduler.task() is not None:
+            # The exception is swallowed in the loop: report it from here, and do not come back.
+            self.simulation.refuse(port, error)
+        raise error
+
+    def wait(self, port: Port, task: Task) -> None:
+        """Suspend the running task until all devices have finished this round."""
+        port.polls = 0
+        if task is port.main:
+            self.devices_still_working -= 1
+            self.waiting_tasks.append(task)
+        else:
+            self.waiting_threads.append(task)
+        self.scheduler.yield_until_ready()
 
     # -- rounds
 

@@ -47,7 +47,7 @@ from emulators.simulation import watchdog
 from emulators.simulation.deadlock import QUIET, DeadlockDetector, OpenRequests, explain_standstill
 from emulators.simulation.fault_injector import DeviceLifecycle, FaultInjector
 from emulators.simulation.faulty_channel import Unreached
-from emulators.simulation.port import Port, StoppedDeviceStub
+from emulators.simulation.port import ControlledPort, Port, StoppedDeviceStub
 from emulators.simulation.timing import Timing
 from emulators.simulation.watchdog import rare_garbage_collection
 from emulators.stdlib.patch_imported_files import PatchedNames, StandIns
@@ -60,6 +60,7 @@ from emulators.trace.events import (
     RawEvent,
     add_observer,
     copied_envelope,
+    copy_message_fields,
     has_slots,
     lost_envelope,
     open_envelope,
@@ -91,6 +92,16 @@ class Judge(Protocol):
 
     def end(self, run: Simulation) -> None:
         """Check what can only be decided when the run is over."""
+
+
+class Serializer(Protocol):
+    """Interface that carries messages as bytes, between devices that share no memory."""
+
+    def pack(self, index: int, message: MessageStub) -> dict[str, Any]:
+        """Convert a message of a device to bytes; return its fields for the observers."""
+
+    def transmit(self, target: Port, envelope: RawEnvelope) -> None:
+        """Send the message that was packed last."""
 
 
 class ActiveRun:
@@ -133,8 +144,8 @@ class Simulation(EmulatorStub):
 
     name = ""
     in_steps = False
-    port_type: type[Port] | None = None
-    """The class of all ports, where it is not that of the timing model."""
+    picked = 0
+    """Number of the message that a person wants to be received next; 0 for none."""
 
     def __init__(
         self,
@@ -187,7 +198,7 @@ class Simulation(EmulatorStub):
         self._active_run: ActiveRun | None = None
         self._within = within
         self._ids = list(range(number_of_devices))
-        self._inside: int | None = None
+        self.inside: set[int] = set()  # the critical section
         self._lasting: Port | None = None
         self.sent = 0
         self.most_messages = self.limits.messages or sys.maxsize
@@ -203,6 +214,10 @@ class Simulation(EmulatorStub):
         self.scheduler.on_task_end = self._task_ended
         self.lifecycle = DeviceLifecycle(self, number_of_devices)
         self.fault_injector = FaultInjector(self, network, number_of_devices) if network else None
+        self.graph: Graph | None = self.fault_injector.graph if self.fault_injector else None
+        self.serializer: Serializer | None = None
+        self.grace = GRACE
+        self.ports: dict[Any, Port] = {}
         self.timing = timing(self)
         self._shared_variables = SharedVariables(kind)
         with self.active_run(), rare_garbage_collection():
@@ -255,11 +270,17 @@ class Simulation(EmulatorStub):
 
     def _build(self, number_of_devices: int) -> None:
         style = CallMedium if factory_uses_calls(self._kind) else Medium
-        self.ports: dict[Any, Port] = {}
+        ports, injector = self.ports, self.fault_injector
         for index in self._ids:
-            self.ports[index] = self._port_type(index)(index, style(index, self), self)
-        if self.fault_injector is not None:
-            self.fault_injector.wire()
+            faulty = injector is not None and (index in injector.liars or injector.pauses(index))
+            is_controlled = faulty or self.in_steps or self.timing.controls_devices
+            kind = ControlledPort if is_controlled else Port
+            ports[index] = kind(index, style(index, self), self)
+            ports[index].ended = not self.timing.is_local(index)
+        if self.graph is not None:
+            for index, port in ports.items():
+                port.reachable = {one: ports[one] for one in (index, *self.neighbors(index))}
+        self.connect_ports()
         with self.watchdog:
             for port in self.unfinished():
                 port.device = self._built(port, number_of_devices)
@@ -272,9 +293,13 @@ class Simulation(EmulatorStub):
             if not port.ended:
                 port.main = self.scheduler.spawn(port.work, f"device {port.index}", port)
 
-    def _port_type(self, index: int) -> type[Port]:
-        usual, injector = self.port_type or self.timing.port_type, self.fault_injector
-        return usual if injector is None else injector.port_type(index, usual)
+    def connect_ports(self) -> None:
+        """Lay the path of messages: the serializer and the channels, if any, then the timing."""
+        injector = self.fault_injector
+        self.transmit = self.timing.put if injector is None else injector.transmit
+        first = self.transmit if self.serializer is None else self.serializer.transmit
+        for port in self.ports.values():
+            port.connect(self.timing, first)
 
     def build_again(self, port: Port) -> None:
         """Construct a new device in place of one that has crashed."""
@@ -340,10 +365,11 @@ class Simulation(EmulatorStub):
             return list(graph.neighbors[index])
         return [other for other in self._ids if other != index]
 
-    @property
-    def graph(self) -> Graph | None:
-        """The channels between devices, with positions to draw; None if all are neighbors."""
-        return None if self.fault_injector is None else self.fault_injector.graph
+    def keeps_order(self, source: int, destination: int) -> bool:
+        """Return whether a channel is FIFO."""
+        if self.fifo is True or self.fault_injector is None:
+            return bool(self.fifo)
+        return self.fault_injector.behavior(source, destination).fifo
 
     # -- running
 
@@ -390,7 +416,7 @@ class Simulation(EmulatorStub):
         Devices that count rounds could still act: after `QUIET` ticks nobody expects it.
         """
         asked, at_limit = self.open_requests, self.scheduler.stopped in ("rounds", "time")
-        if asked is None or not at_limit or self.failures or self.todos or self._inside is not None:
+        if asked is None or not at_limit or self.failures or self.todos or self.inside:
             return False
         is_quiet = self.scheduler.now - asked.last >= QUIET and not self.in_transit()
         return is_quiet and asked.is_waiting and self.may_stop()
@@ -451,14 +477,14 @@ class Simulation(EmulatorStub):
     def stop_when_all_ended(self) -> None:
         """Stop the run if all devices have ended."""
         if self.all_ended():
-            self.scheduler.stop("ended")
+            self.timing.all_ended()
 
     def all_ended(self) -> bool:
         """Whether `run` of every device has returned or failed.
 
         The last device that has not is remembered: who ends in order does not look at all others.
         """
-        if self.fault_injector is not None and self.fault_injector.returning:
+        if self.lifecycle.returning:
             return False
         if self._lasting is None or self._lasting.ended:
             left = (port for port in reversed(self.ports.values()) if not port.ended)
@@ -473,6 +499,13 @@ class Simulation(EmulatorStub):
     def leave_round(self, port: Port) -> None:
         """Let the others go on without a device that crashes."""
         self.timing.leave_round(port)
+
+    def stepped(self, receiver: Port | None) -> None:
+        """Count a message that was sent, or that `receiver` has received, in a run in steps."""
+
+    def holds_back(self, port: Port) -> bool:
+        """Return whether a device has to wait until another one has the picked message."""
+        return False
 
     def in_transit(self) -> list[RawEnvelope]:
         """Return the messages that were sent and are neither received nor lost."""
@@ -527,7 +560,7 @@ class Simulation(EmulatorStub):
         """
         self.failures.append(failure)
         if failure.fatal:
-            self.scheduler.deadline = min(self.scheduler.deadline, self.scheduler.now + GRACE)
+            self.scheduler.deadline = min(self.scheduler.deadline, self.scheduler.now + self.grace)
         self.emit("fail", failure.device, failure)
 
     def place(self, port: Port) -> SourceLocation | None:
@@ -538,7 +571,7 @@ class Simulation(EmulatorStub):
     def expects_message(self) -> bool:
         """Return whether a message is on its way, or a device or the network plans something."""
         network, now = self.fault_injector, self.scheduler.now
-        if network is not None and (network.returning or network.rounds_to_come or network.held()):
+        if self.lifecycle.returning or (network and (network.rounds_to_come or network.held())):
             return True
         ports = self.ports.values()
         return any(port.arriving or any(one[0] > now for one in port.inbox) for port in ports)
@@ -560,7 +593,7 @@ class Simulation(EmulatorStub):
         self.standstill = True
         wants = any(getattr(port.device, "_has_work", False) for port in self.unfinished())
         wrong = wants or self.must_end or not self.sent
-        if wrong and not self.todos and self._inside is None and self.may_stop():
+        if wrong and not self.todos and not self.inside and self.may_stop():
             self._report_deadlock()
             self.scheduler.stop("deadlock")
         return self.deadlocked
@@ -652,7 +685,7 @@ class Simulation(EmulatorStub):
     def progress(self) -> int:
         """Return a number that grows whenever a device uses its medium or the clock."""
         messages = min(self.sent, self.most_messages) + self.statistics.received
-        return int(self.scheduler.steps + messages + self.scheduler.now)
+        return self.scheduler.progress() + messages
 
     def check_thread(self) -> None:
         """Raise an error if a thread outside the simulation uses a medium."""
@@ -662,6 +695,14 @@ class Simulation(EmulatorStub):
                 "start threads with the module threading inside the exercise file: "
                 "there they are part of the run",
             )
+
+    def checked_copy(self, index: int, message: MessageStub) -> dict[str, Any]:
+        """Check a message whose class is not among `known_types`; return a copy of its fields."""
+        self.check_message(message)
+        if self.serializer is not None:
+            return self.serializer.pack(index, message)
+        self.check_sender(index, message)
+        return copy_message_fields(message)
 
     def check_message(self, message: object) -> None:
         """Raise an error if a device sends an object that is no message."""
@@ -678,7 +719,7 @@ class Simulation(EmulatorStub):
                     "send an object of a class that extends MessageStub",
                 )
             raise StudentError(f"{name} must extend MessageStub", f"class {name}(MessageStub):")
-        if not has_slots(type(message)):
+        if not has_slots(type(message)) and self.serializer is None:
             self.known_types.add(type(message))
 
     def check_sender(self, index: int, message: MessageStub) -> None:
@@ -772,7 +813,7 @@ class Simulation(EmulatorStub):
         """Return a random integer from 0 to `count` - 1."""
         self.check_thread()
         self.scheduler.inputs += 1
-        return self.scheduler.choices.below(count)
+        return self.timing.draw(count)
 
     def ask(self, index: int) -> None:
         """Record that a device wants to enter the critical section."""
@@ -784,22 +825,17 @@ class Simulation(EmulatorStub):
     def enter(self, index: int) -> None:
         """Record that a device enters the critical section; raise an error if another is inside."""
         self.check_thread()
-        other = self._inside
+        other = min(self.inside - {index}, default=None)
         self.emit("enter", index)
-        if other is not None and other != index:
+        if other is not None and self.serializer is None:  # no process knows of the others
             raise MutualExclusionViolated(
                 f"devices {other} and {index} are in the critical section at the same time",
                 f"see what allowed device {index} to enter before device {other} had left",
             )
-        self._inside = index
-
-    def leave_critical_section(self, index: int) -> None:
-        """Free the critical section if the device that crashes is inside."""
-        if self._inside == index:
-            self._inside = None
+        self.inside.add(index)
 
     def leave(self, index: int) -> None:
         """Record that a device leaves the critical section."""
-        if self._inside == index and not self.closed:
-            self._inside = None
+        if index in self.inside and not self.closed:
+            self.inside.remove(index)
             self.emit("leave", index)

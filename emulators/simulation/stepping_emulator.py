@@ -6,7 +6,7 @@ synchronous run goes on as an asynchronous one, and back.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from heapq import heapify
 from typing import Any
@@ -17,10 +17,10 @@ from emulators.kernel.time_units import ROUND, ticks
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.network.scenario import Network
-from emulators.simulation.event_timing import LATENCY, EventPort, EventTiming
+from emulators.simulation.event_timing import LATENCY, EventTiming
 from emulators.simulation.fault_injector import FaultInjector
 from emulators.simulation.port import Port
-from emulators.simulation.round_timing import RoundPort, RoundTiming
+from emulators.simulation.round_timing import RoundTiming
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.timing import Timing
 from emulators.trace.events import Envelope, RawEnvelope
@@ -55,78 +55,16 @@ class PendingMessage:
         return self.envelope.serial
 
 
-class SteppingPort(RoundPort, EventPort):
-    """Port of a device in single steps: the run stops at every message sent or received.
-
-    In between, it does what the port of the present timing model does.
-    """
-
-    __slots__ = ()
-    simulation: SteppingEmulator
-
-    @property
-    def _model(self) -> type[RoundPort | EventPort]:
-        return RoundPort if self.timing.in_rounds else EventPort
-
-    def enqueue(self, envelope: RawEnvelope) -> None:
-        """Accept a message that is on its way to this device."""
-        self._model.enqueue(self, envelope)
-
-    def wait_for_next_round(self) -> None:
-        """Wait for the next round, as the present timing model defines it."""
-        self._model.wait_for_next_round(self)
-
-    def send(self, message: MessageStub) -> None:
-        """Send a message of this device; this counts as a step."""
-        super().send(message)
-        self.simulation.stepped()
-
-    def receive(self) -> MessageStub | None:
-        """Return a message that has arrived, or None; receiving one counts as a step."""
-        simulation = self.simulation
-        if simulation.picked:
-            simulation.give_way(self)
-            if simulation.holds_back(self):
-                self.note_empty_inbox()
-                return None
-        message = self._model.receive(self)
-        if message is not None:
-            simulation.received(self)
-            simulation.stepped()
-        return message
-
-    def receive_from(self, sources: Collection[int]) -> MessageStub | None:
-        """Return a message from one of these devices, or None; receiving one counts as a step."""
-        message = super().receive_from(sources)
-        if message is not None:
-            self.simulation.received(self)
-            self.simulation.stepped()
-        return message
-
-    def note_empty_inbox(self) -> None:
-        """React to an empty inbox as the timing model does, unless the user chose a message."""
-        if not (self.simulation.synchronous and self.simulation.picked):
-            self._model.note_empty_inbox(self)
-
-    def _picked(self, inbox: list[RawEnvelope]) -> RawEnvelope:
-        """Return the message that the user chose to be received next, or else a random one."""
-        for number, envelope in enumerate(inbox):
-            if envelope[1] == self.simulation.picked:
-                return inbox.pop(number)
-        return super()._picked(inbox)
-
-
 class SteppingEmulator(Simulation):
     """Runs devices step by step: each message sent or received is a step.
 
     `actions` are done when their steps come. `run` goes to the end, or `steps` steps far;
     `advance` goes to a step. `synchronous` chooses the timing at the beginning; `timing` makes the
-    asynchronous one. `picked` is the number of a message that comes before all others, 0 for none.
+    asynchronous one.
     """
 
     name = "stepping"
     in_steps = True
-    port_type = SteppingPort
 
     def __init__(
         self,
@@ -151,7 +89,6 @@ class SteppingEmulator(Simulation):
         self._held_until = 0
         self._planned = sorted(actions, key=lambda action: action.step)
         self._started = False
-        self.picked = 0
 
         def at_first(run: Simulation) -> Timing:
             self._events = EventTiming(run, latency) if timing is None else timing(run)
@@ -169,8 +106,10 @@ class SteppingEmulator(Simulation):
 
     # -- going on
 
-    def stepped(self) -> None:
+    def stepped(self, receiver: Port | None) -> None:
         """Count a step, and stop the run if this was the last step requested."""
+        if self.picked and receiver is self._picked_for:
+            self._unpick(self.picked)
         self.steps += 1
         if self.steps >= self.target or (self.stop_condition is not None and self.stop_condition()):
             self.scheduler.interrupt()
@@ -270,11 +209,20 @@ class SteppingEmulator(Simulation):
         """
         if kind not in ACTIONS:
             raise UsageError(f"there is no action {kind!r}; there are {', '.join(ACTIONS)}")
+        if self.timing.is_scheduled and kind == "swap":
+            raise UsageError("a run that a search has found has no clock, and cannot get rounds")
+        if self.timing.is_scheduled and kind == "pick":
+            kind = "deliver"
         with self.active_run():
             self.scheduler.attach_to_current_greenlet()
             self._start()
-            getattr(self, f"_do_{kind}")(subject)
+            self.carry_out(kind, subject)
+            self._events.person_acted(self.steps)
         return Action(self.steps, kind, subject)
+
+    def carry_out(self, kind: str, subject: int) -> None:
+        """Carry out one of `ACTIONS`, whether a person or a schedule has decided it."""
+        getattr(self, f"_do_{kind}")(subject)
 
     def forget_plans(self) -> None:
         """Cancel the recorded actions that were still to come."""
@@ -283,7 +231,8 @@ class SteppingEmulator(Simulation):
     def _act_as_planned(self) -> None:
         while self._planned and self._planned[0].step <= self.steps:
             action = self._planned.pop(0)
-            getattr(self, f"_do_{action.kind}")(action.subject)
+            self.carry_out(action.kind, action.subject)
+            self._events.person_acted(self.steps)
 
     def _do_pick(self, serial: int) -> None:
         """Choose the message that is received next."""
@@ -301,6 +250,21 @@ class SteppingEmulator(Simulation):
             self._put_first(port)
             self._hurry(port)
         self._bring_forward(port)
+        if self.timing.is_scheduled:  # only in recordings of earlier releases: the schedule goes on
+            self._unpick(serial)
+
+    def _do_deliver(self, serial: int) -> None:
+        """Choose the message that is received next, where a schedule decides."""
+        port, place, number = self._find(serial)
+        self.emit("pick", port.index, place[number])
+        self.picked, self._picked_for = serial, port
+        self._held_until = self.scheduler.now + _LONGEST_HELD
+
+    def preferred(self) -> Port | None:
+        """Return the port of the picked message, unless its device has not asked for long."""
+        if self.scheduler.now > self._held_until:
+            self._unpick(self.picked)
+        return self._picked_for
 
     def _put_first(self, port: Port) -> None:
         """Let the picked message be the one that has arrived before all others."""
@@ -326,13 +290,6 @@ class SteppingEmulator(Simulation):
                 queue.remove(main)  # type: ignore[arg-type]
                 queue.insert(0, main)  # type: ignore[arg-type]
 
-    def give_way(self, port: Port) -> None:
-        """Let the device that shall receive the chosen message run before this one, in a round."""
-        task = self.scheduler.task()
-        while task is not None and self.synchronous and self._comes_first(port):
-            self.scheduler.ready.append(task)
-            self.scheduler.suspend()
-
     def _comes_first(self, port: Port) -> bool:
         """Whether another device is ready to receive the message that the user chose."""
         chosen = self._picked_for
@@ -350,6 +307,12 @@ class SteppingEmulator(Simulation):
 
         A device that does not ask for its message for long does not stop the others for ever.
         """
+        if self.timing.is_scheduled:
+            return False
+        task = self.scheduler.task()
+        while task is not None and self.synchronous and self._comes_first(port):
+            self.scheduler.ready.append(task)
+            self.scheduler.suspend()
         chosen = self._picked_for
         if chosen is None or (chosen is port and self._has_picked(port)):
             return False
@@ -358,11 +321,6 @@ class SteppingEmulator(Simulation):
             self._unpick(self.picked)
             return False
         return True
-
-    def received(self, port: Port) -> None:
-        """Forget the chosen message after its device has received one."""
-        if port is self._picked_for:
-            self._unpick(self.picked)
 
     def _unpick(self, serial: int) -> None:
         if serial == self.picked:
@@ -386,10 +344,10 @@ class SteppingEmulator(Simulation):
         self._unpick(serial)
         self.emit("delay", envelope[3], envelope)
         if self.synchronous:
-            port.enqueue(envelope)
+            self.timing.put(port, envelope)
         else:
             latest = max((one.envelope.arrives for one in self.waiting()), default=0)
-            port.enqueue((max(latest, self.scheduler.now) + ROUND, *envelope[1:]))
+            self.timing.put(port, (max(latest, self.scheduler.now) + ROUND, *envelope[1:]))
 
     def _do_crash(self, index: int) -> None:
         port = self._port(index)
@@ -426,7 +384,7 @@ class SteppingEmulator(Simulation):
             raise UsageError(f"device {one} has no link to itself")
         if self.fault_injector is None:
             self.fault_injector = FaultInjector(self, Network(), len(self._ids))
-            self.fault_injector.wire()
+            self.connect_ports()
         self.fault_injector.switch_link(one, other)
 
     def _do_swap(self, subject: int = 0) -> None:
@@ -434,8 +392,7 @@ class SteppingEmulator(Simulation):
         self.emit("swap", None, "async" if self.synchronous else "sync")
         before = self.timing
         self.timing = self._events if self.synchronous else self._rounds
-        for port in self.ports.values():
-            port.use(self.timing)
+        self.connect_ports()
         before.hand_over()
         self.timing.take_over()
         if self._picked_for is not None and not self.synchronous:
@@ -445,6 +402,8 @@ class SteppingEmulator(Simulation):
 
     def await_message(self, index: int, timeout: float | None) -> MessageStub | None:
         """Wait until a message arrives; a picked one for another device comes first."""
+        if self.timing.is_scheduled:
+            return super().await_message(index, timeout)
         duration = None if timeout is None else self.timing.duration(timeout)
         end = None if duration is None else self.scheduler.now + duration
         port = self.ports[index]

@@ -7,8 +7,11 @@ decides, or the real clock. It can be exchanged while devices wait and messages 
 from __future__ import annotations
 
 from collections.abc import Callable, Collection
+from heapq import heapify
+from operator import itemgetter
 from typing import TYPE_CHECKING, Any
 
+from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
 from emulators.trace.events import RawEnvelope
@@ -21,12 +24,14 @@ if TYPE_CHECKING:
 class Timing:
     """Timing model of a simulation.
 
-    `latency` returns how many ticks the next message is on its way. What happens to single
-    messages is in the class of the ports, `port_type`, because that is the fast path.
+    `latency` returns how many ticks the next message is on its way.
     """
 
     in_rounds = False
-    port_type: type[Port]
+    controls_devices = False
+    """Whether `before_send` has to be called."""
+    is_scheduled = False
+    """Whether decisions of a schedule say what happens next, and no clock."""
     latency: Callable[[], int]
     short_timeouts = False
     """Whether a timeout is rounded down, and the inbox not looked into when it is over: so it was
@@ -35,6 +40,48 @@ class Timing:
     def __init__(self, simulation: Simulation) -> None:
         self.simulation = simulation
         self.scheduler = simulation.scheduler
+
+    # -- messages
+
+    def before_send(self, port: Port) -> None:
+        """Stop a device that is about to send, if it shall not get that far."""
+
+    def put(self, port: Port, envelope: RawEnvelope) -> None:
+        """Accept a message that is on its way to a port."""
+        raise NotImplementedError
+
+    def take(self, port: Port) -> RawEnvelope | None:
+        """Remove and return a message that a device can receive now, or None."""
+        raise NotImplementedError
+
+    def take_from(self, port: Port, sources: Collection[int]) -> RawEnvelope | None:
+        """Remove and return the first message that has arrived from one of `sources`, or None."""
+        now = self.scheduler.now
+        found = [one for one in port.inbox if one[2] in sources and one[0] <= now]
+        if not found:
+            self.found_nothing(port)
+            return None
+        envelope = min(found, key=itemgetter(0, 1))
+        port.inbox.remove(envelope)
+        heapify(port.inbox)
+        return envelope
+
+    def found_nothing(self, port: Port) -> None:
+        """Note that a device has asked for a message in vain, which it might do for ever."""
+
+    def withdraw(self, port: Port, arrived: bool = False) -> list[RawEnvelope]:
+        """Remove and return the messages in transit to a device; with `arrived` also its inbox."""
+        now = self.scheduler.now
+        taken = [one for one in port.inbox if arrived or one[0] > now] + port.arriving
+        port.inbox[:] = [] if arrived else [one for one in port.inbox if one[0] <= now]
+        port.arriving.clear()
+        return taken
+
+    # -- the run and its devices
+
+    def is_local(self, index: int) -> bool:
+        """Return whether a device runs in this process."""
+        return True
 
     def begin(self) -> None:
         """Prepare for the devices, which have been constructed and have not begun to run."""
@@ -50,19 +97,28 @@ class Timing:
     def device_ended(self, port: Port) -> None:
         """Note that `run` of a device has returned or failed."""
 
+    def all_ended(self) -> None:
+        """Stop the run, because all its devices have ended."""
+        self.scheduler.stop("ended")
+
+    def person_acted(self, step: int) -> None:
+        """Note that a person has changed the run, for example dropped a message."""
+
     def leave_round(self, port: Port) -> None:
         """Expect nothing more in this round from a device that crashes."""
 
     def join_round(self, port: Port) -> None:
         """Expect a device in this round that was restarted."""
 
-    def withdraw(self, port: Port, arrived: bool = False) -> list[RawEnvelope]:
-        """Remove and return the messages in transit to a device; with `arrived` also its inbox."""
-        now = self.scheduler.now
-        taken = [one for one in port.inbox if arrived or one[0] > now] + port.arriving
-        port.inbox[:] = [] if arrived else [one for one in port.inbox if one[0] <= now]
-        port.arriving.clear()
-        return taken
+    # -- what devices ask for
+
+    def wait(self, port: Port, task: Task) -> None:
+        """Suspend the running task of a device until its next round."""
+        raise NotImplementedError
+
+    def draw(self, count: int) -> int:
+        """Return a random integer below `count`, which says when a worker has work or how long."""
+        return self.scheduler.choices.below(count)
 
     def duration(self, timeout: float) -> int:
         """Return how many ticks a timeout lasts that a device has given, in rounds or seconds."""

@@ -14,14 +14,13 @@ from typing import Any, NamedTuple
 from emulators.Device import Device
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Scheduler, Task, Timer
-from emulators.kernel.time_units import ROUND, seconds
+from emulators.kernel.time_units import ROUND
 from emulators.MessageStub import MessageStub
-from emulators.network.scenario import is_fifo_channel, without_timing
+from emulators.network.scenario import without_timing
 from emulators.simulation.event_timing import EventTiming
 from emulators.simulation.port import Port
-from emulators.simulation.simulation import Simulation
-from emulators.simulation.stepping_emulator import SteppingEmulator, SteppingPort
-from emulators.trace.events import RawEnvelope, open_envelope
+from emulators.simulation.stepping_emulator import SteppingEmulator
+from emulators.trace.events import RawEnvelope
 
 OF_WORK, OF_LENGTH = 2, 4
 """Of how many alternatives a worker draws whether it has work, and how long its work takes."""
@@ -120,25 +119,16 @@ class UntimedScheduler(Scheduler):
     """Scheduler without time: each wait ends when a decision says so."""
 
     def __init__(self, choices: DecisionSource) -> None:
-        self.moment = 0
-        self.outside = 0
         self.at_once = False
         self.own: dict[Any, int] = {}
         self.questions: dict[Task, str] = {}
         self.alarms: list[tuple[int, int, Any, Timer]] = []
         super().__init__(choices)
 
-    @property
-    def now(self) -> int:
-        """The present time: that of the trace, or inside a device the sum of its own waits."""
+    def local_time(self) -> int:
+        """Return the time of the running device: the sum of its own waits."""
         task = self.current
-        if self.outside or not isinstance(task, Task):
-            return self.moment
-        return self.own.get(task.owner, 0)
-
-    @now.setter
-    def now(self, time: int) -> None:
-        self.moment = time
+        return self.own.get(task.owner, 0) if isinstance(task, Task) else self.now
 
     def spawn(self, function: Callable[[], Any], name: str, owner: Any = None) -> Task:
         """Return a new task that calls `function` when it is first chosen to run.
@@ -186,105 +176,28 @@ class UntimedScheduler(Scheduler):
         return timer
 
 
-class UntimedPort(SteppingPort):
-    """Port of a network without time: decisions say which message its device receives, and when."""
-
-    __slots__ = ("answer",)
-    simulation: UntimedEmulator
-    scheduler: UntimedScheduler
-
-    def send(self, message: MessageStub) -> None:
-        """Send a message of this device, which is a step; a decision may let it crash before."""
-        scheduler = self.scheduler
-        self.simulation.may_crash(self)
-        scheduler.outside += 1
-        try:
-            super().send(message)
-        finally:
-            scheduler.outside -= 1
-
-    def enqueue(self, envelope: RawEnvelope) -> None:
-        """Accept a message that is on its way to this device."""
-        self.inbox.append(envelope)
-
-    def receive(self) -> MessageStub | None:
-        """Receive a message or None; a decision says which."""
-        return self.listen("receive")
-
-    def receive_from(self, sources: Collection[int]) -> MessageStub | None:
-        """Receive a message from one of these devices, or None; a decision says which."""
-        return self.listen("receive", sources)
-
-    def listen(self, question: str, sources: Collection[int] | None = None) -> MessageStub | None:
-        """Suspend the device until a decision gives it a message or None; return that."""
-        self.answer = None
-        task, wanted = self.own_task(), self.simulation.wanted
-        if sources is not None:
-            wanted[task] = frozenset(sources)
-        self.scheduler.query(question)
-        wanted.pop(task, None)
-        envelope: RawEnvelope | None = self.answer
-        if envelope is None:
-            return None
-        self.last = envelope
-        self.scheduler.outside += 1
-        try:
-            event = ("receive", self.scheduler.now, self.index, envelope)
-            for hear in self.receive_listeners:
-                hear(event)
-            self.simulation.stepped()
-        finally:
-            self.scheduler.outside -= 1
-        return open_envelope(envelope)
-
-    def wait_for_next_round(self) -> None:
-        """Suspend the device until it is chosen to continue."""
-        self.own_task()
-        self.scheduler.pause(ROUND)
+def scheduled_emulator(*arguments: Any, plan: ScheduleOptions, **options: Any) -> SteppingEmulator:
+    """Return an emulator with a `ScheduleTiming`; it needs an `UntimedScheduler`."""
+    options |= {"synchronous": False, "network": without_timing(options.get("network"))}
+    return SteppingEmulator(*arguments, timing=lambda run: ScheduleTiming(run, plan), **options)
 
 
-class UntimedTiming(EventTiming):
-    """Timing in which a decision ends each wait. A device's clock is the sum of its own waits."""
-
-    def __init__(self, simulation: Simulation) -> None:
-        super().__init__(simulation)
-        self.latency = int
-
-    def await_message(self, port: Port, duration: int | None) -> MessageStub | None:
-        """Wait for a message; with a `duration`, a decision may return None instead."""
-        question = "listen" if duration is None else "listen for a time"
-        message: MessageStub | None = port.listen(question)  # type: ignore[attr-defined]
-        if message is None and duration is not None:
-            self.scheduler.pass_time(duration)  # type: ignore[attr-defined]
-        return message
-
-    def await_from(self, port: Port, sources: Collection[int]) -> MessageStub | None:
-        """Wait for a message from one of these devices."""
-        message: MessageStub | None = port.listen("listen", sources)  # type: ignore[attr-defined]
-        return message
-
-    def now(self) -> float:
-        """Return the local time of the running device in seconds."""
-        return seconds(self.scheduler.now)
-
-
-class UntimedEmulator(SteppingEmulator):
-    """Runs devices in any order, for the moves of its `plan`: a decision chooses each next action.
+class ScheduleTiming(EventTiming):
+    """Timing in which a decision chooses each next action, for the moves of a `plan`.
 
     `enabled` has the actions of which the present decision chooses one. `on_quiescent` is called
     with the devices each time when all of them wait, and at the end.
-
-    It needs an `UntimedScheduler`. There is no other timing model to swap to.
     """
 
-    name = "untimed"
-    port_type = UntimedPort
+    controls_devices = is_scheduled = True
+    simulation: SteppingEmulator
     scheduler: UntimedScheduler
 
-    def __init__(
-        self, *arguments: Any, plan: ScheduleOptions | None = None, **options: Any
-    ) -> None:
-        self.plan = plan = plan or ScheduleOptions()
+    def __init__(self, simulation: SteppingEmulator, plan: ScheduleOptions) -> None:
+        super().__init__(simulation)
+        self.latency = int  # 0
+        self.ports = simulation.ports
+        self.plan = plan
         self.moves = 0
         self.left = {"lose": plan.losses, "duplicate": plan.duplicates, "crash": plan.crashes}
         self.worked: dict[int, int] = {}
@@ -293,39 +206,70 @@ class UntimedEmulator(SteppingEmulator):
         self.decision_kind = ""
         self.enabled: list[EnabledAction] = []
         self.on_quiescent: Callable[[dict[int, Device]], object] = lambda devices: None
-        network = without_timing(options.pop("network", None))
-        options |= {"synchronous": False, "network": network, "timing": UntimedTiming}
-        super().__init__(*arguments, **options)
+        self._chosen: dict[Task, RawEnvelope] = {}
 
-    def emit(self, kind: str, device: int | None, subject: Any = None) -> None:
-        """Report an event that happens now to all observers."""
-        self.scheduler.outside += 1
-        try:
-            super().emit(kind, device, subject)
-        finally:
-            self.scheduler.outside -= 1
-
-    def _begin(self) -> None:
-        super()._begin()
+    def begin(self) -> None:
+        """Let a decision say what happens whenever all devices wait."""
         self.scheduler.on_idle = self._decide
 
-    def stop_when_all_ended(self) -> None:
-        """Stop the run if no device can do anything more."""
-        super().stop_when_all_ended()
-        if self.all_ended():
-            self.on_quiescent(self.present)
+    def all_ended(self) -> None:
+        """Stop the run, and show its last state."""
+        super().all_ended()
+        self.on_quiescent(self.present)
+
+    # -- messages and waits
+
+    def put(self, port: Port, envelope: RawEnvelope) -> None:
+        """Accept a message, which may be received at any moment from now on."""
+        port.inbox.append(envelope)
+
+    def take(self, port: Port) -> RawEnvelope | None:
+        """Return any message of the inbox, or None: a decision says which."""
+        return self._listen(port, "receive")
+
+    def take_from(self, port: Port, sources: Collection[int]) -> RawEnvelope | None:
+        """Return any message from one of these devices, or None: a decision says which."""
+        return self._listen(port, "receive", sources)
+
+    def await_message(self, port: Port, duration: int | None) -> MessageStub | None:
+        """Wait for a message; with a `duration`, a decision may return None instead."""
+        envelope = self._listen(port, "listen" if duration is None else "listen for a time")
+        if envelope is not None:
+            return port.deliver(envelope)
+        self.scheduler.pass_time(duration or 0)
+        return None
+
+    def await_from(self, port: Port, sources: Collection[int]) -> MessageStub | None:
+        """Wait for a message from one of these devices."""
+        envelope = self._listen(port, "listen", sources)
+        return None if envelope is None else port.deliver(envelope)
+
+    def _listen(
+        self, port: Port, question: str, sources: Collection[int] | None = None
+    ) -> RawEnvelope | None:
+        """Suspend the running task until a decision gives it a message or None; return that."""
+        task = port.own_task()
+        if sources is not None:
+            self.wanted[task] = frozenset(sources)
+        self.scheduler.query(question)
+        self.wanted.pop(task, None)
+        return self._chosen.pop(task, None)
+
+    def wait(self, port: Port, task: Task) -> None:
+        """Suspend the running task until it is chosen to continue."""
+        self.scheduler.pause(ROUND)
 
     # -- what may happen
 
     def enabled_actions(self) -> list[EnabledAction]:
         """Return all actions that are possible now, in a fixed order."""
-        ports = self.unfinished()
+        ports = self.simulation.unfinished()
         found = [option for port in ports for option in self._of_device(port)]
         return found + self.timeouts() + self._faults()
 
     def timeouts(self) -> list[EnabledAction]:
         """Return the possible actions that only time causes: ends of waits and timers."""
-        return [one for port in self.unfinished() for one in self._in_time(port)]
+        return [one for port in self.simulation.unfinished() for one in self._in_time(port)]
 
     def _of_device(self, port: Port) -> list[EnabledAction]:
         found: list[EnabledAction] = []
@@ -354,16 +298,9 @@ class UntimedEmulator(SteppingEmulator):
         for envelope in port.inbox:
             if sources is not None and envelope[2] not in sources:
                 continue
-            ordered = self.keeps_order(envelope[2], port.index)
+            ordered = self.simulation.keeps_order(envelope[2], port.index)
             found.setdefault(("from", envelope[2]) if ordered else envelope[1], envelope[1])
         return list(found.values())
-
-    def keeps_order(self, source: int, destination: int) -> bool:
-        """Return whether a channel is FIFO."""
-        fault_injector = self.fault_injector
-        if self.fifo is True or fault_injector is None:
-            return bool(self.fifo)
-        return is_fifo_channel(fault_injector.network, source, destination)
 
     def _in_time(self, port: Port) -> list[EnabledAction]:
         found = [
@@ -381,12 +318,12 @@ class UntimedEmulator(SteppingEmulator):
             if self.left[kind]:
                 found += [
                     EnabledAction(kind, port.index, 0, envelope[1])
-                    for port in self.unfinished()
+                    for port in self.simulation.unfinished()
                     for envelope in port.inbox
                     if where.may(kind, envelope[2], port.index)
                 ]
         if self.left["crash"]:
-            ports = filter(where.may_crash, (port.index for port in self.unfinished()))
+            ports = filter(where.may_crash, (port.index for port in self.simulation.unfinished()))
             found += [EnabledAction("crash", index) for index in ports]
         return found
 
@@ -396,12 +333,14 @@ class UntimedEmulator(SteppingEmulator):
         """Choose one of the possible actions and carry it out; return False if there is none."""
         crash_next, self.crash_next = self.crash_next, None
         if crash_next is not None:
-            self._do_crash(crash_next)
+            self.simulation.carry_out("crash", crash_next)
             return True
         self.on_quiescent(self.present)
         menu = self.enabled = self.enabled_actions()
         if not menu:
             return False
+        if self.simulation.picked and self._go_towards_picked():
+            return True
         options = len(menu)
         if all(option.kind in self.left for option in menu):
             options += 1  # nothing has to go wrong
@@ -409,7 +348,7 @@ class UntimedEmulator(SteppingEmulator):
             self.scheduler.stop("moves")
             return False
         self.moves += 1
-        self.scheduler.moment += MOMENT
+        self.scheduler.now += MOMENT
         self.decision_kind = "move"
         chosen = self.scheduler.choices.below(options)
         self.decision_kind = ""
@@ -417,11 +356,22 @@ class UntimedEmulator(SteppingEmulator):
             self._do(menu[chosen])
         return chosen < len(menu)
 
+    def _go_towards_picked(self) -> bool:
+        """Let the device of a picked message receive it, or go on; return whether it can."""
+        port, picked = self.simulation.preferred(), self.simulation.picked
+        own = [] if port is None else self._of_device(port)
+        useful = [one for one in own if one.subject == picked]
+        useful += [one for one in own if one.kind == "go"]
+        if useful:
+            self.scheduler.now += MOMENT
+            self._do(useful[0])
+        return bool(useful)
+
     def _do(self, option: EnabledAction) -> None:
         if option.kind in self.left:
             self.left[option.kind] -= 1
-            does = {"lose": self._do_drop, "duplicate": self._do_duplicate, "crash": self._do_crash}
-            does[option.kind](option.device if option.kind == "crash" else option.subject)
+            subject = option.device if option.kind == "crash" else option.subject
+            self.simulation.carry_out("drop" if option.kind == "lose" else option.kind, subject)
             return
         port = self.ports[option.device]
         if option.kind == "alarm":
@@ -430,7 +380,7 @@ class UntimedEmulator(SteppingEmulator):
         task = next(task for number, task in self._tasks(port) if number == option.task)
         if option.kind == "message":
             place = [envelope[1] for envelope in port.inbox].index(option.subject)
-            port.answer = port.inbox.pop(place)  # type: ignore[attr-defined]
+            self._chosen[task] = port.inbox.pop(place)
         self.scheduler.questions.pop(task, None)
         self.scheduler.ready.append(task)
 
@@ -440,7 +390,7 @@ class UntimedEmulator(SteppingEmulator):
         ports = self.ports.values()
         return {port.index: port.device for port in ports if port.main is not None}
 
-    def may_crash(self, port: Port) -> None:
+    def before_send(self, port: Port) -> None:
         """Decide whether a device crashes before it sends one of its messages."""
         if not self.left["crash"] or self.scheduler.task() is None:
             return

@@ -447,7 +447,7 @@ def _copy_class(original: type, **names: Any) -> Any:
 
 
 def _virtual_seconds() -> float:
-    return seconds(_scheduler().now)
+    return seconds(_scheduler().local_time())
 
 
 def _wait_for(self: Any, predicate: Callable[[], Any], timeout: float | None = None) -> Any:
@@ -457,7 +457,7 @@ def _wait_for(self: Any, predicate: Callable[[], Any], timeout: float | None = N
     """
     end = None if timeout is None else _scheduler().time_after(ticks(timeout))
     while not (result := predicate()):
-        left = None if end is None else seconds(end - _scheduler().now)
+        left = None if end is None else seconds(end - _scheduler().local_time())
         if left is not None and (left <= 0 or not self.wait(left)):
             return predicate()
         if left is None:

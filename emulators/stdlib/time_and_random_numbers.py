@@ -33,8 +33,8 @@ def _now() -> int | None:
         return None
     scheduler.inputs += 1
     if scheduler.task() is not None:
-        scheduler.pause(scheduler.clock_read_duration)
-    return scheduler.now
+        scheduler.pause(scheduler.actual_duration(scheduler.clock_read_duration))
+    return scheduler.local_time()
 
 
 def time() -> float:
@@ -77,7 +77,7 @@ def sleep(duration: float) -> None:
     if duration < 0:
         raise ValueError("sleep length must be non-negative")
     if scheduler.task() is not None:
-        scheduler.pause(ticks(duration) or scheduler.clock_read_duration)
+        scheduler.pause(scheduler.actual_duration(ticks(duration) or scheduler.clock_read_duration))
 
 
 def gmtime(moment: float | None = None) -> real_time.struct_time:

@@ -17,7 +17,12 @@ from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Scheduler
 from emulators.network.scenario import Network
 from emulators.runs.run import RunConfig
-from emulators.simulation.untimed import Bounds, ScheduleOptions, UntimedEmulator, UntimedScheduler
+from emulators.simulation.untimed import (
+    Bounds,
+    ScheduleOptions,
+    UntimedScheduler,
+    scheduled_emulator,
+)
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.making import loaded
 
@@ -86,7 +91,7 @@ def seen_in_runs(
     look = noting(seen)
 
     def run(choices: DecisionSource) -> None:
-        emulator = UntimedEmulator(
+        emulator = scheduled_emulator(
             devices,
             kind,
             scheduler=UntimedScheduler(choices),
@@ -95,7 +100,7 @@ def seen_in_runs(
             quiet=True,
             reports=False,
         )
-        emulator.on_quiescent = lambda present: look([*present.values()])
+        emulator.timing.on_quiescent = lambda present: look([*present.values()])
         emulator.run()
 
     list(schedules(run, most))

@@ -10,7 +10,7 @@ from emulators.Device import Device
 from emulators.MessageStub import MessageStub
 from emulators.network.scenario import Network
 from emulators.processes.codec import ClassRegistry, Codec
-from emulators.processes.device_emulator import SingleDeviceEmulator
+from emulators.processes.real_timing import ProcessSetup
 from emulators.processes.separate_memory import IsolatedDevices, LoadedExercise
 
 MODULE = ModuleType("exercise1")
@@ -58,8 +58,8 @@ def run(work, *arriving, **options):
     wire = Wire([*arriving])
     kind = type("Kind", (Device,), {"run": work, "__module__": "exercise1"})
     apart = IsolatedDevices(lambda: LoadedExercise(kind, lambda: [MODULE]), 1)
-    made = SingleDeviceEmulator(2, apart, index=0, transport=wire, seed=1, quiet=True, **options)
-    made._on_end = lambda: made.time.stop("ended")
+    setup = ProcessSetup(0, wire, 1, on_end=lambda: made.scheduler.stop("ended"), **options)
+    made = setup.build(2, apart, quiet=True).simulation
     made.run()
     assert made.failures == []
     return made, wire
@@ -79,7 +79,7 @@ def heard(*arriving, **options):
 
 @pytest.mark.parametrize(
     ("faults", "texts"),
-    [(None, [*range(2, 20), 1]), (Network(fifo=True), [*range(1, 20)])],
+    [(Network(), [*range(2, 20), 1]), (Network(fifo=True), [*range(1, 20)])],
     ids=["a delayed message is overtaken", "not on a fifo channel"],
 )
 def test_what_arrives_at_once_is_received_in_order(faults, texts):
