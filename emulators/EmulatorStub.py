@@ -38,6 +38,11 @@ class EmulatorStub:
     methods. The `Medium` of a device calls the others, with the `index` of the device.
     """
 
+    first_release = False
+    """Whether a recording of the first release is repeated that needs the rules of that release:
+    the text of a message has no fields, no round passes while a device sleeps, and a run in steps
+    rounds timeouts down and keeps its way to wait for a sender over a swap."""
+
     # -- for scripts
 
     def run(self) -> None:

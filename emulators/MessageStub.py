@@ -7,6 +7,8 @@ from collections.abc import Callable, Iterable
 from typing import Any
 from weakref import WeakKeyDictionary
 
+from emulators.EmulatorStub import active_emulator
+
 _ADDRESSES = ("source", "destination")
 _LONGEST = 60
 
@@ -73,7 +75,9 @@ class MessageStub:
             if name.lstrip("_") not in (*_ADDRESSES, "sender")
         ]
         route = f"{type(self).__name__} {self._source} -> {self._destination}"
-        return f"{route}: {', '.join(fields)}" if fields else route
+        if not fields or getattr(active_emulator(), "first_release", False):
+            return route
+        return f"{route}: {', '.join(fields)}"
 
 
 def _short(value: Any) -> str:

@@ -22,7 +22,7 @@ from emulators.Medium import CallMedium, Medium
 from emulators.MessageStub import MessageStub
 from emulators.network.byzantine import Byzantine
 from emulators.network.topology import Graph
-from emulators.simulation.simulation import Simulation
+from emulators.simulation.port import check_message
 from emulators.simulation.untimed import OF_LENGTH, OF_WORK, Bounds, representative
 from emulators.trace.events import (
     CALL,
@@ -195,7 +195,7 @@ class DeviceEnvironment(EmulatorStub):
         if self.liar is None:
             self._send(message)
             return
-        Simulation.check_message(self, message)  # type: ignore[arg-type]
+        check_message(message)
         private = (0, 0, 0, None, type(message), copy_message_fields(message), False, 0)
         for said in self.liar.sends(open_envelope(private)):
             self._send(said)
@@ -204,7 +204,7 @@ class DeviceEnvironment(EmulatorStub):
         self.sent += 1
         if self.past_responses:
             return
-        Simulation.check_message(self, message)  # type: ignore[arg-type]
+        check_message(message)
         fields = copy_message_fields(message)
         destination = fields.get("_destination")
         known = isinstance(destination, int) and self._reaches(destination)

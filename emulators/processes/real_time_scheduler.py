@@ -128,6 +128,8 @@ class RealTimeScheduler(Scheduler):
 
     def advance_to(self, time: int) -> bool:
         """Set the present time to `time`; return False if another event is due before."""
+        if self.task() is not None:  # it sends to its own device, and its clock stands still
+            return False
         timers = self.timers
         if self.ready or (timers and timers[0][0] < time) or time > self.clock() + self._step:
             return False

@@ -91,7 +91,7 @@ class RunConfig:
     actions: tuple[Action, ...] = ()
     synchronous: bool = True
     steps: int | None = None
-    short_timeouts: bool = False
+    first_release: bool = False
     checks: tuple[str, ...] = ()
     network: Network | None = None
     real_run: RealRunRecord | None = None
@@ -120,7 +120,8 @@ class RunConfig:
             options["latency"] = self.latency
         if self.type == "stepping":
             options |= {"synchronous": self.synchronous, "steps": self.steps}
-            options |= {"short_timeouts": True} if self.short_timeouts else {}
+        if self.first_release:
+            options["first_release"] = True
         if self.real_run is not None:
             options |= {"lives": self.real_run.lives, "end": self.real_run.end}
         return options

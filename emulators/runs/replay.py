@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import deque
 from collections.abc import Callable, Iterator
 from typing import Any, NoReturn
@@ -18,6 +19,8 @@ from emulators.kernel.decisions import (
 from emulators.kernel.time_units import seconds
 from emulators.trace.events import Observer, RawEvent
 from emulators.trace.recording import NOT_FINITE, Line, Recorded, encode_lines, line_of_event
+
+_EXCEPTION = re.compile(r"([A-Z]\w*)(:|$)")
 
 
 class ReplayDivergence(ReplayDiverged):
@@ -76,12 +79,12 @@ class Replay(Observer):
                 self.depart("the recording ends here", "it asks for a decision that was not taken")
         return self._decisions.popleft()
 
-    def expects(self, kind: str, time: int | None = None) -> bool:
-        """Return whether an event of this kind is the next recorded one, at `time` if given."""
+    def expects(self, kind: str) -> bool:
+        """Return whether an event of this kind is the next recorded one."""
         while not self._expected and self._read():
             pass
         there = self._expected[0] if self._expected else None
-        return there is not None and there.e == kind and time in (None, there.t)
+        return there is not None and there.e == kind
 
     def on_event(self, event: RawEvent) -> None:
         """Compare an event with the recorded one; stop the replay if they differ.
@@ -130,7 +133,14 @@ class Replay(Observer):
 
 
 def _same(one: Line, other: Line) -> bool:
-    """Return whether two lines of a recording are equal after conversion to JSON and back."""
+    """Return whether two lines of a recording are equal after conversion to JSON and back.
+
+    Of failures only the classes of exceptions count: their words depend on the release, and on the
+    version of Python.
+    """
+    if one.e == other.e == "fail":
+        classes = {found[1] for line in (one, other) if (found := _EXCEPTION.match(str(line.s)))}
+        return (one.t, one.d) == (other.t, other.d) and len(classes) <= 1
     decode = msgspec.json.decode
     return _agrees(decode(encode_lines([one])), decode(encode_lines([other])))
 

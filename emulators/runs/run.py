@@ -42,6 +42,7 @@ from emulators.runs.config import (
 )
 from emulators.runs.stepper import Stepper, without_output
 from emulators.simulation.event_timing import LATENCY
+from emulators.simulation.round_timing import LONG_SLEEP
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.stepping_emulator import Action, SteppingEmulator
 from emulators.simulation.untimed import ScheduleOptions
@@ -241,6 +242,8 @@ def prepared(
     if replay is not None:
         from emulators.runs.replay import Replay
 
+        _choose_release(replay, config.exercises)
+        config = replace(config, first_release=replay.header.options["first_release"])
         replayed = Replay(replay)
         source = replayed.choices()
     recording = Recording(source) if record is not None else None
@@ -286,7 +289,6 @@ def prepared(
         emulator.must_end = "termination" in promised(config.lecture, config.algorithm)
         if replayed is not None:
             emulator.may_stop = lambda: replayed.expects("fail")
-            emulator.may_go_on = lambda time: replayed.expects("round", time)
         yield Run(config, emulator, module, recorder, replayed, kept)
 
 
@@ -385,7 +387,7 @@ def config_of(header: Header, exercises: Path = EXERCISES) -> RunConfig:
         actions=tuple(Action(*action) for action in header.actions),
         synchronous=options.get("synchronous", True),
         steps=options.get("steps"),
-        short_timeouts=options.get("short_timeouts", False),
+        first_release=options.get("first_release", False),
         network=Network.parse(network, "the recording") if network is not None else None,
         plan=ScheduleOptions.parse(options["plan"]) if "plan" in options else None,
         real_run=RealRunRecord(options["lives"], options["end"]) if "lives" in options else None,
@@ -490,36 +492,46 @@ def read_recording(path: Path, exercises: Path = EXERCISES) -> Recorded:
         restore(path)
     recorded = Recorded(path)
     if recorded.is_whole:
-        if recorded.header.type == "stepping":
-            _find_short_timeouts(recorded, exercises)
+        _choose_release(recorded, exercises)
         return recorded
     with contextlib.closing(recorded):
-        events, _ = _repeat(recorded, exercises)
+        events = None
+        with contextlib.suppress(UsageError):
+            if digest(config_of(recorded.header, exercises)) == recorded.header.program:
+                events, _ = _repeat(recorded, exercises)
         raise recorded.damaged((recorded.events if events is None else events) + 2)
 
 
 def _repeat(recorded: Recorded, exercises: Path) -> tuple[int | None, str]:
     """Replay a recording silently; return how many events agree, and where the next one differs.
 
-    The number is None if the exercise has changed since, or cannot be run.
+    The number is None if the exercise cannot be run.
     """
-    with contextlib.suppress(UsageError, ReplayDiverged):
+    with contextlib.suppress(UsageError, ReplayDiverged), without_output():
         config = config_of(recorded.header, exercises)
-        if digest(config) == recorded.header.program:
-            with without_output(), prepared(config, quiet=True, replay=recorded) as run:
-                departure = run.go().departure
-                if run.replay is not None:
-                    return run.replay.events, departure
+        with prepared(config, quiet=True, replay=recorded) as run:
+            departure = run.go().departure
+            if run.replay is not None:
+                return run.replay.events, departure
     return None, ""
 
 
-def _find_short_timeouts(recorded: Recorded, exercises: Path) -> None:
-    """Note in the header if timeouts were rounded down, as in steps of earlier releases."""
-    options = recorded.header.options
-    if "short_timeouts" not in options and _repeat(recorded, exercises)[1]:
-        options["short_timeouts"] = True
-        if _repeat(recorded, exercises)[1]:
-            del options["short_timeouts"]
+def _choose_release(recorded: Recorded, exercises: Path) -> None:
+    """Note in the header whether a replay gets further by the rules of the first release.
+
+    They matter only in a run with steps, with a long round, or with a message written as text.
+    """
+    header = recorded.header
+    if "first_release" in header.options:
+        return
+    header.options["first_release"] = False
+    is_long = header.type == "sync" and recorded.longest_round >= LONG_SLEEP
+    if header.type == "stepping" or is_long or recorded.has_bare_message:
+        events, departure = _repeat(recorded, exercises)
+        if departure:
+            header.options["first_release"] = True
+            further, departure = _repeat(recorded, exercises)
+            header.options["first_release"] = not departure or (further or 0) > (events or 0)
 
 
 def open_recording(

@@ -120,8 +120,7 @@ class EventTiming(Timing):
             times = [port.inbox[0][0]] if port.inbox else []
             self._park(port, task, times if end is None else [*times, end])
             if self.simulation.timing is not self:
-                left = None if end is None else max(0, end - scheduler.now)
-                return self.simulation.timing.await_message(port, left)
+                return None
         return port.receive()
 
     def await_from(self, port: Port, sources: Collection[int]) -> MessageStub | None:
@@ -129,7 +128,7 @@ class EventTiming(Timing):
         task = port.own_task()
         while (message := port.receive_from(sources)) is None:
             self._park(port, task, [one[0] for one in port.inbox if one[2] in sources])
-            if self.simulation.timing is not self:
+            if self.simulation.timing is not self and not self.simulation.first_release:
                 return self.simulation.timing.await_from(port, sources)
         return message
 

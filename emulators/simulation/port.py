@@ -43,6 +43,23 @@ def run_device(device: Device) -> None:
         )
 
 
+def check_message(message: object) -> None:
+    """Raise an error if a device sends an object that is no message."""
+    if isinstance(message, type):
+        name = message.__name__
+        raise StudentError(
+            f"the class {name} was sent, which is no message", f"send an object: {name}(…)"
+        )
+    if not isinstance(message, MessageStub):
+        name = type(message).__name__
+        if type(message).__module__ == "builtins":
+            raise StudentError(
+                f"a {name} was sent, which is no message",
+                "send an object of a class that extends MessageStub",
+            )
+        raise StudentError(f"{name} must extend MessageStub", f"class {name}(MessageStub):")
+
+
 class Port:
     """Connection of one device to the network: it copies, numbers and reports messages."""
 
@@ -225,7 +242,7 @@ class ControlledPort(Port):
         messages: Iterable[MessageStub] = (message,)
         if self.liar is not None:
             simulation.check_thread()
-            simulation.check_message(message)
+            check_message(message)
             own = (0, 0, 0, None, type(message), copy_message_fields(message), False, 0)
             messages = self.liar.sends(open_envelope(own))
         for one in messages:

@@ -213,12 +213,9 @@ class RoundTiming(Timing):
         return self._next_round()
 
     def _long_asleep(self) -> int:
-        """Count the devices that sleep for so long that the others go on without them.
-
-        In a replay of an early recording these are none: `may_go_on` looks at the next event.
-        """
+        """Count the devices that sleep for so long that the others go on without them."""
         now = self.scheduler.now
-        if not self.waiting_tasks or not self.simulation.may_go_on(max(now, self.round_end)):
+        if not self.waiting_tasks or self.simulation.first_release:
             return 0
         self._asleep = {
             serial
@@ -375,18 +372,19 @@ class RoundTiming(Timing):
             elif self.clock() < end:
                 self.scheduler.inputs += 1
                 port.wait_for_next_round()
+            elif self.short_timeouts:
+                return None
             else:
                 break  # looking again and again without waiting counts as polling
             if self.simulation.timing is not self:
-                left = None if end is None else max(0, end - self.clock())
-                return self.simulation.timing.await_message(port, left)
+                return None
         return port.receive()
 
     def await_from(self, port: Port, sources: Collection[int]) -> MessageStub | None:
         """Wait for a message from one of `sources`, and look for it in each round."""
         while (message := port.receive_from(sources)) is None:
             port.wait_for_next_round()
-            if self.simulation.timing is not self:
+            if self.simulation.timing is not self and not self.simulation.first_release:
                 return self.simulation.timing.await_from(port, sources)
         return message
 

@@ -47,7 +47,7 @@ from emulators.simulation import watchdog
 from emulators.simulation.deadlock import QUIET, DeadlockDetector, OpenRequests, explain_standstill
 from emulators.simulation.fault_injector import DeviceLifecycle, FaultInjector
 from emulators.simulation.faulty_channel import Unreached
-from emulators.simulation.port import ControlledPort, Port, StoppedDeviceStub
+from emulators.simulation.port import ControlledPort, Port, StoppedDeviceStub, check_message
 from emulators.simulation.timing import Timing
 from emulators.simulation.watchdog import rare_garbage_collection
 from emulators.stdlib.patch_imported_files import PatchedNames, StandIns
@@ -166,6 +166,7 @@ class Simulation(EmulatorStub):
         network: Network | None = None,
         console: Console | None = None,
         within: Callable[[], AbstractContextManager[None]] = nullcontext,
+        first_release: bool = False,
     ) -> None:
         self.seed = draw_seed() if seed is None else seed
         self.scheduler = scheduler or Scheduler(Seeded(self.seed))
@@ -179,7 +180,7 @@ class Simulation(EmulatorStub):
         self.deadlocked = False
         self.must_end = False
         self.may_stop: Callable[[], bool] = lambda: True
-        self.may_go_on: Callable[[int], bool] = lambda time: True
+        self.first_release = first_release
         self.watchdog = watchdog.Watchdog(self, lingers=self.in_steps)
         self._deadlock_detector = DeadlockDetector(self)
         self.next_look = self._deadlock_detector.next if self.name in _LOOKING else sys.maxsize
@@ -698,29 +699,13 @@ class Simulation(EmulatorStub):
 
     def checked_copy(self, index: int, message: MessageStub) -> dict[str, Any]:
         """Check a message whose class is not among `known_types`; return a copy of its fields."""
-        self.check_message(message)
+        check_message(message)
         if self.serializer is not None:
             return self.serializer.pack(index, message)
+        if not has_slots(type(message)):
+            self.known_types.add(type(message))
         self.check_sender(index, message)
         return copy_message_fields(message)
-
-    def check_message(self, message: object) -> None:
-        """Raise an error if a device sends an object that is no message."""
-        if isinstance(message, type):
-            name = message.__name__
-            raise StudentError(
-                f"the class {name} was sent, which is no message", f"send an object: {name}(…)"
-            )
-        if not isinstance(message, MessageStub):
-            name = type(message).__name__
-            if type(message).__module__ == "builtins":
-                raise StudentError(
-                    f"a {name} was sent, which is no message",
-                    "send an object of a class that extends MessageStub",
-                )
-            raise StudentError(f"{name} must extend MessageStub", f"class {name}(MessageStub):")
-        if not has_slots(type(message)) and self.serializer is None:
-            self.known_types.add(type(message))
 
     def check_sender(self, index: int, message: MessageStub) -> None:
         """Warn of the first message of a class in which sender and destination are swapped."""

@@ -74,7 +74,6 @@ class SteppingEmulator(Simulation):
         synchronous: bool = True,
         latency: tuple[float, float] = LATENCY,
         timing: Callable[[Any], EventTiming] | None = None,
-        short_timeouts: bool = False,
         actions: Iterable[Action] = (),
         steps: int | None = None,
         **options: Any,
@@ -94,7 +93,6 @@ class SteppingEmulator(Simulation):
             self._events = EventTiming(run, latency) if timing is None else timing(run)
             self._rounds = RoundTiming(run)
             self._rounds.round_started = self._bring_picked_forward
-            self._rounds.short_timeouts = self._events.short_timeouts = short_timeouts
             return self._rounds if synchronous else self._events
 
         super().__init__(number_of_devices, kind, timing=at_first, **options)
@@ -246,7 +244,7 @@ class SteppingEmulator(Simulation):
             if not in_time and port not in self._rounds.ports_with_mail:
                 self._rounds.ports_with_mail.append(port)
         else:
-            port.inbox.append(envelope)
+            port.inbox.insert(0, envelope)
             self._put_first(port)
             self._hurry(port)
         self._bring_forward(port)
@@ -404,12 +402,14 @@ class SteppingEmulator(Simulation):
         """Wait until a message arrives; a picked one for another device comes first."""
         if self.timing.is_scheduled:
             return super().await_message(index, timeout)
-        duration = None if timeout is None else self.timing.duration(timeout)
-        end = None if duration is None else self.scheduler.now + duration
         port = self.ports[index]
-        message = self.timing.await_message(port, duration)
-        while message is None and self.picked and (end is None or self.scheduler.now < end):
-            port.wait_for_next_round()
-            left = None if end is None else max(0, end - self.scheduler.now)
-            message = self.timing.await_message(port, left)
-        return message
+        left = None if timeout is None else self.timing.duration(timeout)
+        while True:
+            timing, began = self.timing, self.timing.clock()
+            message = timing.await_message(port, left)
+            if message is not None or (left is not None and timing.clock() - began >= left):
+                return message
+            if timing is self.timing:  # it was held back; or else the timing was exchanged
+                port.wait_for_next_round()
+            if left is not None:
+                left = max(0, left - (timing.clock() - began))

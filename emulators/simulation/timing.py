@@ -33,13 +33,12 @@ class Timing:
     is_scheduled = False
     """Whether decisions of a schedule say what happens next, and no clock."""
     latency: Callable[[], int]
-    short_timeouts = False
-    """Whether a timeout is rounded down, and the inbox not looked into when it is over: so it was
-    in earlier releases where a run was stepped through."""
 
     def __init__(self, simulation: Simulation) -> None:
         self.simulation = simulation
         self.scheduler = simulation.scheduler
+        self.short_timeouts = simulation.first_release and simulation.in_steps
+        """Whether a timeout is rounded down, and the inbox not looked into when it is over."""
 
     # -- messages
 
@@ -120,12 +119,16 @@ class Timing:
         """Return a random integer below `count`, which says when a worker has work or how long."""
         return self.scheduler.choices.below(count)
 
+    def clock(self) -> int:
+        """Return the time by which timeouts are measured, in ticks."""
+        return self.scheduler.now
+
     def duration(self, timeout: float) -> int:
         """Return how many ticks a timeout lasts that a device has given, in rounds or seconds."""
         raise NotImplementedError
 
     def await_message(self, port: Port, duration: int | None) -> MessageStub | None:
-        """Wait until a message arrives, for at most `duration` ticks."""
+        """Wait until a message arrives, for at most `duration` ticks or until `hand_over`."""
         raise NotImplementedError
 
     def await_from(self, port: Port, sources: Collection[int]) -> MessageStub | None:

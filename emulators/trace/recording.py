@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 from collections.abc import Iterable, Iterator
 from enum import Enum
 from itertools import islice
@@ -26,6 +27,7 @@ from emulators.trace.events import IMMUTABLE, KINDS, MESSAGE_KINDS, Observer, Ra
 
 FORMAT = "distributed-run"
 VERSION = 1
+_BARE_MESSAGE = re.compile(rb"\w \w+ -> \w+\b(?!: \w+=)")
 _CHUNK = 8192
 """So many events and decisions are collected before they are written."""
 
@@ -347,6 +349,8 @@ class Recorded:
         self.is_cut = False
         self.is_whole = True
         self.events = 0
+        self.longest_round = 0
+        self.has_bare_message = False  # as text: its class and route, and no fields
         try:
             if path.exists() and not path.is_file() and not path.is_dir():
                 raise OSError(0, "it is no file")
@@ -377,7 +381,7 @@ class Recorded:
 
     def _check(self) -> Line:
         """Check all lines of the recording for damage, and return the last one."""
-        decode, time, total = msgspec.json.Decoder(Line).decode, 0, 0
+        decode, time, total, round_began = msgspec.json.Decoder(Line).decode, 0, 0, 0
         for text in self._file:
             try:
                 line = decode(text)
@@ -385,6 +389,10 @@ class Recorded:
                 if text.endswith(b"\n"):
                     raise self.damaged(self.events + 2) from None
                 break  # only a part of it was written
+            self.longest_round = max(self.longest_round, line.t - round_began)
+            round_began = line.t if line.e == "round" else round_began
+            if b" -> " in text and line.e != "fail" and _BARE_MESSAGE.search(text):
+                self.has_bare_message = True
             if line.e == "finish":
                 if self._file.read().strip():
                     raise self.damaged(self.events + 3)

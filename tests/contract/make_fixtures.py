@@ -95,6 +95,7 @@ def give(clone: Path, folder: Path) -> None:
             folder / "handed-in" / kind / "exercise1.py",
             (folder / kind / "exercise1.py").read_text(),
         )
+    write(folder / "own" / "demo.py", (FOLDER / "own_exercise.py").read_text(encoding="utf-8"))
     shutil.copy(clone / "exercises" / "bank.txt", folder)
     page = (clone / "docs" / "networks.md").read_text(encoding="utf-8")
     (scenario,) = re.findall(r"^```toml\n(.*?)^```$", page, re.MULTILINE | re.DOTALL)

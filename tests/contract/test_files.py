@@ -94,6 +94,7 @@ def test_a_recording_opens_in_steps(name: str, run: Any) -> None:
         ended = run(line)
         assert f"replayed from {name}.jsonl" in ended.out, ended.err
         assert "Results" in ended.out
+        assert "does something else" not in ended.err
 
 
 def test_the_parts_of_several_machines_become_a_recording(run: Any) -> None:

@@ -14,7 +14,7 @@ import pytest
 from emulators.processes.history import DeviceHistory, GlobalHistory, Journal, RecordKind
 from emulators.runs.run import open_recording, save_recording
 from emulators.trace.recording import Header, Recorded
-from tests.framework.commands import FAILURES, ROOT, command
+from tests.framework.commands import FAILURES, ROOT, command, write_exercise
 from tests.framework.processes.real import TALKERS, real, started
 
 SOLUTIONS = ROOT / "tests" / "solutions"
@@ -278,3 +278,40 @@ def test_a_changed_recording_of_a_real_run_is_called_damaged_and_not_its_program
     answer = command("--exercises", TALKERS, "--replay", file)
     assert answer.status == 2
     assert f"{file}, line {number + 1} is damaged" in answer.err
+
+
+ODD = """
+import threading
+from emulators.Device import Device
+from emulators.MessageStub import MessageStub
+
+class Stray(Device):
+    def run(self):
+        self.medium.send(MessageStub(self.index, 99))
+
+class Soliloquy(Device):
+    def run(self):
+        listener = threading.Thread(target=self.medium.wait_for_message)
+        listener.start()
+        self.medium.wait_for_next_round()
+        self.medium.send(MessageStub(self.index, self.index))
+        self.medium.log("sent")
+        listener.join()
+"""
+
+
+@pytest.mark.parametrize("algorithm", ["Stray", "Soliloquy"])
+def test_messages_to_nobody_and_to_a_thread_of_the_sender_replay(algorithm, tmp_path, file):
+    write_exercise(tmp_path, ODD)
+    named = ("--exercises", tmp_path, "--lecture", 0, "--algorithm", algorithm)
+    command(*named, "--type", "process", "--devices", 2, "--record", file)
+    assert "Results" in replayed(file, tmp_path).out
+
+
+def test_a_link_can_be_cut_in_the_replay_of_a_real_run(recorded):
+    _, walked = open_recording(recorded, TALKERS)
+    walked.go_to(0)
+    walked.act("cut", 1)
+    walked.go_to(20)
+    assert [one.problem for one in walked.emulator.failures if one.device is not None] == []
+    walked.close()

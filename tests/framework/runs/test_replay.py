@@ -317,11 +317,11 @@ def test_a_run_in_steps_with_timeouts_replays_whichever_release_has_recorded_it(
     write_exercise(tmp_path, PATIENT.format(timeout))
     file = tmp_path / "run.jsonl"
     swaps = [(0, "swap", 0)] if timeout < 1 else []
-    header = Header(0, "Patient", "stepping", 3, 1, "", {"short_timeouts": short}, {}, swaps)
+    header = Header(0, "Patient", "stepping", 3, 1, "", {"first_release": short}, {}, swaps)
     config = config_of(header, tmp_path)
     with prepared(config, quiet=True, record=file) as run:
         run.save()
-    file.write_bytes(file.read_bytes().replace(b',"short_timeouts":true', b""))
+    file.write_bytes(file.read_bytes().replace(b',"first_release":true', b""))
     again = command("--exercises", tmp_path, "--replay", file)
     assert (again.status, again.err) == (0, "")
 

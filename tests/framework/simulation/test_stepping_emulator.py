@@ -9,8 +9,11 @@ from hypothesis import strategies as st
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device, WorkerDevice
 from emulators.errors import UsageError
+from emulators.kernel.decisions import Seeded
 from emulators.kernel.time_units import Limits
+from emulators.simulation.untimed import ScheduleOptions, UntimedScheduler, scheduled_emulator
 from emulators.SyncEmulator import SyncEmulator
+from emulators.trace.events import Trace
 from tests.framework.making import Note, device, run
 from tests.framework.walking import LIMITS, Talker, accounts, stepper
 
@@ -232,3 +235,56 @@ def test_a_global_variable_keeps_its_value_from_step_to_step():
     while walked.step():
         assert LOCK is outside
     assert walked.emulator.devices[0].kept
+
+
+def test_a_device_that_polls_during_a_swap_is_not_blamed_for_an_endless_loop():
+    def work(self):
+        for _ in range(4 if self.index == 0 else 0):
+            self.medium.receive()
+        self.medium.send(Note(self.index, 1, ""))
+
+    walked = stepper(device(work), 2, synchronous=False)
+    walked.step()
+    walked.act("swap")
+    walked.finish()
+    assert walked.emulator.all_terminated
+
+
+# -- where a schedule decides
+
+
+def scheduled(seed):
+    """Return a run in which two threads of each device receive, and its trace."""
+
+    def work(self):
+        def listen():
+            for _ in range(9):
+                self.medium.receive()
+
+        self.medium.broadcast(Note(self.index, None, ""))
+        threading.Thread(target=listen).start()
+        listen()
+
+    trace, scheduler = Trace(), UntimedScheduler(Seeded(seed))
+    options = {"scheduler": scheduler, "observers": [trace], "quiet": True}
+    return scheduled_emulator(3, device(work), plan=ScheduleOptions(), **options), trace
+
+
+@pytest.mark.parametrize("seed", range(10))
+def test_no_message_of_a_schedule_is_received_by_two_threads(seed):
+    emulator, trace = scheduled(seed)
+    emulator.run()
+    received = [event.envelope.serial for event in trace.of("receive")]
+    assert emulator.all_terminated
+    assert len(received) == len(set(received)) > 0
+
+
+@pytest.mark.parametrize("seed", range(5))
+def test_a_picked_message_comes_next_in_a_schedule_too_and_a_swap_is_refused(seed):
+    emulator, trace = scheduled(seed)
+    emulator.advance(2)
+    with pytest.raises(UsageError, match="has no clock"):
+        emulator.act("swap")
+    emulator.act("pick", 2)
+    emulator.run()
+    assert next(trace.of("receive")).envelope.serial == 2
