@@ -90,7 +90,7 @@ ACTIONS: tuple[ActionEntry, ...] = (
           "Show the messages that were sent and not received", "show_queue", "Network"),
     ActionEntry("pick", "Deliver this message next", ("S",),
           "Let the selected message in transit be the next that is received",
-          "session.pick", "Network"),
+          "act_on_message", "Network", arguments=("pick",)),
     ActionEntry("drop", "Lose the selected message", ("Delete",),
           "Lose the selected message in transit", "act_on_message", "Network",
           arguments=("drop",)),

@@ -20,7 +20,7 @@ from PyQt6.QtWidgets import (
 )
 
 from emulators.window.network_layout import network_picture
-from emulators.window.network_painter import NetworkPainter
+from emulators.window.network_view import NetworkPainter
 from emulators.window.session import Session
 from emulators.window.snapshot import BranchView, EventRow, Snapshot
 from emulators.window.theme import Ruler, Theme

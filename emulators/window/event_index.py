@@ -1,4 +1,4 @@
-"""Index over the events of a run, by device, message and time, for the diagrams.
+"""The events of a run as rows, indexed by device, message and time for the diagrams.
 
 The past of an event is a beginning of every device's events, and its future an end of them, so
 both are told by one row a device. Lamport, CACM 21(7), 1978; vector clocks: Fidge 1988 and Mattern
@@ -8,21 +8,26 @@ order.
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 import math
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from types import SimpleNamespace
+from typing import Any
 
+from emulators.errors import Unresponsive
+from emulators.page.run_data import event_text, message_label
 from emulators.trace import causality
+from emulators.trace.events import MESSAGE_KINDS, Event, RawEnvelope, RawEvent, Trace
+from emulators.window.lecture_pictures import (
+    chain_of,
+)
+from emulators.window.snapshot import STEPS, EventRow
+from emulators.window.student_code import StudentCalls
 
-if TYPE_CHECKING:
-    from emulators.window.snapshot import EventRow
-
-STEPS = frozenset({"send", "receive", "undeliverable"})
-"""Events that count as a step of the run."""
 NETWORK_EVENTS = frozenset(
     {"pick", "lose", "duplicate", "delay", "corrupt", "partition", "heal", "swap", "round"}
 )
@@ -36,6 +41,168 @@ _ENDS = {
     "swap": ("rounds",),
 }
 """Which times of a device, or of the network, an event begins and ends."""
+
+
+_MARKS: dict[str, tuple[tuple[str, bool], ...]] = {
+    "ask": (("waiting", True),),
+    "enter": (("waiting", False), ("inside", True)),
+    "leave": (("inside", False),),
+    "crash": (("crashed", True), ("inside", False), ("waiting", False)),
+    "restart": (("crashed", False), ("failed", False)),
+    "fail": (("failed", True),),
+    "end": (("waiting", False),),
+    "pause": (("paused", True),),
+    "resume": (("paused", False),),
+}
+
+
+class EventRows:
+    """Converts the events of a trace to rows, only those that are new.
+
+    Rounds in which nothing happens share a row. `sent` has the row in which each message was sent,
+    `names` those of devices that have one of their own, and `miners` who was first to send a block.
+    Invariant: `_starts` has, for each row told so far, its first event in `_trace`.
+    """
+
+    def __init__(self, student_calls: StudentCalls) -> None:
+        self._student_calls = student_calls
+        self.sent: dict[int, EventRow] = {}
+        self.names: dict[int, str] = {}
+        self.miners: dict[str, int] = {}
+        self._trace = Trace()
+        self._seen = 0
+        self._starts: list[int] = []
+        self._marks: list[tuple[int, int | None, str, bool]] = []
+        self._now: dict[int | None, set[str]] = {}
+        self._marked = 0
+
+    @property
+    def count(self) -> int:
+        """Number of rows so far."""
+        return len(self._starts)
+
+    def update(self, trace: Trace) -> tuple[int, tuple[EventRow, ...]]:
+        """Return how many earlier rows are still valid, and the new rows after them."""
+        seen = self._seen
+        if trace is not self._trace:
+            seen = _common(self._trace, trace, seen)
+            self._trace = trace
+        if seen == len(trace) == self._seen:
+            return self.count, ()
+        kept = bisect_left(self._starts, seen)
+        back = seen < self._seen or trace[seen].kind == "round"
+        if kept and back and trace[self._starts[kept - 1]].kind == "round":
+            kept -= 1
+            seen = self._starts[kept]
+        self._forget(kept)
+        rows: list[EventRow] = []
+        first = 0
+        for at in range(seen, len(trace)):
+            kind, time, _, subject = trace[at]
+            if kind == "round" and rows and rows[-1].kind == "round":
+                text = f"Rounds {first} to {subject}"
+                rows[-1] = EventRow(rows[-1].row, kind, time, None, text=text)
+                continue
+            if kind == "round":
+                first = subject
+            rows.append(self._row(self.count, trace[at]))
+            self._starts.append(at)
+        self._seen = len(trace)
+        return kept, tuple(rows)
+
+    def row_of(self, event: RawEvent) -> int:
+        """Return the row of an event, or -1."""
+        for at in range(len(self._trace) - 1, -1, -1):
+            if self._trace[at][:3] == event[:3]:
+                return bisect_right(self._starts, at) - 1
+        return -1
+
+    def marks(self) -> dict[int | None, set[str]]:
+        """Return how devices are now: in the critical section, waiting, crashed …"""
+        if self._marked < 0:  # some were taken back
+            self._now, self._marked = {}, 0
+        for _, device, mark, on in self._marks[self._marked :]:
+            known = self._now.setdefault(device, set())
+            (known.add if on else known.discard)(mark)
+        self._marked = len(self._marks)
+        return self._now
+
+    def _forget(self, kept: int) -> None:
+        del self._starts[kept:]
+        while self._marks and self._marks[-1][0] >= kept:
+            self._marks.pop()
+            self._marked = -1
+        while self.sent:
+            serial, row = self.sent.popitem()
+            if row.row < kept:
+                self.sent[serial] = row
+                break
+
+    def _row(self, number: int, event: Event) -> EventRow:
+        kind, time, device, subject = event
+        if kind in MESSAGE_KINDS:
+            return self._message_row(number, kind, time, device, subject)
+        self._marks += [(number, device, mark, on) for mark, on in _MARKS.get(kind, ())]
+        text = f"Round {subject}" if kind == "round" else event_text(kind, subject)
+        return EventRow(number, kind, time, device, text=text, names=self.names)
+
+    def _message_row(
+        self, number: int, kind: str, time: int, device: int | None, envelope: RawEnvelope
+    ) -> EventRow:
+        serial = envelope[1]
+        before = self.sent.get(serial)
+        text = self._text(envelope) if before is None else before.text
+        to = envelope[3]
+        row = EventRow(
+            number,
+            kind,
+            time,
+            device if type(device) is int else None,
+            serial,
+            envelope[2],
+            int(to) if isinstance(to, (int, float)) else None,
+            envelope[4].__name__,
+            text,
+            self.names,
+        )
+        if kind in ("send", "duplicate"):
+            self.sent[serial] = row
+            if "chain" in envelope[5]:
+                self._note_miners(envelope)
+        return row
+
+    def _note_miners(self, envelope: RawEnvelope) -> None:
+        """Note who has mined the blocks of a chain: whoever is the first to send them."""
+
+        def note() -> None:
+            for block in chain_of(SimpleNamespace(**envelope[5])):
+                self.miners.setdefault(str(block.hash), envelope[2])
+
+        with contextlib.suppress(Exception, Unresponsive):
+            self._student_calls.call(envelope[4], "chain", note)
+
+    def _text(self, envelope: RawEnvelope) -> str:
+        """Return a message as one line of text."""
+        kind = envelope[4]
+        try:
+            return self._student_calls.call(kind, "text", lambda: message_label(envelope))
+        except (Exception, Unresponsive) as error:
+            return f"<{kind.__name__}: {error}>"
+
+
+def _common(one: Trace, other: Trace, most: int) -> int:
+    """Return the number of events at the beginning that two traces have in common.
+
+    The classes of messages are left out: each run loads its own.
+    """
+    for number, (a, b) in enumerate(zip(one, other, strict=False)):
+        if number >= most or a[:3] != b[:3]:
+            return number
+        if a[0] in MESSAGE_KINDS:
+            x, y = a[3], b[3]
+            if x[:3] != y[:3] or (x[6] and x[5] != y[5]):
+                return number
+    return min(most, len(one), len(other))
 
 
 @dataclass
@@ -172,11 +339,8 @@ class EventIndex:
             if start <= last and (end is None or end >= first)
         ]
 
-    def send_of(self, row: int) -> int | None:
-        """Return the row of the send that belongs to the receive in `row`."""
-        return self._origin(self.rows[row])
-
-    def _origin(self, event: EventRow) -> int | None:
+    def origin(self, event: EventRow) -> int | None:
+        """Return the row in which the message of an event was sent."""
         arrow = self._of_message.get(event.message)
         return None if arrow is None else arrow.origin
 
@@ -190,7 +354,7 @@ class EventIndex:
         if kind not in self._clocks:
             new = getattr(causality, f"{kind}_clocks")
             rows = (self.rows[at] for at in itertools.count())
-            self._clocks[kind] = [], new(rows, self._origin)
+            self._clocks[kind] = [], new(rows, self.origin)
         known, others = self._clocks[kind]
         while len(known) <= row:
             known.append(next(others))
@@ -211,7 +375,7 @@ class CausalCone:
     """The events that happened before an event, and those that it happened before.
 
     All events of a device up to `past[device]` are in the past, all from `future[device]` on in
-    the future, those between are concurrent. `seen` rows of the run were looked at.
+    the future, those between are concurrent.
     """
 
     row: int
@@ -248,7 +412,7 @@ def causal_cone(history: EventIndex, row: int) -> CausalCone | None:
 
 def _sender(history: EventIndex, row: int) -> tuple[int, int]:
     """Return by which device, and in which row, a message that is received was sent; else -1."""
-    start = history.send_of(row) if history.rows[row].kind == "receive" else None
+    start = history.origin(history.rows[row]) if history.rows[row].kind == "receive" else None
     source = None if start is None else history.rows[start].device
     return (-1, -1) if start is None or source is None else (source, start)
 

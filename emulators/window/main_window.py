@@ -131,12 +131,7 @@ class MainWindow(QMainWindow):
         session.moved.connect(self._on_moved)
         session.failed.connect(lambda text: self.banner.say(text, session.theme))
         session.noted.connect(lambda text: self.banner.say(text, session.theme, bad=False))
-        session.saved.connect(
-            lambda path: self.banner.say(f"Saved as {path}", session.theme, bad=False)
-        )
         session.opened.connect(self._on_opened)
-        session.pick_wanted.connect(self.show_queue)
-        session.export_wanted.connect(self._on_export)
         session.theme_changed.connect(self.banner.dress)
         session.theme_changed.connect(lambda theme: self._fit_type())
         session.remote_changed.connect(self._on_remote)
@@ -162,7 +157,7 @@ class MainWindow(QMainWindow):
         self.panels.transit.take_focus()
 
     def act_on_message(self, kind: str) -> None:
-        """Drop, duplicate or delay the selected message."""
+        """Pick, drop, duplicate or delay the selected message."""
         if any(one.serial == self.session.selected_message for one in self.session.waiting):
             self.session.request("act", kind, self.session.selected_message)
         else:
@@ -250,14 +245,16 @@ class MainWindow(QMainWindow):
         """Ask for a file and export the picture."""
         others = " ".join(f"*{ending}" for ending in FORMATS if ending not in (".html", ".svg"))
         kinds = f"Page that plays the run (*.html);;Pictures (*.png *.svg);;Others ({others})"
-        ask_for(self, "Export the run", kinds, self.session.export_picture, "run.html")
+        ask_for(self, "Export the run", kinds, self.export, "run.html")
 
-    def _on_export(self, path: str) -> None:
-        problem = export(self.network, self.spacetime.surface, path)
-        if problem:
+    def export(self, path: str) -> None:
+        """Write the run in a format of `page`, or as a picture of what the diagrams show."""
+        if os.path.splitext(path)[1].lower() in set(FORMATS) - {".svg"}:
+            self.session.request("export", path)
+        elif problem := _write_picture(self.network, self.spacetime.surface, path):
             self.session.failed.emit(problem)
         else:
-            self.session.saved.emit(path)
+            self.session.noted.emit(f"Saved as {path}")
 
     # -- what has happened
 
@@ -396,7 +393,7 @@ _MENUS = ("File", "Run", "Network", "View", "Theme", "Help")
 _SHARPNESS = 2
 
 
-def export(network: QWidget, spacetime: QWidget, path: str) -> str:
+def _write_picture(network: QWidget, spacetime: QWidget, path: str) -> str:
     """Save a picture of both diagrams to a file; return an error, or an empty text."""
     ending = os.path.splitext(path)[1].lower()
     if ending not in (".png", ".svg"):

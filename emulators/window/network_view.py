@@ -1,26 +1,29 @@
 """View of the network: devices, the messages on their way, and what can be done to them.
 
-Where things are is decided in diagrams/network_layout.py. The list of devices and that of messages
+Where things are is decided in network_layout.py. The list of devices and that of messages
 in transit say the same to those who do not see the picture.
 """
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
+from dataclasses import dataclass
 
-from PyQt6.QtCore import QEasingCurve, QEvent, QPoint, QPointF, Qt, QVariantAnimation
+from PyQt6.QtCore import QEasingCurve, QEvent, QPointF, QRectF, Qt, QVariantAnimation
 from PyQt6.QtGui import (
     QContextMenuEvent,
+    QFont,
     QHelpEvent,
     QKeyEvent,
     QMouseEvent,
     QPainter,
+    QPainterPath,
     QPaintEvent,
     QTransform,
     QWheelEvent,
 )
-from PyQt6.QtWidgets import QApplication, QMenu, QStyle, QToolTip, QWidget
+from PyQt6.QtWidgets import QApplication, QStyle, QToolTip, QWidget
 
 from emulators.simulation.stepping_emulator import LINK
 from emulators.window.actions import device_menu, message_menu, open_menu
@@ -28,22 +31,26 @@ from emulators.window.network_layout import (
     LAYOUTS,
     NetworkPicture,
     Node,
+    Pill,
     network_picture,
     positions,
 )
-from emulators.window.network_painter import NetworkPainter
-from emulators.window.shapes import Point
+from emulators.window.session import Session
+from emulators.window.shapes import Box, Point, arrow_head, color_by_name, corners_of, text_color_on
+from emulators.window.snapshot import EventRow, MessageInTransit, Snapshot
 from emulators.window.theme import (
     Ruler,
+    Theme,
     as_tooltip,
     color,
+    draw_cross,
     next_in_circle,
+    pen,
     qpoint,
+    qpolygon,
+    qrect,
+    sized,
 )
-
-if TYPE_CHECKING:
-    from emulators.window.session import Session
-    from emulators.window.snapshot import MessageInTransit, Snapshot
 
 _DRAG = 6
 _DURATION = 450
@@ -92,10 +99,6 @@ class NetworkView(QWidget):
         """Switch the animation of messages on or off."""
         self.is_animated = on
 
-    @property
-    def _snapshot(self) -> Snapshot | None:
-        return self._session.snapshot
-
     def _on_moved(self, snapshot: Snapshot) -> None:
         self.motion.stop()
         forwards = snapshot.position == self._last_position + 1
@@ -107,7 +110,7 @@ class NetworkView(QWidget):
 
     def refresh(self) -> None:
         """Compute the layout again, and repaint."""
-        snapshot = self._snapshot
+        snapshot = self._session.snapshot
         if snapshot is None:
             return
         last = None if snapshot.ended else self._session.last_message
@@ -195,8 +198,8 @@ class NetworkView(QWidget):
     def _text_of(self, node: Node | None, messages: Sequence[MessageInTransit]) -> str:
         if messages:
             return "\n".join([*(one.about for one in messages[:12]), "A click delivers it."])
-        if node is not None and self._snapshot is not None:
-            return self._snapshot.devices[node.index].about
+        if node is not None and self._session.snapshot is not None:
+            return self._session.snapshot.devices[node.index].about
         return ""
 
     def tip_at(self, place: QPointF) -> str:
@@ -204,14 +207,6 @@ class NetworkView(QWidget):
         return as_tooltip(self._text_of(*self._at(place)))
 
     # -- menus
-
-    def menu_of(self, node: Node | None, messages: Sequence[MessageInTransit]) -> QMenu | None:
-        """Return the menu of a device or of messages."""
-        if messages:
-            return message_menu(self._session, messages, self)
-        if node is not None and self._snapshot is not None:
-            return device_menu(self._session, self._snapshot.devices[node.index], self)
-        return None
 
     def contextMenuEvent(self, event: QContextMenuEvent | None) -> None:  # noqa: N802
         """Open the menu of the item under the mouse or of the selected one."""
@@ -222,11 +217,10 @@ class NetworkView(QWidget):
         place = event.globalPos()
         if by_key and node is not None:
             place = self.mapToGlobal(self._transform().map(qpoint(node.center)).toPoint())
-        self._open(self.menu_of(node, messages), place)
-
-    def _open(self, menu: QMenu | None, place: QPoint) -> None:
-        if menu is not None:
-            open_menu(menu, place)
+        if messages:
+            open_menu(message_menu(self._session, messages, self), place)
+        elif node is not None and (device := self._session.device(node.index)):
+            open_menu(device_menu(self._session, device, self), place)
 
     # -- hands
 
@@ -247,7 +241,7 @@ class NetworkView(QWidget):
         if len(messages) == 1:
             self._session.request("deliver", messages[0].serial)
         elif messages:
-            self._open(self.menu_of(None, messages), event.globalPosition().toPoint())
+            open_menu(message_menu(self._session, messages, self), event.globalPosition().toPoint())
         elif node is not None:
             self._dragged = node.index
             self._session.select_device(node.index)
@@ -331,3 +325,226 @@ def _desktop_animates() -> bool:
     """Return whether the settings of the desktop allow animations."""
     style = QApplication.style()
     return style is None or style.styleHint(QStyle.StyleHint.SH_Widget_Animation_Duration) > 0
+
+
+@dataclass
+class NetworkPainter:
+    """Paints a snapshot of the network. `last` is the last message that was sent or received, and
+    `share` how much of its way to its place it has come, from 0 to 1.
+    """
+
+    painter: QPainter
+    picture: NetworkPicture
+    snapshot: Snapshot
+    theme: Theme
+    font: QFont
+    last: EventRow | None = None
+    selected_device: int = -1
+    selected_message: int = 0
+    share: float = 1.0
+    is_lost: bool = False
+
+    def paint(self) -> None:
+        """Paint all shapes of the picture, from the back to the front."""
+        self.painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        self._channels()
+        self._related()
+        current = next((pill for pill in self.picture.pills if pill.current), None)
+        if current is not None:
+            self._way(current)
+        for node in self.picture.nodes:
+            self._device(node)
+        for pill in reversed(self.picture.pills):
+            self._pill(pill)
+        for one, other in self.snapshot.waits:
+            self._wait(one, other)
+
+    def _channels(self) -> None:
+        painter, picture, theme, unit = self.painter, self.picture, self.theme, self.picture.unit
+        sides = [{one: at for at, group in enumerate(split) for one in group}
+                 for split in self.snapshot.splits]  # fmt: skip
+        for one, other in picture.channels:
+            apart = ((side.get(one), side.get(other)) for side in sides)
+            cut = any(None not in ends and ends[0] != ends[1] for ends in apart)
+            ink = color(theme.bad, 0.7) if cut else color(theme.line)
+            painter.setPen(
+                pen(ink, (2 if cut else 1.5) * unit, _DASHED if cut else Qt.PenStyle.SolidLine)
+            )
+            start, end = picture.nodes[one].center, picture.nodes[other].center
+            painter.drawLine(qpoint(start), qpoint(end))
+
+    def _related(self) -> None:
+        """Paint lines from a device to those it deals with, such as its coterie: from the selected
+        one, or else from the one where something happens.
+        """
+        chosen = self.selected_device
+        if chosen < 0 and self.last is not None and self.last.device is not None:
+            chosen = self.last.device
+        if not 0 <= chosen < len(self.picture.nodes):
+            return
+        start = self.picture.nodes[chosen].center
+        ink = color(self.theme.device(chosen), 0.45 if chosen == self.selected_device else 0.25)
+        self.painter.setPen(pen(ink, 7 * self.picture.unit))
+        for index in self.snapshot.devices[chosen].related:
+            if 0 <= index < len(self.picture.nodes):
+                self.painter.drawLine(qpoint(start), qpoint(self.picture.nodes[index].center))
+
+    def _way(self, pill: Pill) -> None:
+        """Paint the way of the message at hand, as far as it has come."""
+        if pill.source == pill.destination or not 0 <= pill.destination < len(self.picture.nodes):
+            return
+        painter, picture, unit = self.painter, self.picture, self.picture.unit
+        ink = color(self.theme.bad if self.is_lost else self.theme.device(pill.source))
+        one, other = picture.nodes[pill.source], picture.nodes[pill.destination]
+        start = one.center.towards(other.center, one.radius + 4 * unit)
+        end = other.center.towards(one.center, other.radius + 5 * unit)
+        if not self._arrives:  # it has left its sender, and is not there yet
+            parts = [
+                start.towards(end, part / 40 * math.dist(start, end)) for part in range(14, 36)
+            ]
+            beyond = [
+                one for one in parts if not _wider(pill.box, 4 * unit).overlaps(Box(*one, 1, 1))
+            ]
+            end = beyond[0].towards(end, 22 * unit) if beyond else end
+        painter.setPen(pen(ink, 5 * unit))
+        painter.drawLine(qpoint(start), qpoint(end.towards(start, 10 * unit)))
+        painter.setPen(Qt.PenStyle.NoPen)
+        painter.setBrush(ink)
+        painter.drawPolygon(qpolygon(arrow_head(end, start, 20 * unit)))
+
+    def _device(self, node: Node) -> None:
+        painter, theme, unit = self.painter, self.theme, self.picture.unit
+        view = self.snapshot.devices[node.index]
+        center, radius = qpoint(node.center), node.radius
+        active = self.last is not None and self.last.device == node.index
+        stopped = bool({"crashed", "failed"} & view.marks)
+        inside = "inside" in view.marks or view.enters
+        main = theme.bad if stopped else theme.inside if inside else theme.device(node.index)
+        own = color_by_name(view.color)
+        filled = not stopped and (inside or active)
+        fill = own or (main if filled else theme.surface)
+        if inside:
+            painter.setPen(Qt.PenStyle.NoPen)
+            painter.setBrush(color(main, 0.22))
+            painter.drawEllipse(center, radius * 1.4, radius * 1.4)
+        faint = view.ended and not active and not stopped
+        painter.setOpacity(0.5 if faint else 1.0)
+        style = _DASHED if "waiting" in view.marks and not active else Qt.PenStyle.SolidLine
+        painter.setPen(
+            pen(color(main), (5 if active else 3) * max(0.4, min(unit, radius / 20)), style)
+        )
+        painter.setBrush(color(fill))
+        corners = corners_of(view.shape, node.center, radius)
+        if corners:
+            painter.drawPolygon(qpolygon(corners))
+        else:
+            painter.drawEllipse(center, radius, radius)
+        if stopped:
+            painter.setPen(pen(color(theme.bad, 0.6), 0.1 * radius))
+            draw_cross(painter, center, radius * 0.6)
+        if radius > 8:
+            painter.setFont(sized(self.font, min(26 * unit, radius * 0.85), bold=True))
+            ink = text_color_on(own) if own else theme.on_color if filled else theme.text
+            painter.setPen(color(ink))
+            painter.drawText(_square(center, radius), _CENTER, view.label)
+        painter.setOpacity(1.0)
+        if node.index == self.selected_device:
+            painter.setBrush(Qt.BrushStyle.NoBrush)
+            painter.setPen(pen(color(theme.text), 2 * unit))
+            painter.drawEllipse(center, radius + 6 * unit, radius + 6 * unit)
+        self._words(node, theme.bad if stopped else theme.text)
+
+    def _words(self, node: Node, ink: str) -> None:
+        """Write how a device is, and what has just changed in it, marked, beside it."""
+        if node.box is None:
+            return
+        painter, theme, unit = self.painter, self.theme, self.picture.unit
+        line = node.box.height / len(node.words)
+        changes = len(node.words) - len(self.snapshot.devices[node.index].changes)
+        for number, text in enumerate(node.words):
+            area = QRectF(node.box.x, node.box.y + number * line, node.box.width, line)
+            change = number >= changes
+            painter.setFont(sized(self.font, 15 * unit, bold=change))
+            if change:
+                painter.setPen(Qt.PenStyle.NoPen)
+                painter.setBrush(color(theme.lit))
+                painter.drawRoundedRect(area.adjusted(-2, 1, 2, -1), 4, 4)
+            painter.setPen(color(ink if change or ink == theme.bad else theme.muted))
+            painter.drawText(area, _CENTER, text)
+
+    def _pill(self, pill: Pill) -> None:
+        painter, theme, unit = self.painter, self.theme, self.picture.unit
+        ink, box = color(theme.device(pill.source)), qrect(pill.box)
+        if pill.current:
+            box.translate(self._behind(pill) * (1 - self.share))
+            ink = color(theme.bad) if self.is_lost else ink
+        chosen = pill.serial == self.selected_message and not pill.current
+        if not pill.current:
+            self._arrow(pill)
+            if not pill.text:
+                return
+        painter.setPen(pen(color(theme.text) if chosen else ink, (3.5 if chosen else 2) * unit))
+        painter.setBrush(ink if pill.current else color(theme.surface))
+        painter.drawRoundedRect(box, box.height() / 2, box.height() / 2)
+        painter.setFont(sized(self.font, (18 if pill.current else 13) * unit, bold=True))
+        painter.setPen(color(theme.on_color) if pill.current else ink)
+        painter.drawText(box, _CENTER, pill.text)
+
+    def _arrow(self, pill: Pill) -> None:
+        """Paint a message on its way as a small arrow to its destination."""
+        painter, theme, nodes = self.painter, self.theme, self.picture.nodes
+        middle, size = qrect(pill.spot).center(), pill.spot.width
+        start = nodes[pill.source].center
+        known = 0 <= pill.destination < len(nodes) and pill.destination != pill.source
+        end = nodes[pill.destination].center if known else Point(middle.x(), middle.y())
+        length = math.dist(start, end) or 1.0
+        x, y = (end.x - start.x) / length * size, (end.y - start.y) / length * size
+        tip = Point(middle.x() + 0.65 * x, middle.y() + 0.65 * y)
+        tail = Point(middle.x() - 0.65 * x, middle.y() - 0.65 * y)
+        chosen = pill.serial == self.selected_message
+        ink = color(theme.text if chosen else theme.device(pill.source))
+        painter.setPen(pen(ink, 0.24 * size))
+        painter.drawLine(qpoint(tail), qpoint(tip.towards(tail, 0.5 * size)))
+        painter.setPen(Qt.PenStyle.NoPen)
+        painter.setBrush(ink)
+        painter.drawPolygon(qpolygon(arrow_head(tip, tail, 0.85 * size)))
+
+    @property
+    def _arrives(self) -> bool:
+        return self.last is not None and self.last.kind == "receive"
+
+    def _behind(self, pill: Pill) -> QPointF:
+        """Return how far behind its place the message at hand begins to move."""
+        start = self.picture.nodes[pill.source].center
+        share, center = 0.2 if self._arrives else 1.0, pill.center
+        return QPointF((start.x - center.x) * share, (start.y - center.y) * share)
+
+    def _wait(self, one: int, other: int) -> None:
+        """Paint a bent arrow from a device to the one it waits for."""
+        painter, picture, unit = self.painter, self.picture, self.picture.unit
+        ink = color(self.theme.bad)
+        start, end = picture.nodes[one], picture.nodes[other]
+        length = math.dist(start.center, end.center) or 1.0
+        bend = 46 * unit / length
+        middle = Point(
+            (start.center.x + end.center.x) / 2 + bend * (end.center.y - start.center.y),
+            (start.center.y + end.center.y) / 2 - bend * (end.center.x - start.center.x),
+        )
+        begin = start.center.towards(middle, start.radius + 7 * unit)
+        tip = end.center.towards(middle, end.radius + 7 * unit)
+        path = QPainterPath(qpoint(begin))
+        path.quadTo(qpoint(middle), qpoint(tip.towards(middle, 10 * unit)))
+        painter.setPen(pen(ink, 5 * unit))
+        painter.setBrush(Qt.BrushStyle.NoBrush)
+        painter.drawPath(path)
+        painter.setPen(Qt.PenStyle.NoPen)
+        painter.setBrush(ink)
+        painter.drawPolygon(qpolygon(arrow_head(tip, middle, 20 * unit)))
+
+
+def _wider(box: Box, margin: float) -> Box:
+    return Box(box.x - margin, box.y - margin, box.width + 2 * margin, box.height + 2 * margin)
+
+
+def _square(center: QPointF, reach: float) -> QRectF:
+    return QRectF(center.x() - reach, center.y() - reach, 2 * reach, 2 * reach)

@@ -112,7 +112,9 @@ class TransitList(TableView):
         self.show_model(self.table, ("10000", "From", "To", "Ready"))
         self.on_select(self._on_row)
         session.message_selected.connect(self._on_selected)
-        self.on_enter(lambda index: session.pick(self.table.items[index.row()].serial))
+        self.on_enter(
+            lambda index: session.request("act", "pick", self.table.items[index.row()].serial)
+        )
         self.setContextMenuPolicy(Qt.ContextMenuPolicy.CustomContextMenu)
         self.customContextMenuRequested.connect(self._menu)
 
@@ -198,13 +200,13 @@ class BreakpointView(QWidget):
 
     def add(self) -> None:
         """Add the typed condition as a breakpoint."""
-        self.session.add_breakpoint(self.field.text())
+        self.session.request("add_breakpoint", self.field.text().strip())
 
     def remove(self) -> None:
         """Remove the selected breakpoint."""
         item = self.list.currentItem()
         if item is not None:
-            self.session.remove_breakpoint(item.text())
+            self.session.request("remove_breakpoint", item.text())
 
 
 def condition_field(title: str) -> LineEdit:
@@ -317,7 +319,7 @@ class Footer(QWidget):
     def run_until(self) -> None:
         """Run until the typed condition is true, and give the keyboard back to the window."""
         self.until.clearFocus()
-        self.session.run_until(self.until.text())
+        self.session.request("run_until", self.until.text())
 
     def _on_value(self, value: int) -> None:
         self.session.request("go_to", value)

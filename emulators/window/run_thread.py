@@ -7,18 +7,21 @@ student code does can hold the window; the watchdog ends what never touches the 
 from __future__ import annotations
 
 import contextlib
-import gc
+import secrets
 import sys
 import threading
 import time
 from collections import deque
 from collections.abc import Callable
-from functools import cache, partial
+from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
-from PyQt6.QtCore import QObject, QTimer
+from PyQt6.QtCore import QObject
 
+from emulators.course.lectures import find_algorithms
+from emulators.course.property_registry import promised
 from emulators.errors import (
     SourceLocation,
     Unresponsive,
@@ -27,8 +30,27 @@ from emulators.errors import (
     is_library_file,
     location_of_frame,
 )
-from emulators.runs.run import RunConfig
-from emulators.window.navigator import SLICE, Navigator
+from emulators.page.export_formats import FORMATS, check_path, run_again, write
+from emulators.page.run_data import message_label
+from emulators.runs.condition_expressions import BreakCondition, parse_condition, violated
+from emulators.runs.config import exercise_file
+from emulators.runs.run import (
+    RunConfig,
+    config_of,
+    config_of_branch,
+    in_steps,
+    open_recording,
+    read_recording,
+    save_recording,
+)
+from emulators.runs.stepper import Branch, Stepper
+from emulators.start.file_locations import ORIGINALS
+from emulators.todo import is_open
+from emulators.trace.events import Event
+from emulators.window.event_index import EventRows
+from emulators.window.snapshot import STEPS
+from emulators.window.snapshot_maker import SnapshotMaker, result_so_far
+from emulators.window.student_code import CapturedOutput
 from emulators.window.widgets import signal
 
 Request = tuple[str, tuple[Any, ...]]
@@ -40,44 +62,65 @@ _AT_ONCE = frozenset(
     }
 )
 """Requests that do not depend on where the run just goes to."""
-_RESULTS = {
-    "save": "saved",
-    "export": "saved",
-    "open": "config",
-    "compare": "compared",
-    "avoid": "compared",
-}
-"""How the result of a request is reported."""
-_PATIENCE = 15.0
+_MOST_TRIED = 12
+_MARGIN = 20
+"""Steps that a run without a violation goes on after the place where it was."""
+SLOW = 4.0
+"""Steps per second up to which somebody sees what each of them changes."""
+SLICE = 0.04
+"""Real seconds of running between two snapshots."""
+_LONG_SLICE = 0.15
+"""The same on the way to a place, where nobody watches every step."""
+
+
+@dataclass
+class Goal:
+    """Where a run shall stop next: at a position, a condition or a breakpoint.
+
+    `speed` is in steps per second, 0 for as fast as possible. `message` is the number of a message
+    that shall be received.
+    """
+
+    target: float = float("inf")
+    condition: BreakCondition | None = None
+    breakpoints: bool = False
+    speed: float = 0.0
+    at_end: str = ""
+    message: int = 0
+
+    @property
+    def is_near(self) -> bool:
+        """Whether the run stops at a certain position, not at a condition or the end."""
+        return self.target != float("inf") or bool(self.message)
 
 
 class RunThread(QObject):
-    """Thread that carries out the requests of the window on a run.
+    """Thread that moves the stepper of a run, in small parts so that it remains responsive.
 
-    `told` brings what happened, in order: ``snapshot``, ``failed``, ``noted``, ``config``,
-    ``saved``, ``compared``, ``going`` (a run goes on by itself), ``idle``, ``ended``.
+    `reported` brings what happened, in order: the name of a signal or handler of the session, and a
+    value. `goal` is where the run is going now.
     """
 
     reported = signal(str, object)
 
     def __init__(self, config: RunConfig, path: Path | None = None) -> None:
         super().__init__()
-        self._config, self._path = config, path
+        self.config, self._path, self._checked = config, path, bool(config.checks)
+        self.stepper: Stepper
+        self.output = CapturedOutput()
+        self.goal: Goal | None = None
+        self.breakpoints: dict[str, BreakCondition] = {}
+        self._held: dict[str, bool] = {}
+        self._maker = SnapshotMaker()
         self._requests: deque[Request] = deque()
         self._change = threading.Condition()
         self._asked = 0
         self._shown = True
-        self._stopping = False
-        self._navigator: Navigator | None = None
-        self._running = False
+        self._loaded = self._stopping = self._running = self._reported = False
         self._due = 0.0
         self.thread_of_run = threading.Thread(target=self._main, name="run", daemon=True)
 
     # -- for the window's thread
-
-    def start(self) -> None:
-        """Start the thread."""
-        self.thread_of_run.start()
 
     def request(self, name: str, *arguments: Any) -> int:
         """Add a request to the queue and return its number; skip superfluous ones.
@@ -106,17 +149,16 @@ class RunThread(QObject):
 
     def interrupt(self) -> None:
         """Interrupt the present request."""
-        if self._navigator is not None:
-            self._navigator.interrupt()
+        if self._loaded:
+            self.stepper.interrupt()
+            self._maker.lookahead.interrupt()
 
-    def stop(self, patience: float = _PATIENCE) -> bool:
+    def stop(self, patience: float) -> bool:
         """End the run and the thread; return False if that takes too long."""
         with self._change:
             self._stopping = True
             self._requests.clear()
             self._change.notify()
-        if self._navigator is not None:
-            self._navigator.stopping = True
         until = time.monotonic() + patience
         while self.thread_of_run.is_alive() and time.monotonic() < until:
             self.interrupt()
@@ -125,186 +167,379 @@ class RunThread(QObject):
 
     def current_line(self) -> tuple[int | None, SourceLocation] | None:
         """Return the device that is running now, and its line of code."""
-        navigator, ident = self._navigator, self.thread_of_run.ident
-        frame = sys._current_frames().get(ident or 0)
-        place = location_of_frame(frame)
+        place = location_of_frame(sys._current_frames().get(self.thread_of_run.ident or 0))
         if place is None or is_library_file(place.file):
             return None
-        task = None if navigator is None else navigator.stepper.emulator.scheduler.current
+        task = self.stepper.emulator.scheduler.current if self._loaded else None
         return getattr(getattr(task, "owner", None), "index", None), place
 
     # -- in the thread of the run
 
     def _main(self) -> None:
+        request: Request | None = ("open", (self._path,))
         try:
-            while not self._begin() and self._wait_for_retry():
-                pass
-            if self._navigator is not None:
-                self._serve(self._navigator)
+            while request is not None:
+                name, arguments = request if self._loaded else ("open", (self._path,))
+                self._attempt(partial(getattr(self, name), *arguments))
+                self._report_progress(name in ("advance", "open"))
+                request = self._next()
         finally:
-            if self._navigator is not None:
-                self._attempt(self._navigator.close)
-            self._report("ended")
+            with self.output.capture():
+                self._attempt(self._maker.lookahead.close)
+                if self._loaded:
+                    self._attempt(self.stepper.close)
+            self._report("idle", self._asked)
 
-    def _begin(self) -> bool:
-        made: list[Navigator] = []
-        if not self._attempt(lambda: made.append(Navigator(self._config, self._path))):
-            self._report_idle()
-            return False
-        self._navigator = made[0]
-        self._report("config", self._navigator.config)
-        self._show()
-        self._report_idle()
-        return True
-
-    def _report_idle(self) -> None:
-        """Report that all requests are done."""
-        with self._change:
-            asked, waiting = self._asked, bool(self._requests)
-        if not waiting:
-            self._report("idle", asked)
-
-    def _wait_for_retry(self) -> bool:
-        """Wait for any request, after which to load the exercise file again."""
-        with self._change:
-            while not self._requests and not self._stopping:
-                self._change.wait()
-            self._requests.clear()
-            return not self._stopping
-
-    def _serve(self, navigator: Navigator) -> None:
-        while True:
-            request = self._next(navigator)
-            if self._stopping:
-                return
-            name, arguments = request or ("advance", ())
-            if name == "run":
-                self._due = 0.0
-            self._attempt(partial(self._do, navigator, name, *arguments))
-            self._report_progress(navigator, name == "advance")
-
-    def _do(self, navigator: Navigator, name: str, *arguments: Any) -> None:
-        """Carry out a request, and report its result if somebody waits for that."""
-        result = getattr(navigator, name)(*arguments)
-        if name in _RESULTS:
-            self._report(_RESULTS[name], result)
-
-    def _next(self, navigator: Navigator) -> Request | None:
-        """Wait for the next request and return it; return None to continue the run, or at its
-        end.
-        """
+    def _next(self) -> Request | None:
+        """Wait for a request, or until the run is due to go on; return None to end the thread."""
+        goal = self.goal
         with self._change:
             while not self._stopping:
-                if self._requests and (
-                    self._is_free(navigator) or self._requests[0][0] in _AT_ONCE
-                ):
+                free = goal is None or not goal.is_near
+                if self._requests and (free or self._requests[0][0] in _AT_ONCE):
                     return self._requests.popleft()
-                if navigator.goal is None:
+                if goal is None or not self._shown:
                     self._change.wait()
-                    continue
-                left = self._due - time.monotonic()
-                if self._shown and left <= 0:
-                    self._due = time.monotonic() + self._interval(navigator)
-                    return None
-                self._change.wait(max(left, 0.001) if self._shown else None)
+                elif (left := self._due - time.monotonic()) > 0:
+                    self._change.wait(left)
+                else:
+                    self._due = time.monotonic() + (max(1 / goal.speed, SLICE) if goal.speed else 0)
+                    return "advance", ()
         return None
 
-    def _is_free(self, navigator: Navigator) -> bool:
-        """Return whether to accept a request before the present movement has ended."""
-        return navigator.goal is None or not navigator.goal.is_near
-
-    def _interval(self, navigator: Navigator) -> float:
-        speed = navigator.goal.speed if navigator.goal is not None else 0.0
-        return max(1 / speed, SLICE) if speed else 0.0
-
-    def _report_progress(self, navigator: Navigator, advanced: bool) -> None:
-        """Report messages, the state of running and a new snapshot to the window."""
-        for note in navigator.notes:
-            self._report("noted", note)
-        navigator.notes.clear()
-        going = navigator.goal is not None
-        runs = navigator.goal is not None and not navigator.goal.is_near
+    def _report_progress(self, moved: bool) -> None:
+        """Report whether the run goes on, a new snapshot, and that all requests are done."""
+        if self._loaded and (moved or not (self.goal or self._requests)):
+            self._attempt(self._show)
+        runs = self.goal is not None and not self.goal.is_near
         if runs != self._running:
             self._running = runs
             self._report("going", runs)
-        if advanced or not (going or self._requests):
-            self._show()
-        if not going:
-            self._report_idle()
+        with self._change:
+            if self.goal is None and not self._requests:
+                self._report("idle", self._asked)
 
     def _show(self) -> None:
-        navigator = self._navigator
-        if navigator is None:
-            return
+        slow = self.goal is None or 0 < self.goal.speed <= SLOW
+        with self.output.capture(), self.stepper.emulator.watchdog:
+            text = self.output.text
+            made = self._maker.snapshot(self.config, self.stepper, text, slow, self._checked)
         self._shown = False
-        self._attempt(lambda: self._report("snapshot", navigator.snapshot()))
+        self._report("snapshot", made)
 
-    def _attempt(self, action: Callable[[], Any]) -> bool:
-        """Call a function; report its exception to the window, and return False then."""
+    def _attempt(self, action: Callable[[], Any]) -> None:
+        """Call a function; if it fails, stop the run and tell the window why."""
         try:
             action()
-        except UsageError as error:
-            self._report("failed", str(error))
         except (Exception, Unresponsive) as error:
-            self._report("failed", f"this could not be done: {describe(error)}")
-        else:
-            return True
-        if self._navigator is not None:
-            self._navigator.goal = None
-        return False
+            self.goal = None
+            unexpected = f"this could not be done: {describe(error)}"
+            self._report("failed", str(error) if isinstance(error, UsageError) else unexpected)
 
     def _report(self, what: str, value: object = None) -> None:
         with contextlib.suppress(RuntimeError):  # the window is gone already
             self.reported.emit(what, value)
 
+    # -- moving
 
-INTERVAL = 100
-"""Milliseconds between two looks: so long garbage can wait, some megabytes at most."""
-_OLDER = 10
-"""Every so many times the next older generation is collected too, as Python itself has it."""
+    def step(self) -> None:
+        """Make one step."""
+        self._set_goal(Goal(self.stepper.position + 1))
 
+    def back(self) -> None:
+        """Go one step back."""
+        self.go_to(self.stepper.position - 1)
 
-class GarbageCollector(QObject):
-    """Collects garbage in the window's thread only, because Qt objects need that.
+    def go_to(self, position: int) -> None:
+        """Move to a position of the present branch."""
+        self._rebuild_if_closed()
+        if position < self.stepper.position:
+            self._leave()
+            with self.output.capture():
+                self.stepper.go_to(max(position, 0))
+            self.output.truncate(self.stepper.emulator.steps)
+        elif position > self.stepper.position:
+            self._set_goal(Goal(position))
 
-    Invariant: Python's own collecting is off exactly while somebody does, if it was on before.
-    """
+    def run(self, speed: float) -> None:
+        """Run with a number of steps per second; 0 means as fast as possible."""
+        self._due = 0.0
+        if self.goal is not None and self.goal.breakpoints:
+            self.goal.speed = speed
+        else:
+            self._set_goal(Goal(speed=speed, breakpoints=True))
 
-    def __init__(self) -> None:
-        super().__init__()
-        self._holders = 0
-        self._was_on = False
-        self._collected = 0
-        self._timer = QTimer(self)
-        self._timer.setInterval(INTERVAL)
-        self._timer.timeout.connect(self.look)
+    def finish(self) -> None:
+        """Run to the end."""
+        self._set_goal(Goal())
 
-    def hold(self) -> None:
-        """Switch off Python's own garbage collection."""
-        self._holders += 1
-        if self._holders == 1:
-            self._was_on = gc.isenabled()
-            gc.disable()
-            self._timer.start()
+    def next_of_device(self, index: int) -> None:
+        """Run to the next message that a device sends or receives."""
+        self._until(parse_condition(f"device {index}"), f"device {index} did nothing more")
 
-    def release(self) -> None:
-        """Switch Python's own garbage collection on again, after the last `hold` is released."""
-        self._holders -= 1
-        if self._holders == 0:
-            self._timer.stop()
-            if self._was_on:
-                gc.enable()
+    def run_until(self, text: str) -> None:
+        """Run until a condition is true."""
+        self._until(parse_condition(text), f"the run is over; `{text.strip()}` did not come true")
 
-    def look(self) -> None:
-        """Collect garbage if enough new objects were created."""
-        if gc.get_count()[0] <= gc.get_threshold()[0]:
+    def _until(self, condition: BreakCondition, at_end: str) -> None:
+        self._rebuild_if_closed()
+        condition.check(self.stepper.emulator)
+        if not condition.momentary and condition(self.stepper.emulator, self._last):
+            self._report("noted", f"`{condition.text}` is true already")
             return
-        self._collected += 1
-        generations = (2, 1, 0)
-        gc.collect(next(one for one in generations if self._collected % _OLDER**one == 0))
+        self._set_goal(Goal(condition=condition, at_end=at_end))
+
+    def next_round(self) -> None:
+        """Run to the first step of the next round, or to the next step where there are none."""
+        now = self.stepper.emulator.number_of_rounds
+        if self.stepper.emulator.synchronous:
+            self._until(parse_condition(f"round > {now}"), "")
+        else:
+            self.step()
+
+    def deliver(self, serial: int) -> None:
+        """Let a message be the next that is received, and run until it is."""
+        self.act("pick", serial)
+        self._set_goal(Goal(message=serial))
+
+    def pause(self) -> None:
+        """Stop running."""
+        self.goal = None
+
+    def add_breakpoint(self, text: str) -> None:
+        """Add a condition at which running stops."""
+        condition = parse_condition(text)
+        condition.check(self.stepper.emulator)
+        self.breakpoints[text] = condition
+        self._report("breakpoints_changed", tuple(self.breakpoints))
+
+    def remove_breakpoint(self, text: str) -> None:
+        """Remove a breakpoint."""
+        self.breakpoints.pop(text, None)
+        self._report("breakpoints_changed", tuple(self.breakpoints))
+
+    def _set_goal(self, goal: Goal) -> None:
+        self._rebuild_if_closed()
+        if self.stepper.ended:
+            self.goal = None
+            return
+        self.goal = goal
+        run = self.stepper.emulator
+        self._held = {
+            text: not one.momentary and one(run, self._last)
+            for text, one in self.breakpoints.items()
+        }
+
+    @property
+    def _last(self) -> Event | None:
+        trace = self.stepper.trace
+        return trace[-1] if len(trace) else None
+
+    def advance(self) -> None:
+        """Run for a short time, or a few steps, in the direction of the goal."""
+        goal, stepper = self.goal, self.stepper
+        if goal is None:
+            return
+        until = time.perf_counter() + (SLICE if goal.breakpoints else _LONG_SLICE)
+        steps = max(1.0, goal.speed * SLICE) if goal.speed else float("inf")
+        most = min(goal.target - stepper.position, steps)
+        reached = False
+
+        def there(event: Event) -> bool:
+            nonlocal reached
+            reached = self._is_reached(goal, event)
+            return reached or self._stopping or time.perf_counter() >= until
+
+        with self.output.capture():
+            stepper.run_until(there, most if most == float("inf") else int(most))  # type: ignore[arg-type]
+        if stepper.ended:
+            self._ended(goal)
+        if reached or stepper.ended or stepper.position >= goal.target:
+            self.goal = None
+
+    def _is_reached(self, goal: Goal, event: Event) -> bool:
+        run = self.stepper.emulator
+        if goal.condition is not None and goal.condition(run, event):
+            return True
+        if goal.message and run.picked != goal.message:
+            return True
+        if not goal.breakpoints:
+            return False
+        for text, condition in self.breakpoints.items():
+            before, now = self._held.get(text, False), condition(run, event)
+            self._held[text] = now and not condition.momentary
+            if now and not before:
+                self._report("noted", f"Breakpoint: {text}")
+                return True
+        return False
+
+    def _ended(self, goal: Goal) -> None:
+        if goal.condition is not None and goal.at_end:
+            why = goal.condition.trouble(self.stepper.emulator)
+            self._report("noted", goal.at_end + (f" ({why})" if why else ""))
+        self._report_end()
+
+    def _report_end(self) -> None:
+        """Let the devices print their results when the run has ended."""
+        if self._reported or not self.stepper.ended:
+            return
+        self._reported = True
+        emulator = self.stepper.emulator
+        self.output.steps = emulator.steps
+        with self.output.capture():
+            print("Results")
+            emulator.print_result()
+            print("Statistics")
+            emulator.print_statistics()
+        self.output.steps = 0
+
+    # -- acting
+
+    def act(self, kind: str, subject: int = 0) -> None:
+        """Carry out an action on a message, a device or the network."""
+        self._rebuild_if_closed()
+        self.stepper.act(kind, subject)
+
+    def inspect(self, index: int) -> None:
+        """Choose the device whose attributes are updated at each step."""
+        self._maker.inspected = index
+
+    def restart(self, new_seed: bool = False) -> None:
+        """Start the run again, with the same random seed or another one."""
+        self._leave()
+        self.output.clear()
+        self._maker.student_calls.reset()
+        with self.output.capture():
+            self.stepper.restart(secrets.randbits(32) if new_seed else None)
+
+    def travel(self, number: int, position: int) -> None:
+        """Move to a position of any branch."""
+        self._travel(self._branch(number), position)
+
+    def _branch(self, number: int) -> Branch:
+        for branch in self.stepper.branches():
+            if branch.number == number:
+                return branch
+        raise UsageError(f"there is no branch {number}")
+
+    def _travel(self, branch: Branch, position: int) -> None:
+        self._leave()
+        self.stepper.close()
+        self.output.clear()
+        with self.output.capture():
+            self.stepper.travel(branch, position)
+        self._report_end()
+
+    def _leave(self) -> None:
+        self.goal = None
+        self._reported = False
+
+    def _rebuild_if_closed(self) -> None:
+        """Start the run again if an earlier attempt has failed."""
+        if self.stepper.emulator.closed:
+            self._travel(self.stepper.branch, self.stepper.position)
+
+    def compare(self, one: int, other: int) -> None:
+        """Report two branches with their events, and restore the present position."""
+        branch, position = self.stepper.branch, self.stepper.position
+        found = []
+        for number in (one, other):
+            there = self._branch(number)
+            self._travel(there, there.steps)
+            with self.output.capture(), self.stepper.emulator.watchdog:
+                found.append(EventRows(self._maker.student_calls).update(self.stepper.trace)[1])
+        self._travel(branch, position)
+        self._report("compared", (one, other, *found))
+
+    def avoid(self) -> None:
+        """Look for a message that only has to come later for a violation not to happen.
+
+        Reports the branch with the violation and the one without it, with their events.
+        """
+        self._rebuild_if_closed()
+        branch, end = self.stepper.branch, self.stepper.position
+        broken = self._broken()
+        if not broken:
+            raise UsageError("no property is violated here")
+        steps = [event for event in self.stepper.trace if event.kind in STEPS]
+        received = [(at, one.envelope) for at, one in enumerate(steps) if one.kind == "receive"]
+        for before, envelope in received[: -_MOST_TRIED - 1 : -1]:
+            assert envelope is not None
+            self._travel(branch, before)
+            if broken & self._violated_if_delayed(envelope.serial, end - before + _MARGIN):
+                branch.children = [one for one in branch.children if one is not self.stepper.branch]
+                continue
+            other = self.stepper.branch.number
+            self._travel(branch, end)
+            self._report(
+                "noted",
+                f"This does not happen if device {envelope.destination} gets "
+                f"{message_label(envelope)} from device {envelope.sender} later: the lower picture",
+            )
+            self.compare(branch.number, other)
+            return
+        self._travel(branch, end)
+        raise UsageError("it happens, too, if one of the last messages comes later")
+
+    def _broken(self) -> set[str]:
+        """Return the properties that are violated so far; a deadlock is one."""
+        stuck = result_so_far(self.config, self.stepper)[1]
+        return {*violated(self.stepper.emulator), *(["deadlock"] if stuck else [])}
+
+    def _violated_if_delayed(self, serial: int, steps: int) -> set[str]:
+        """Delay a message, go on for some steps, and return which properties are violated."""
+        with self.output.capture():
+            self.stepper.act("delay", serial)
+            self.stepper.run_until(lambda event: False, steps)
+            return self._broken()
+
+    # -- files
+
+    def save(self, path: str) -> None:
+        """Write the present branch as a recording."""
+        self._rebuild_if_closed()
+        save_recording(self.config, self.stepper, Path(path))
+        self._report("noted", f"Saved as {path}")
+
+    def export(self, path: str) -> None:
+        """Write the present branch as a page, or in the format of another program."""
+        self._rebuild_if_closed()
+        check_path(Path(path), *FORMATS)
+        data, _ = run_again(config_of_branch(self.config, self.stepper))
+        try:
+            write(data, Path(path))
+        except OSError as error:
+            raise UsageError(f"cannot write {path}: {error.strerror}") from None
+        self._report("noted", f"Saved as {path}")
+
+    def open(self, path: str | Path | None) -> None:
+        """Begin the run, or open a recorded one; if that fails, keep the present run."""
+        config, folder = self.config, self.config.exercises
+        with self.output.capture():
+            if path is None:
+                config, stepper = in_steps(replace(config, checks=_checks(config)))
+            else:
+                with contextlib.closing(read_recording(Path(path), folder)) as recorded:
+                    own = config if self._checked else config_of(recorded.header, folder)
+                config, stepper = open_recording(Path(path), folder, checks=_checks(own))
+        self._leave()
+        if self._loaded:
+            self.stepper.close()
+            self.output.clear()
+        self.config, self.stepper, self._loaded = config, stepper, True
+        self._report("config", config)
+        self._report_end()
 
 
-@cache
-def garbage_collector() -> GarbageCollector:
-    """Return the garbage collector of this process; create it at the first call."""
-    return GarbageCollector()
+def _checks(config: RunConfig) -> tuple[str, ...]:
+    """Return the properties to judge a run by: those of the command line, or else those that an
+    algorithm of the lecture promises once it is complete.
+    """
+    if config.checks:
+        return config.checks
+    with contextlib.suppress(OSError, SyntaxError, UsageError):
+        path = exercise_file(config)
+        known = find_algorithms(Path(ORIGINALS, "exercises", path.name))
+        if config.algorithm in known and not is_open(path, config.algorithm):
+            return promised(config.lecture, config.algorithm)
+    return ()

@@ -6,20 +6,20 @@ called without a window.
 
 from __future__ import annotations
 
+import gc
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import cache
 from pathlib import Path
 
-from PyQt6.QtCore import QObject, pyqtSlot
+from PyQt6.QtCore import QObject, QTimer, pyqtSlot
 
 from emulators.errors import SourceLocation, UsageError
-from emulators.page.export_formats import FORMATS
-from emulators.runs.condition_expressions import parse_condition
 from emulators.runs.run import RunConfig
 from emulators.window import theme as themes
 from emulators.window.event_index import EventIndex
 from emulators.window.presenter_remote import DuplicateKeys, PresenterRemote
-from emulators.window.run_thread import RunThread, garbage_collector
+from emulators.window.run_thread import SLOW, RunThread
 from emulators.window.snapshot import STEPS, DeviceView, EventRow, MessageInTransit, Snapshot
 from emulators.window.theme import Theme
 from emulators.window.widgets import signal
@@ -29,8 +29,6 @@ NONE = -1
 
 FAST = 15.0
 """Steps per second while fast-forwarding, so that one can still stop where one wants."""
-FASTEST_ANIMATED = 4.0
-"""Steps per second up to which an eye can follow single messages."""
 
 
 class Session(QObject):
@@ -48,15 +46,11 @@ class Session(QObject):
     selected = signal(int)
     device_selected = signal(int)
     message_selected = signal(int)
-    pick_wanted = signal()
-    saved = signal(str)
     opened = signal(object)
-    export_wanted = signal(str)
     compared = signal(object)
     breakpoints_changed = signal(object)
     theme_changed = signal(object)
     remote_changed = signal(bool)
-    finished = signal()
     _stepped = signal()
     _stepped_back = signal()
 
@@ -68,7 +62,6 @@ class Session(QObject):
         self.selected_row = NONE
         self.selected_device = NONE
         self.selected_message = 0
-        self.breakpoints: tuple[str, ...] = ()
         self.miniatures: dict[int, Snapshot] = {}
         self.theme: Theme = themes.theme(theme)
         self.is_running = False
@@ -76,7 +69,7 @@ class Session(QObject):
         self._wants_to_run = False
         self._closed = False
         self._asked = 0
-        self._speed = self._pace = 4.0
+        self.speed = self._pace = 4.0
         self._remote = PresenterRemote(self._stepped.emit, self._stepped_back.emit)
         self._doubles = DuplicateKeys()
         self._stepped.connect(lambda: self._press("remote", "step"))
@@ -88,7 +81,7 @@ class Session(QObject):
         """Load the run in its thread; the signal `moved` reports that it is ready."""
         self._set_busy(True)
         garbage_collector().hold()
-        self._worker.start()
+        self._worker.thread_of_run.start()
 
     @property
     def events(self) -> list[EventRow]:
@@ -107,9 +100,9 @@ class Session(QObject):
 
     def run(self, speed: float | None = None) -> None:
         """Run with a number of steps per second; 0 means as fast as possible."""
-        self._speed = self._speed if speed is None else speed
+        self.speed = self.speed if speed is None else speed
         self._wants_to_run = True
-        self._run_at(self._speed)
+        self._run_at(self.speed)
 
     def _run_at(self, pace: float) -> None:
         self._pace = pace
@@ -117,19 +110,14 @@ class Session(QObject):
 
     def set_speed(self, speed: float) -> None:
         """Set the number of steps per second."""
-        self._speed = speed
+        self.speed = speed
         if self._wants_to_run:
             self._run_at(speed)
 
     @property
-    def speed(self) -> float:
-        """Steps per second while running."""
-        return self._speed
-
-    @property
     def is_hurried(self) -> bool:
         """Return whether the run is too fast to animate messages."""
-        return self.is_running and not 0 < self._pace <= FASTEST_ANIMATED
+        return self.is_running and not 0 < self._pace <= SLOW
 
     def pause(self) -> None:
         """Stop running, and interrupt what takes long."""
@@ -153,7 +141,7 @@ class Session(QObject):
 
     def go_to_event(self, row: int) -> None:
         """Move to where an event has just happened."""
-        self.request("go_to", sum(event.kind in STEPS for event in self.events[: row + 1]))
+        self.request("go_to", self.history.position(row))
 
     def next_of_device(self) -> None:
         """Run to the next event of the selected device."""
@@ -162,24 +150,7 @@ class Session(QObject):
         else:
             self.request("next_of_device", self.selected_device)
 
-    def run_until(self, text: str) -> None:
-        """Run until a condition is true (see emulators/runs/condition_expressions.py)."""
-        if self._is_condition(text):
-            self.request("run_until", text)
-
-    # -- acting
-
-    def pick(self, serial: int | None = None) -> None:
-        """Choose the message that is received next, by default the selected one.
-
-        Where none is selected, `pick_wanted` asks for one.
-        """
-        if serial is None and any(one.serial == self.selected_message for one in self.waiting):
-            serial = self.selected_message
-        if serial is None:
-            self.pick_wanted.emit()
-        else:
-            self.request("act", "pick", serial)
+    # -- what there is
 
     @property
     def waiting(self) -> Sequence[MessageInTransit]:
@@ -231,40 +202,6 @@ class Session(QObject):
             self.selected_message = serial
             self.message_selected.emit(serial)
 
-    # -- where running stops
-
-    def add_breakpoint(self, text: str) -> None:
-        """Add a condition at which running stops."""
-        text = text.strip()
-        if self._is_condition(text) and text not in self.breakpoints:
-            self.breakpoints = (*self.breakpoints, text)
-            self.request("add_breakpoint", text)
-            self.breakpoints_changed.emit(self.breakpoints)
-
-    def remove_breakpoint(self, text: str) -> None:
-        """Remove a breakpoint."""
-        self.breakpoints = tuple(one for one in self.breakpoints if one != text)
-        self.request("remove_breakpoint", text)
-        self.breakpoints_changed.emit(self.breakpoints)
-
-    def _is_condition(self, text: str) -> bool:
-        try:
-            parse_condition(text)
-        except UsageError as error:
-            self.failed.emit(str(error))
-            return False
-        return True
-
-    # -- files
-
-    def export_picture(self, path: str) -> None:
-        """Write the run in a format of `page`, or as a picture of what the views show."""
-        ending = Path(path).suffix.lower()
-        if ending in FORMATS and ending != ".svg":
-            self.request("export", str(path))
-        else:
-            self.export_wanted.emit(str(path))
-
     # -- looks
 
     def set_theme(self, name: str) -> None:
@@ -309,7 +246,6 @@ class Session(QObject):
         if ended:
             self._closed = True
             garbage_collector().release()
-            self.finished.emit()
         return ended
 
     def current_line(self) -> tuple[int | None, SourceLocation] | None:
@@ -319,9 +255,9 @@ class Session(QObject):
     # -- the worker
 
     def request(self, name: str, *arguments: object) -> None:
-        """Let the run do something: any method of `Navigator`, by its name."""
+        """Let the run do something: any method of `RunThread`, by its name."""
         if not self._closed:
-            if name not in ("pause", "inspect", "add_breakpoint", "remove_breakpoint"):
+            if name not in ("pause", "inspect"):
                 self._set_busy(True)
             self._asked = self._worker.request(name, *arguments)
 
@@ -372,5 +308,54 @@ class Session(QObject):
         if done == self._asked:
             self._set_busy(False)
 
-    def _on_ended(self, value: object) -> None:
-        self._set_busy(False)
+
+INTERVAL = 100
+"""Milliseconds between two looks: so long garbage can wait, some megabytes at most."""
+_OLDER = 10
+"""Every so many times the next older generation is collected too, as Python itself has it."""
+
+
+class GarbageCollector(QObject):
+    """Collects garbage in the window's thread only, because Qt objects need that.
+
+    Invariant: Python's own collecting is off exactly while somebody does, if it was on before.
+    """
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._holders = 0
+        self._was_on = False
+        self._collected = 0
+        self._timer = QTimer(self)
+        self._timer.setInterval(INTERVAL)
+        self._timer.timeout.connect(self.look)
+
+    def hold(self) -> None:
+        """Switch off Python's own garbage collection."""
+        self._holders += 1
+        if self._holders == 1:
+            self._was_on = gc.isenabled()
+            gc.disable()
+            self._timer.start()
+
+    def release(self) -> None:
+        """Switch Python's own garbage collection on again, after the last `hold` is released."""
+        self._holders -= 1
+        if self._holders == 0:
+            self._timer.stop()
+            if self._was_on:
+                gc.enable()
+
+    def look(self) -> None:
+        """Collect garbage if enough new objects were created."""
+        if gc.get_count()[0] <= gc.get_threshold()[0]:
+            return
+        self._collected += 1
+        generations = (2, 1, 0)
+        gc.collect(next(one for one in generations if self._collected % _OLDER**one == 0))
+
+
+@cache
+def garbage_collector() -> GarbageCollector:
+    """Return the garbage collector of this process; create it at the first call."""
+    return GarbageCollector()

@@ -18,10 +18,17 @@ from typing import Any, NamedTuple
 from emulators.Device import WorkerDevice
 from emulators.errors import is_framework_file, is_library_file
 from emulators.MessageStub import MessageStub
-from emulators.runs.stepper import format_value
+from emulators.runs.stepper import Stepper, attributes, format_value, without_output
+from emulators.simulation.stepping_emulator import SteppingEmulator
+from emulators.trace.events import Observer, RawEvent
+from emulators.window.snapshot import MOST_INSPECTED, State
 
 _LONGEST = 70
 _MOST_NOTED = 2000
+_MOST_AHEAD = 40
+"""Steps of one device in a row up to which it is watched."""
+_FARTHEST = 5000
+"""Steps up to which a run is repeated to look ahead."""
 _SIGNS = {ast.Lt: "<", ast.LtE: "≤", ast.Gt: ">", ast.GtE: "≥", ast.Eq: "=", ast.NotEq: "≠"}
 _OPPOSITE = {"<": "≥", "≤": ">", ">": "≤", "≥": "<", "=": "≠", "≠": "="}
 _FUNCTIONS = (len, min, max, sum, isinstance)
@@ -61,18 +68,111 @@ def _is_own(file: str) -> bool:
     return not is_framework_file(file) and not is_library_file(file)
 
 
-def message_in(frames: Iterable[FrameType]) -> MessageStub | None:
+def _message_in(frames: Iterable[FrameType]) -> MessageStub | None:
     """Return the message that a device is about to get, where it stands in the framework."""
-    for frame in frames:
-        for value in frame.f_locals.values():
-            if isinstance(value, MessageStub):
-                return value
-    return None
+    values = (value for frame in frames for value in frame.f_locals.values())
+    return next((value for value in values if isinstance(value, MessageStub)), None)
 
 
 def _is_trivial(test: ast.expr) -> bool:
     """Return whether a condition only asks whether there is a value."""
     return ast.unparse(test).removesuffix(" is not None").isidentifier()
+
+
+class Effect(NamedTuple):
+    """What a device does after a message: its state then, whether it `enters` the critical section,
+    and what it does, and why, where it does not answer.
+    """
+
+    state: State
+    enters: bool
+    silence: str = ""
+
+
+class Lookahead(Observer):
+    """A copy of the run that is ahead: it knows what a device does with a message.
+
+    The run itself stands where the message is received, before the device has handled it. `_known`
+    has what follows from the messages that a device receives one after the other, by step.
+    """
+
+    def __init__(self) -> None:
+        self._emulator: SteppingEmulator | None = None
+        self._way: tuple[object, ...] = ()
+        self._known: dict[int, Effect] = {}
+        self._wanted = -1
+        self._entered: list[State] = []
+        self._last: RawEvent | None = None
+
+    def on_enter(self, event: RawEvent) -> None:
+        """Keep the state with which the device enters the critical section."""
+        if event[2] == self._wanted:
+            self._entered.append(self._state(self._wanted))
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note the last step."""
+        self._last = event
+
+    on_receive = on_undeliverable = on_send
+
+    def _state(self, index: int) -> State:
+        ports = {} if self._emulator is None else self._emulator.ports
+        return tuple(attributes(ports[index].device).items()) if index in ports else ()
+
+    def effect(self, stepper: Stepper, index: int) -> Effect | None:
+        """Return what a device does with the message that it has got; None in a long run."""
+        if stepper.position > _FARTHEST or len(stepper.emulator.ports) > MOST_INSPECTED:
+            return None
+        branch, step = stepper.branch, stepper.emulator.steps
+        way = (id(branch.program), branch.seed, *branch.actions)
+        if way != self._way or step not in self._known:
+            if self._emulator is None or way != self._way or self._emulator.steps > step:
+                self.close()
+                self._emulator, self._way = stepper.copy(self), way
+            with without_output():
+                self._known = self._look(self._emulator, step, index)
+        return self._known.get(step)
+
+    def _look(self, emulator: SteppingEmulator, step: int, index: int) -> dict[int, Effect]:
+        """Return what a device does from a step on, until another one is at work."""
+        emulator.advance(step)
+        task, found = emulator.ports[index].main, dict[int, tuple[Any, State, bool]]()
+        frames = task.coroutine.frames if task and task.coroutine else lambda: iter(())
+        handling = Handling(emulator.ports[index].device, frames())
+        self._wanted, received = index, 0
+        while (last := self._last) is not None and last[2] == index and len(found) < _MOST_AHEAD:
+            message = None
+            if last[0] == "receive":
+                received, message = last[1], _message_in(frames())
+                handling.receives(message)
+            else:
+                handling.sends(frames(), last[3][3], last[1] > received)
+            self._entered.clear()
+            with handling:
+                emulator.advance(emulator.steps + 1)
+            state = [*self._entered, self._state(index)][0]
+            found[step + len(found)] = message, state, bool(self._entered)
+            if emulator.ended:
+                break
+        self._wanted = -1
+        return {
+            at: Effect(
+                state, enters, "" if enters or message is None else handling.silence(message)
+            )
+            for at, (message, state, enters) in found.items()
+        }
+
+    def interrupt(self) -> None:
+        """Stop it, if it is at work in another thread."""
+        if self._emulator is not None:
+            self._emulator.scheduler.interrupt()
+
+    def close(self) -> None:
+        """End the copy of the run."""
+        emulator, self._emulator = self._emulator, None
+        self._known = {}
+        if emulator is not None:
+            emulator.close()
 
 
 class Handling:

@@ -12,7 +12,7 @@ os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
 from PyQt6.QtCore import QEvent, QtMsgType, qInstallMessageHandler
 
 from emulators.window.app import application
-from emulators.window.run_thread import garbage_collector
+from emulators.window.session import garbage_collector
 from emulators.window.theme import VARIABLE
 from tests.framework.window.walking import TALK, config, started, window
 

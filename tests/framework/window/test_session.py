@@ -7,8 +7,7 @@ import threading
 import pytest
 
 from emulators.simulation import watchdog
-from emulators.window.run_thread import garbage_collector
-from emulators.window.session import NONE, Session
+from emulators.window.session import NONE, Session, garbage_collector
 from tests.framework.window.walking import LOOP, TALK, Heard, config, settled, wait
 
 
@@ -47,8 +46,8 @@ def test_running_stops_when_it_is_told_to(session):
 def test_what_cannot_be_done_is_said_in_one_line(session):
     failed = Heard(session.failed)
     session.request("act", "drop", 99)
-    session.run_until("device[")
-    session.add_breakpoint("1 +")
+    session.request("run_until", "device[")
+    session.request("add_breakpoint", "1 +")
     session.request("open", "/nowhere/run.jsonl")
     settled(session)
     assert len(failed.values) == 4

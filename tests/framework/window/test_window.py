@@ -161,7 +161,7 @@ def test_the_views_share_the_selection(shown, session):
 
 def test_the_inspector_shows_the_line_and_what_changed(shown, session):
     inspector = shown.inspector
-    session.run_until("kind == 'receive'")
+    session.request("run_until", "kind == 'receive'")
     settled(session)
     place = session.device(inspector.index).place
     assert inspector._below.tabText(0) == f"exercise1.py, line {place.line}"
@@ -261,11 +261,14 @@ def test_what_goes_wrong_is_said_in_the_window_until_it_is_over(shown, opened):
 
 def test_breakpoints_are_shown_and_removed(shown):
     view = shown.panels.breakpoints
-    view.field.setText("round 3")
-    view.field.returnPressed.emit()
+    for text in ("device[0].leeder == 1", "round 3"):  # what is refused is not listed
+        view.field.setText(text)
+        view.field.returnPressed.emit()
+    settled(shown.session)
     assert view.list.item(0).text() == "round 3"
     view.list.setCurrentRow(0)
     view.button.click()
+    settled(shown.session)
     assert view.list.count() == 0
 
 
@@ -273,7 +276,7 @@ def test_pictures_are_written_or_it_is_said_why_not(shown, session, tmp_path):
     go_to(shown, 6)
     node = shown.network.picture.nodes[0]  # which the picture has at the same place
     for name in ("run.png", "run.svg", "run.html"):
-        session.export_picture(str(tmp_path / name))
+        shown.export(str(tmp_path / name))
     settled(session)
     assert '"events":[[' in (tmp_path / "run.html").read_text(encoding="utf-8")
     image = QImage(str(tmp_path / "run.png"))
@@ -283,7 +286,7 @@ def test_pictures_are_written_or_it_is_said_why_not(shown, session, tmp_path):
     assert "<svg" in text
     assert text.count("<path") + text.count("<circle") > 10
     for name in ("run.gif", "nowhere/run.png"):
-        session.export_picture(str(tmp_path / name))
+        shown.export(str(tmp_path / name))
         assert name in shown.banner.text
 
 
