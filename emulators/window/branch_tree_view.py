@@ -24,9 +24,9 @@ from emulators.window.network_view import NetworkPainter
 from emulators.window.session import Session
 from emulators.window.snapshot import BranchView, EventRow, Snapshot
 from emulators.window.theme import Ruler, Theme
-from emulators.window.widgets import Button, TallRows
+from emulators.window.widgets import Button, TallRows, describe_widget
 
-_MINIATURE = QSize(260, 200)
+_MINIATURE = QSize(260, 170)
 _ROLE = Qt.ItemDataRole.UserRole
 Pair = tuple[EventRow | None, EventRow | None]
 """Line of a comparison: the event of each branch, or of only one."""
@@ -41,8 +41,7 @@ class HistoryView(QWidget):
         self._shown: tuple[BranchView, ...] = ()
         self._here = 0
         self.tree = QTreeWidget(self)
-        self.tree.setAccessibleName("History")
-        self.tree.setAccessibleDescription("Every way that was tried; Return travels to its end")
+        describe_widget(self.tree, "History", "Every way that was tried; Return travels to its end")
         self.tree.setHeaderLabels(["Branch", "Steps"])
         self.tree.setSelectionMode(QTreeWidget.SelectionMode.ExtendedSelection)
         self.tree.setMouseTracking(True)
@@ -68,6 +67,7 @@ class HistoryView(QWidget):
         header.setSectionResizeMode(QHeaderView.ResizeMode.Stretch)
         self.pairs.setFrameShape(QFrame.Shape.NoFrame)
         self.pairs.hide()
+        self.setFocusProxy(self.tree)
         self._lay_out()
         self.tree.itemEntered.connect(lambda item, column: self.show_miniature(item.data(0, _ROLE)))
         self.tree.itemClicked.connect(self._on_click)
@@ -79,7 +79,7 @@ class HistoryView(QWidget):
         self.button.clicked.connect(self.compare)
         session.moved.connect(self._on_moved)
         session.compared.connect(self._on_compared)
-        session.theme_changed.connect(lambda theme: self._redraw())
+        session.theme_changed.connect(lambda theme: self.show_miniature(self._here))
 
     def _lay_out(self) -> None:
         side = QVBoxLayout()
@@ -105,11 +105,6 @@ class HistoryView(QWidget):
         if self.isVisible():
             self.show_miniature(snapshot.branch)
 
-    def _redraw(self) -> None:
-        if self.session.snapshot is not None:
-            self._build(self.session.snapshot)
-            self._label(self.session.snapshot)
-
     def _build(self, snapshot: Snapshot) -> None:
         self.tree.clear()
         self._items: dict[int, QTreeWidgetItem] = {}
@@ -118,9 +113,7 @@ class HistoryView(QWidget):
             item = QTreeWidgetItem(self.tree if parent is None else parent)
             item.setData(0, _ROLE, branch.number)
             self._items[branch.number] = item
-            item.setExpanded(True)
-        for branch in snapshot.branches:
-            self._items[branch.number].setExpanded(True)
+        self.tree.expandAll()
 
     def _label(self, snapshot: Snapshot) -> None:
         for branch in snapshot.branches:
@@ -128,7 +121,7 @@ class HistoryView(QWidget):
             here = branch.number == snapshot.branch
             item.setText(0, ("● " if here else "○ ") + branch.title)
             item.setText(1, f"{branch.at} – {branch.steps}")
-            font = self.font()
+            font = QFont()
             font.setBold(here)
             item.setFont(0, font)
         self.tree.resizeColumnToContents(0)
@@ -194,7 +187,14 @@ def miniature(snapshot: Snapshot, theme: Theme, font: QFont) -> QPixmap:
     pixmap = QPixmap(_MINIATURE)
     pixmap.fill(QColor(theme.surface))
     size = float(_MINIATURE.width()), float(_MINIATURE.height())
-    picture = network_picture(snapshot.devices, snapshot.waiting, size, Ruler(font))
+    picture = network_picture(
+        snapshot.devices,
+        snapshot.waiting,
+        size,
+        Ruler(font),
+        places=snapshot.places,
+        edges=snapshot.edges,
+    )
     with QPainter(pixmap) as painter:
         NetworkPainter(painter, picture, snapshot, theme, font).paint()
     return pixmap

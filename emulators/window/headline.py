@@ -5,20 +5,24 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from html import escape
+from itertools import takewhile
 
 from PyQt6.QtCore import QRectF, QSize, Qt
-from PyQt6.QtGui import QFontMetricsF, QPainter, QPaintEvent
+from PyQt6.QtGui import QFontMetricsF, QPainter, QPainterPath, QPaintEvent
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QToolTip, QWidget
 
 from emulators.course.lectures import LECTURES
 from emulators.window.session import Session
-from emulators.window.snapshot import STEPS, EventRow, Light, Part, Snapshot, name_of
+from emulators.window.shapes import short_texts
+from emulators.window.snapshot import STEPS, Content, EventRow, Light, Part, Snapshot, name_of
 from emulators.window.theme import color, sized
 
 _SILENT = frozenset({"round"})
 _SMALLER = 0.62
 _LEAST = 0.6
-_MOST_LIGHTS = 2
+_MOST_LETTERS = 72
+_MOST_TOLD = 3
+_ASKS = "{device} asks {to} to let it enter: {message}"
 _AVOID, _NAMES = "avoid", "names"
 
 
@@ -33,7 +37,7 @@ def story(events: Sequence[EventRow]) -> tuple[EventRow | None, list[EventRow]]:
         before.insert(0, told.pop())
     if told and last.kind not in STEPS:
         before.insert(0, told.pop())
-    return last, before
+    return last, [row for row in before if row.kind != "pick"]
 
 
 _MOST_BEFORE = 30
@@ -59,7 +63,7 @@ class Headline(QWidget):
         self._before: list[Part] = []
         self._detail = ""
         self._ink = ""
-        self._enters = self._states_rule = False
+        self._states_rule = False
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
         session.moved.connect(self._on_moved)
         session.failed.connect(self._on_failed)
@@ -78,33 +82,50 @@ class Headline(QWidget):
             self.update()
 
     def _on_moved(self, snapshot: Snapshot) -> None:
-        self._ink, self._before, self._enters = "", [], False
+        self._ink, self._before = "", []
         row, before = story(self._session.events)
         if snapshot.ending is not None:
             good, text, self._detail = snapshot.ending
             self._parts, self._ink = [(text, None)], "" if good else "bad"
+            if row is not None and snapshot.waits:
+                waits = ", ".join(
+                    f"device {a} waits for device {b}" for a, b in sorted(snapshot.waits)
+                )
+                self._before = _with_devices(f"Deadlock: {waits}", row)
         elif row is None:
             self._parts, self._detail = [("Press Space for the next message", None)], ""
         else:
-            self._parts = list(row.sentence)
-            in_round = snapshot.synchronous
-            self._detail = f"round {snapshot.round}" if in_round else f"{snapshot.time / 1e6:.3f} s"
-            acting = next((one for one in snapshot.devices if one.enters), None)
-            if acting is not None:
-                self._detail = "and enters"
-            self._enters = acting is not None
-            if snapshot.silence and row.kind == "receive":
-                text = f"device {row.device} {snapshot.silence}"
-                before, self._parts = [*before, row], _with_devices(text, row)
-            elif snapshot.reason and not before:
-                self._before = _with_devices(f"because {snapshot.reason}:", row)
-            for one in before:
-                self._before += [*([("   ·   ", None)] if self._before else []), *one.sentence]
+            self._tell(snapshot, row, before)
         self._states_rule = not self._before and not self._ink
         if self._states_rule:
             self._before = [(snapshot.rule, None)]
         self.setAccessibleName(self.text)
+        self.setAccessibleDescription("".join(text for text, _ in self._before))
         self.update()
+
+    def _tell(self, snapshot: Snapshot, row: EventRow, before: list[EventRow]) -> None:
+        """Tell an event, and above it its reason or what came just before."""
+        device = self._session.device(-1 if row.device is None else row.device)
+        asks = device and "waiting" in device.marks and row.text.lower().startswith("request")
+        self._parts = list(row.sentence(_ASKS if asks and row.kind == "send" else ""))
+        self._detail = (
+            f"round {snapshot.round}" if snapshot.synchronous else f"{snapshot.time / 1e6:.3f} s"
+        )
+        rows = reversed(self._session.events) if snapshot.in_batch else ()
+        taken = [*takewhile(lambda one: (one.kind, one.device) == ("receive", row.device), rows)]
+        outcome = "enters the critical section" if device and device.enters else snapshot.silence
+        if outcome and row.kind == "receive":
+            before, self._parts = (
+                [*before, row],
+                _with_devices(f"device {row.device} {outcome}", row),
+            )
+        elif snapshot.reason and not before:
+            self._before = _with_devices(f"because {snapshot.reason}:", row)
+        elif len(taken) > 1 and device and device.changes:
+            text = f"it takes {len(taken)} messages at once, so a change may come from any of them"
+            self._before = _with_devices(text, row)
+        for one in before[-_MOST_TOLD:]:
+            self._before += [*([("   ·   ", None)] if self._before else []), *one.sentence()]
 
     def _large(self) -> float:
         """Return the size of the large letters: they grow with the window."""
@@ -125,6 +146,7 @@ class Headline(QWidget):
         size, width = self._large(), self.width() - 40.0
         small = size * _SMALLER
         with QPainter(self) as painter:
+            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
             if len(self._parts) == 1 and self._is_long(size, width):
                 self._wrap(painter, size)
                 return
@@ -133,12 +155,12 @@ class Headline(QWidget):
             end = self._write(painter, self._parts, area, size, True)
             painter.setFont(sized(self.font(), small))
             theme = self._session.theme
-            painter.setPen(color(theme.inside if self._enters else theme.muted))
+            painter.setPen(color(theme.muted))
             rest = QRectF(end + 0.6 * size, area.y() + 0.1 * size, 20 + width - end, area.height())
             metrics = QFontMetricsF(painter.font())
             room = rest.width() - 0.6 * size
             text = metrics.elidedText(self._detail, Qt.TextElideMode.ElideRight, room)
-            painter.drawText(rest, _MIDDLE, text if room > 3 * size else "")
+            painter.drawText(rest, _MIDDLE, text if text == self._detail or room > 8 * size else "")
 
     def _is_long(self, size: float, width: float) -> bool:
         metrics = QFontMetricsF(sized(self.font(), size, bold=True))
@@ -156,9 +178,18 @@ class Headline(QWidget):
     ) -> float:
         """Write parts of a sentence in a line; return where they end."""
         theme = self._session.theme
+        parts = [
+            (
+                Content(f" {short_texts(text, 44, len)[0]} ")
+                if isinstance(text, Content)
+                else text,
+                device,
+            )
+            for text, device in parts
+        ]
         whole = "".join(text for text, _ in parts)
         metrics = QFontMetricsF(sized(self.font(), size, bold))
-        shrunk = area.width() / max(1.0, metrics.horizontalAdvance(whole))
+        shrunk = 0.97 * area.width() / max(1.0, metrics.horizontalAdvance(whole))
         painter.setFont(sized(self.font(), size * min(1.0, max(_LEAST, shrunk)), bold))
         metrics, x = QFontMetricsF(painter.font()), area.x()
         over = metrics.horizontalAdvance(whole) - area.width()
@@ -171,6 +202,14 @@ class Headline(QWidget):
                 room = min(room, max(8 * size, metrics.horizontalAdvance(text) - over - size))
             shown = metrics.elidedText(text, Qt.TextElideMode.ElideRight, room)
             painter.setPen(color(plain if device is None else theme.device(device)))
+            if isinstance(text, Content):
+                ground = QPainterPath()
+                top, high = area.center().y() - metrics.height() / 2, metrics.height()
+                ground.addRoundedRect(
+                    x, top, metrics.horizontalAdvance(shown), high, high / 5, high / 5
+                )
+                painter.fillPath(ground, painter.pen().color())
+                painter.setPen(color(theme.on_color))
             painter.drawText(QRectF(x, area.y(), room + 4, area.height()), _MIDDLE, shown)
             x += metrics.horizontalAdvance(shown)
         return x
@@ -218,22 +257,25 @@ class Header(QWidget):
         about = f"{len(snapshot.devices)} devices, {kind}, seed {snapshot.seed}  ·  "
         about += LECTURES[config.lecture].title
         self.title.setText(
-            f"<b>{escape(config.algorithm)}</b>&nbsp;&nbsp;"
+            f"<big><b>{escape(config.algorithm)}</b></big>&nbsp;&nbsp;"
             f"<span style='color:{theme.muted}'>{escape(about)}</span>"
         )
         broken = [light for light in snapshot.lights if not light.holds]
         holding = [light for light in snapshot.lights if light.holds]
         texts = [_link(light, theme.bad) for light in broken]
-        if broken or snapshot.waits:
+        if broken:
             texts.append(f"<a style='color:{theme.text}' href='{_AVOID}'>a run without it (W)</a>")
-        if len(holding) > _MOST_LIGHTS:
-            text = f"<b>✓ {len(holding)} properties hold</b>"
-            texts.append(f"<a style='color:{theme.good}' href='{_NAMES}'>{text}</a>")
-        else:
-            texts += [f"<b style='color:{theme.good}'>✓ {one.name}</b>" for one in holding]
-        self.lights.setText("&nbsp;&nbsp; ".join(texts))
+        mark, ink = ("✓", theme.good) if snapshot.ended else ("○", theme.muted)  # not decided yet
+        names = [f"{mark} {escape(one.title)}" for one in holding]
+        if len(names) > 1 and len("".join(names)) > _MOST_LETTERS / theme.font_scale - 40 * len(
+            broken
+        ):
+            names = [f"{mark} {len(names)} properties {'hold' if snapshot.ended else 'to check'}"]
+        style = f"color:{ink}; text-decoration:none"
+        texts += [f"<a style='{style}' href='{_NAMES}'>{name}</a>" for name in names]
+        self.lights.setText(f"<font size='+2'>{'&nbsp;&nbsp; '.join(texts)}&nbsp;</font>")
         self.lights.setToolTip(
-            "<br>".join(f"{'✓' if one.holds else '✗'} {escape(one.name)}: {escape(one.text)}"
+            "<br>".join(f"{mark if one.holds else '✗'} {escape(one.title)}: {escape(one.text)}"
                         for one in snapshot.lights)
         )  # fmt: skip
 

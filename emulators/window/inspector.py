@@ -15,6 +15,7 @@ from emulators.window.lecture_pictures import Block, rows_of
 from emulators.window.session import NONE, Session
 from emulators.window.snapshot import DeviceView, Snapshot
 from emulators.window.theme import Theme, color, pen, sized
+from emulators.window.widgets import describe_widget
 
 _AROUND = 5
 _MOST_MESSAGES = 200
@@ -53,7 +54,7 @@ class BlockTreeView(QWidget):
             return
         tree, rows = snapshot.blocks, rows_of(snapshot.blocks)
         count, longest = max(rows.values()) + 1, tree[-1].height
-        high = min(56.0, (self.height() - 4) / (count * 1.75))
+        high = min(self.width() / 12, (self.height() - 4) / (count * 1.75))
         wide = 1.7 * high
         room = int(self.width() // (1.3 * wide))
         first = max(0, longest + 1 - room)
@@ -126,7 +127,7 @@ class Inspector(QWidget):
         layout = QHBoxLayout(self)
         layout.setContentsMargins(0, 0, 0, 0)
         layout.setSpacing(12)
-        layout.addWidget(self.tabs, 4)
+        layout.addWidget(self.tabs, 5)
         layout.addWidget(below, 5)
         for signal in (session.moved, session.device_selected, session.theme_changed):
             signal.connect(lambda value: self.refresh())
@@ -166,6 +167,7 @@ class Inspector(QWidget):
         place = device.place
         name = "Code" if place is None else f"{os.path.basename(place.file)}, line {place.line}"
         self._below.setTabText(0, name)
+        self._below.setVisible(place is not None and not results)
         self.code.setHtml(code_as_html(place, theme))
         self.code.scrollToAnchor("here")
 
@@ -189,8 +191,7 @@ class Inspector(QWidget):
 
 def _browser(name: str, description: str) -> QTextBrowser:
     made = QTextBrowser()
-    made.setAccessibleName(name)
-    made.setAccessibleDescription(description)
+    describe_widget(made, name, description)
     made.setLineWrapMode(QTextBrowser.LineWrapMode.NoWrap)
     made.setFrameShape(QTextBrowser.Shape.NoFrame)
     return made
@@ -214,7 +215,7 @@ def _show(browser: QTextBrowser, text: str) -> None:
 def state_as_html(device: DeviceView, theme: Theme) -> str:
     """Return the attributes of a device; of what has changed, the old value is struck out."""
     rows = []
-    for name, text in device.state:
+    for name, text in sorted(device.state, key=lambda one: one[0] not in device.changed):
         value = html.escape(text[:_LONGEST])
         if name in device.changed:
             old = html.escape(device.changed[name][:_LONGEST])
@@ -222,7 +223,8 @@ def state_as_html(device: DeviceView, theme: Theme) -> str:
                 f"<s style='color:{theme.muted}'>{old}</s> "
                 f"<span style='background:{theme.lit}'>&nbsp;{value}&nbsp;</span>"
             )
-        title = f"<td style='color:{theme.muted}'>{html.escape(name.lstrip('_'))}&nbsp;&nbsp;</td>"
+        own = html.escape(name.lstrip("_"))
+        title = f"<td style='color:{theme.muted}; white-space:pre'>{own}  </td>"
         rows.append(f"<tr>{title}<td>{value}</td></tr>")
     return f"<table cellspacing='2'>{''.join(rows)}</table>" if rows else "Nothing to show"
 
@@ -230,7 +232,7 @@ def state_as_html(device: DeviceView, theme: Theme) -> str:
 def code_as_html(place: SourceLocation | None, theme: Theme) -> str:
     """Return a marked line of code with the lines around it, as HTML."""
     if place is None:
-        return f"<p style='color:{theme.muted}'>No line of the exercise is running.</p>"
+        return ""
     lines = linecache.getlines(os.path.abspath(place.file))
     first = max(1, place.line - _AROUND)
     shown = lines[first - 1 : place.line + _AROUND]
@@ -239,7 +241,7 @@ def code_as_html(place: SourceLocation | None, theme: Theme) -> str:
     for number, line in enumerate(shown, start=first):
         here = number == place.line
         back = f" bgcolor='{theme.lit}'" if here else ""
-        mark = "<a name='here'></a>" if here else ""
+        mark = "<a name='here'></a>" if number == max(first, place.line - 2) else ""
         text = html.escape(line[margin:].rstrip()).replace(" ", "&nbsp;") or "&nbsp;"
         rows.append(
             f"<tr{back}><td style='color:{theme.muted}'>{mark}{number}&nbsp;&nbsp;</td>"

@@ -61,16 +61,31 @@ def channels(devices: Sequence[Any]) -> tuple[tuple[int, int], ...] | None:
 
 
 def places(devices: Sequence[Any]) -> Places:
-    """Return where devices stand that have addresses on a ring, or coteries in a matrix."""
+    """Return where devices stand that have addresses on a ring, coteries, or roles."""
     ring = _ring(devices)
     if not ring:
-        return _matrix(devices)
+        return _matrix(devices) or _by_roles(devices)
     found = dict(zip(ring, circle(len(ring)), strict=True))
     inside = [index for index in range(len(devices)) if index not in found]
     share = 0.36 if len(inside) > 1 else 0.0
     for index, (x, y) in zip(inside, circle(len(inside)), strict=True):
         found[index] = (0.5 + share * (x - 0.5), 0.5 + share * (y - 0.5))
     return tuple(found[index] for index in range(len(devices)))
+
+
+def _by_roles(devices: Sequence[Any]) -> Places:
+    """Return places with the devices of a role that most have below, and all others above them."""
+    known = [*roles(devices).values()]
+    common = max(known, key=known.count, default="")
+    if 2 * known.count(common) <= len(known):
+        return ()
+    found = {}
+    for below, arc in ((True, 3.4), (False, 2.4)):
+        group = [index for index, role in enumerate(known) if (role == common) == below]
+        for number, index in enumerate(group):
+            angle = arc * ((number + 0.5) / len(group) - 0.5)
+            found[index] = 0.5 + 0.55 * math.sin(angle), 0.5 + (below - 0.5) * math.cos(angle)
+    return tuple(found[index] for index in sorted(found))
 
 
 def _addresses(devices: Sequence[Any]) -> dict[int, int]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Sequence
 from functools import partial
+from html import escape
 from operator import attrgetter
 
 from PyQt6.QtCore import QEvent, QPoint, QRect, QSize, Qt, QTimer
@@ -84,8 +85,8 @@ class MainWindow(QMainWindow):
 
     def _lay_out(self) -> None:
         details = [self.spacetime, self.blocks, self.inspector]
-        right = _splitter(Qt.Orientation.Vertical, details, [6, 3, 4])
-        self.pictures = _splitter(Qt.Orientation.Horizontal, [self.network, right], [5, 7])
+        right = _splitter(Qt.Orientation.Vertical, details, [7, 3, 3])
+        self.pictures = _splitter(Qt.Orientation.Horizontal, [self.network, right], [6, 7])
         whole = _splitter(Qt.Orientation.Vertical, [self.pictures, self.panels], [2, 1])
         self.panels.hide()
         self.listening = QLabel()
@@ -99,19 +100,15 @@ class MainWindow(QMainWindow):
         self.legend.setAccessibleName("What the texts beside the devices mean")
         self.legend.setWordWrap(True)
         self.legend.setContentsMargins(20, 4, 20, 0)
-        frame = QWidget()
-        frame.setContentsMargins(20, 0, 20, 0)
-        inner = QVBoxLayout(frame)
-        inner.setContentsMargins(0, 0, 0, 0)
-        inner.addWidget(whole)
+        whole.setContentsMargins(20, 4, 20, 0)
         centre = QWidget()
         layout = QVBoxLayout(centre)
         layout.setContentsMargins(0, 0, 0, 0)
         layout.setSpacing(0)
         above: list[QWidget] = [self.header, self.headline, self.banner]
         below: list[QWidget] = [self.legend, self.busy, self.listening, self.footer]
-        for widget in (*above, frame, *below):
-            layout.addWidget(widget, int(widget is frame))
+        for widget in (*above, whole, *below):
+            layout.addWidget(widget, int(widget is whole))
         self.setCentralWidget(centre)
 
     def _build_menus(self) -> None:
@@ -135,6 +132,7 @@ class MainWindow(QMainWindow):
         session.theme_changed.connect(self.banner.dress)
         session.theme_changed.connect(lambda theme: self._fit_type())
         session.remote_changed.connect(self._on_remote)
+        session.device_selected.connect(self._on_device)
         session.busy.connect(self._on_busy)
         session.compared.connect(lambda found: self._make_room())
 
@@ -209,7 +207,7 @@ class MainWindow(QMainWindow):
 
     def next_panel(self) -> None:
         """Move the keyboard focus to the next panel."""
-        places = [self.network, self.spacetime, self.footer.slider, *self.panels.places()]
+        places = [self.network, self.spacetime, self.footer.slider, *self.panels.panels.values()]
         shown = [place for place in places if place.isVisible()]
         focus = QApplication.focusWidget()
         here = [n for n, place in enumerate(shown) if place is focus or place.isAncestorOf(focus)]
@@ -267,19 +265,24 @@ class MainWindow(QMainWindow):
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         """Say above the diagrams what went wrong at this step, and no longer before it."""
-        self.legend.setText(next((one.legend for one in snapshot.devices if one.legend), ""))
-        self.legend.setVisible(bool(self.legend.text()))
+        legend = next((one.legend for one in snapshot.devices if one.legend), "")
+        self.legend.setText(f"<big>{escape(legend)}</big>")
+        self.legend.setVisible(bool(legend))
         self._make_room()
-        broken = [f"{one.name} is violated: {one.text}" for one in snapshot.lights if not one.holds]
+        broken = [f"✗ {one.title}: {one.text}" for one in snapshot.lights if not one.holds]
         said = (*snapshot.failures, *broken)
         new = [text for text in said if text not in self._said]
         if snapshot.ended:  # the headline says the rest
             new = [] if snapshot.waits else [text for text in new if text in snapshot.failures]
         if new:
-            self.banner.say(new[-1], self.session.theme)
+            self.banner.say(new[0], self.session.theme)
         elif len(said) < len(self._said):
             self.banner.hide()
         self._said = said
+
+    def _on_device(self, index: int) -> None:
+        name = "the selected device" if index == NONE else f"device {index}"
+        self.actions_table["next"].setText(f"Next of {name}")
 
     def _make_room(self) -> None:
         """Hide state and code while two branches are compared, and in the presentation."""
@@ -405,6 +408,7 @@ def _write_picture(network: QWidget, spacetime: QWidget, path: str) -> str:
     image.setDevicePixelRatio(_SHARPNESS)
     generator = QSvgGenerator()
     generator.setSize(size)
+    generator.setResolution(network.logicalDpiX())
     generator.setViewBox(QRect(QPoint(), size))
     generator.setTitle("Network and space-time diagram")
     if ending == ".svg":
@@ -413,8 +417,8 @@ def _write_picture(network: QWidget, spacetime: QWidget, path: str) -> str:
     if not painter.begin(generator if ending == ".svg" else image):
         return f"{path} cannot be written"
     painter.fillRect(QRect(QPoint(), size), network.palette().base())
-    network.render(painter, QPoint())
     spacetime.render(painter, QPoint(network.width(), 0))
+    network.render(painter, QPoint())  # over the arrows that come from the left: SVG cuts off none
     painter.end()
     return "" if ending == ".svg" or image.save(path) else f"{path} cannot be written"
 

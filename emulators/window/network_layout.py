@@ -28,12 +28,13 @@ _FEW = 12
 _MOST_WORDS = 24
 _MANY = 200
 """With more devices there is no room for texts."""
-_MOST_LABELS = 40
+_MOST_LABELS = 5
 _MOST_DOTS = 2000
 _MOST_OF_ALL = 200
 """With more messages on their way than this only those of one device are drawn."""
 _USUAL_SIDE = 520.0
-_ASIDE = (0, 32, -32, 64, -64, 100, -100, 140, -140)
+_ASIDE = ((0, 32, -32, 64, -64), (100, -100, 140, -140))
+"""How far from its arrow a message may stand: a shorter text near it is better than one far off."""
 _NEAR_START, _NEAR_END = (0.34, 0.42, 0.5), (0.66, 0.58, 0.5)
 
 
@@ -126,7 +127,7 @@ def network_picture(
     """
     width, height = size
     unit = max(0.75, min(width, height) / _USUAL_SIDE)
-    margin = 74 * unit
+    margin = min(84 * unit, height / 6)
     places = places or positions(len(devices))
     across = max(1.0, min(width, 1.5 * height) - 2 * margin)
     down = max(1.0, min(height, 1.2 * width) - 2 * margin)
@@ -136,14 +137,15 @@ def network_picture(
     for index, share in (moved or {}).items():
         if index < len(centers):
             centers[index] = Point(share.x * width, share.y * height)
-    radius = max(2.0, min(34 * unit, 0.36 * _closest(centers)))
+    radius = max(2.0, min(34 * unit, 0.3 * _closest(centers)))
     space = _Space(width, height, centers, radius, unit, measure)
     waiting = [one for one in messages if current is None or one.serial != current.serial]
     waiting.sort(key=lambda one: one.serial)
-    if len(waiting) > _MOST_OF_ALL and current is not None:
-        busy = first if first >= 0 else current.destination if arrives else current.source
-        waiting = [one for one in waiting if busy in (one.source, one.destination)]
-    few = len(waiting) <= 4 * _MOST_LABELS and len(devices) <= _MANY
+    if first < 0 and current is not None:
+        first = current.destination if arrives else current.source
+    if len(waiting) > _MOST_OF_ALL and first >= 0:
+        waiting = [one for one in waiting if first in (one.source, one.destination)]
+    few = len(waiting) <= _MOST_OF_ALL and len(devices) <= _MANY
     spots = space.spots(waiting[:_MOST_DOTS], few)
     nodes = space.nodes(devices, current)
     pills = [] if current is None else list(space.current(current, arrives))
@@ -182,7 +184,7 @@ class _Space:
         self._middle = Point(width / 2, height / 2)
         self._way: list[Box] = []
         few = centers if len(centers) <= _MANY else ()
-        self._taken = [_around(center, 2 * radius, 2 * radius) for center in few]
+        self._taken = [Box.around(center, 2 * radius, 2 * radius) for center in few]
 
     def _is_free(self, box: Box) -> bool:
         return box.is_inside(self._frame) and not any(box.overlaps(one) for one in self._taken)
@@ -195,20 +197,25 @@ class _Space:
         """Return all devices, with words that do not cover the way of the message at hand."""
         if current is not None and 0 <= current.source < len(self._centers):
             wide = 18 * self._unit
-            self._way = [_around(self._along(current, part / 40), wide, wide) for part in range(41)]
-        return tuple(self._node(device) for device in devices)
+            self._way = [
+                Box.around(self._along(current, part / 40), wide, wide) for part in range(41)
+            ]
+        found = [self._node(device) for device in sorted(devices, key=lambda one: not one.acts)]
+        return tuple(sorted(found, key=lambda node: node.index))
 
     def _node(self, device: DeviceView) -> Node:
         """Return a device with its words, on the side that looks away from the middle."""
         center, radius = self._centers[device.index], self._radius
         if not device.words or len(self._centers) > _MOST_WORDS:
             return Node(device.index, center, radius)
-        size = 15 * self._unit
-        words = [elided(one, 250 * self._unit, lambda text: self._measure(text, size))
+        size = 17 * self._unit
+        whole = [elided(one, 270 * self._unit, lambda text: self._measure(text, size))
                  for one in device.words]  # fmt: skip
-        width, height = max(self._measure(one, size) for one in words) + 4, 1.25 * size * len(words)
-        reach = radius * outline_reach(device.shape) + 7 * self._unit
-        for x, y in self._beside(center, width, height, reach):
+        reach = radius * outline_reach(device.shape) + 9 * self._unit
+        for count, side in itertools.product(range(len(whole), 0, -1), range(4)):
+            words = whole[:count]
+            width, height = max(self._measure(one, size) for one in words) + 4, 1.25 * size * count
+            x, y = [*self._beside(center, width, height, reach)][side]
             frame = self._frame
             box = Box(
                 min(max(x, frame.x), frame.x + frame.width - width),
@@ -255,27 +262,28 @@ class _Space:
         size = 18 * self._unit
         boxes = [
             (text, self._beside_way(message, text, size, aside, part))
+            for distances in _ASIDE
             for text in self._texts(message.text, size)
-            for aside in _ASIDE
+            for aside in distances
             for part in (_NEAR_END if arrives else _NEAR_START)
         ]
         boxes = [one for one in boxes if not self._hides_way(message, one[1])] or boxes
         devices = self._taken[: len(self._centers)]
-        text, box = next(
-            (one for one in boxes if self._is_free(one[1])),
-            min(boxes, key=lambda one: sum(map(one[1].overlaps, devices))),
-        )
+        free = next((one for one in boxes if self._is_free(one[1])), None)
+        text, box = free or min(boxes, key=lambda one: sum(map(one[1].overlaps, devices)))
         self._taken += [box, *self._way]
         yield Pill(message.serial, message.source, message.destination, text, box, box, True)
 
     def _hides_way(self, message: MessageInTransit, box: Box) -> bool:
-        """Return whether a pill would cover most of the way of its message."""
+        """Return whether a pill would cover most of the arrow of its message, or its head."""
         way = [self._along(message, part / 20) for part in range(21)]
         free = [
             one for one in way if math.dist(one, way[0]) > self._radius < math.dist(one, way[-1])
         ]
         covered = sum(box.overlaps(Box(*one, 1, 1)) for one in free)
-        return message.source != message.destination and covered > 0.4 * len(free)
+        head = way[-1].towards(way[0], self._radius + 16 * self._unit)
+        hidden = box.overlaps(Box.around(head, 26 * self._unit, 26 * self._unit))
+        return message.source != message.destination and (hidden or covered > 0.4 * len(free))
 
     def _beside_way(
         self, message: MessageInTransit, text: str, size: float, aside: float, part: float
@@ -284,7 +292,7 @@ class _Space:
         width = self._measure(text, size) + 1.5 * size
         x, y = self._aside(message, part, aside * self._unit)
         left, right = self._frame.x + width / 2, self._frame.x + self._frame.width - width / 2
-        return _around(Point(min(max(x, left), right), y), width, 2 * size)
+        return Box.around(Point(min(max(x, left), right), y), width, 2 * size)
 
     def _aside(self, message: MessageInTransit, part: float, distance: float) -> Point:
         """Return the point at a part of a message's way, so far to the right of it."""
@@ -305,8 +313,10 @@ class _Space:
         for one in messages:
             place = before[one.source, one.destination]
             before[one.source, one.destination] += 1
-            part = 0.17 + 0.21 / (1 + place / 3)
-            found.append((one, place, _around(self._aside(one, part, 0.7 * size), size, size)))
+            length = math.dist(self._along(one, 0), self._along(one, 1)) or 1.0
+            least = min(0.5, max(0.17, (self._radius + size / 2) / length))  # outside of the sender
+            part = least + max(0.08, 0.38 - least) / (1 + place / 3)
+            found.append((one, place, Box.around(self._aside(one, part, 0.7 * size), size, size)))
         if few:
             self._taken += [spot for _, _, spot in found]
         return found
@@ -315,7 +325,7 @@ class _Space:
         """Return a message on its way, with what it says where there is room: beside its arrow,
         or below what those before it say.
         """
-        size = 13 * self._unit
+        size = 14 * self._unit
         ends = message.serial, message.source, message.destination
         (x, y), start, right = _middle(spot), self._along(message, 0), self._aside(message, 0, 1)
         across, down = right.x - start.x, right.y - start.y
@@ -329,7 +339,7 @@ class _Space:
             else:
                 aside = 0.55 * spot.width + height * (place + 0.5) + 2 * place
                 center = Point(x + 0.3 * row * width, y + side * math.copysign(aside, down))
-            box = _around(center, width, height)
+            box = Box.around(center, width, height)
             if self._is_free(box):
                 self._taken.append(box)
                 return Pill(*ends, text, box, spot)
@@ -337,11 +347,7 @@ class _Space:
 
     def _texts(self, text: str, size: float) -> list[str]:
         """Return how a message can be written in letters of a size, the best way first."""
-        return short_texts(text, 20 * size, lambda text: self._measure(text, size))
-
-
-def _around(center: Point, width: float, height: float) -> Box:
-    return Box(center.x - width / 2, center.y - height / 2, width, height)
+        return short_texts(text, 16 * size, lambda text: self._measure(text, size))
 
 
 def _middle(box: Box) -> Point:

@@ -42,6 +42,7 @@ from emulators.window.theme import (
     Ruler,
     Theme,
     as_tooltip,
+    blend,
     color,
     draw_cross,
     next_in_circle,
@@ -51,6 +52,7 @@ from emulators.window.theme import (
     qrect,
     sized,
 )
+from emulators.window.widgets import describe_widget
 
 _DRAG = 6
 _DURATION = 450
@@ -81,8 +83,7 @@ class NetworkView(QWidget):
         self.motion.setEasingCurve(QEasingCurve.Type.OutCubic)
         self.motion.valueChanged.connect(lambda share: self.update())
         self._last_position = -1
-        self.setAccessibleName("Network")
-        self.setAccessibleDescription(_ABOUT)
+        describe_widget(self, "Network", _ABOUT)
         self.setWhatsThis(
             "A click on a message delivers it. Arrow keys left and right choose a device, up and "
             "down a message; the menu key tells what can be done to it. Control and the wheel zoom."
@@ -113,7 +114,7 @@ class NetworkView(QWidget):
         snapshot = self._session.snapshot
         if snapshot is None:
             return
-        last = None if snapshot.ended else self._session.last_message
+        last = self._session.last_message
         places = positions(len(snapshot.devices), self.layout_name)
         if self.layout_name == LAYOUTS[0] and len(snapshot.places) == len(snapshot.devices):
             places = snapshot.places
@@ -158,7 +159,7 @@ class NetworkView(QWidget):
                 session.snapshot,
                 session.theme,
                 self.font(),
-                None if session.snapshot.ended else last,
+                last,
                 session.selected_device,
                 session.selected_message,
                 float(self.motion.currentValue()) if moving else 1.0,
@@ -363,13 +364,13 @@ class NetworkPainter:
         painter, picture, theme, unit = self.painter, self.picture, self.theme, self.picture.unit
         sides = [{one: at for at, group in enumerate(split) for one in group}
                  for split in self.snapshot.splits]  # fmt: skip
+        usual = pen(color(theme.lane), 1.2 * unit)
+        if self.snapshot.edges is not None:  # then it matters who is linked
+            usual = pen(color(blend(theme.lane, theme.muted, 0.4)), 2.5 * unit)
         for one, other in picture.channels:
             apart = ((side.get(one), side.get(other)) for side in sides)
             cut = any(None not in ends and ends[0] != ends[1] for ends in apart)
-            ink = color(theme.bad, 0.7) if cut else color(theme.line)
-            painter.setPen(
-                pen(ink, (2 if cut else 1.5) * unit, _DASHED if cut else Qt.PenStyle.SolidLine)
-            )
+            painter.setPen(pen(color(theme.bad), 3 * unit, _DASHED) if cut else usual)
             start, end = picture.nodes[one].center, picture.nodes[other].center
             painter.drawLine(qpoint(start), qpoint(end))
 
@@ -399,13 +400,10 @@ class NetworkPainter:
         start = one.center.towards(other.center, one.radius + 4 * unit)
         end = other.center.towards(one.center, other.radius + 5 * unit)
         if not self._arrives:  # it has left its sender, and is not there yet
-            parts = [
-                start.towards(end, part / 40 * math.dist(start, end)) for part in range(14, 36)
-            ]
-            beyond = [
-                one for one in parts if not _wider(pill.box, 4 * unit).overlaps(Box(*one, 1, 1))
-            ]
-            end = beyond[0].towards(end, 22 * unit) if beyond else end
+            whole = math.dist(start, end)
+            parts = [whole * part / 40 for part in range(14, 40)]
+            below = (one for one in parts if pill.box.overlaps(Box(*start.towards(end, one), 1, 1)))
+            end = start.towards(end, min(0.9 * whole, max(below, default=parts[0]) + 34 * unit))
         painter.setPen(pen(ink, 5 * unit))
         painter.drawLine(qpoint(start), qpoint(end.towards(start, 10 * unit)))
         painter.setPen(Qt.PenStyle.NoPen)
@@ -426,10 +424,10 @@ class NetworkPainter:
         if inside:
             painter.setPen(Qt.PenStyle.NoPen)
             painter.setBrush(color(main, 0.22))
-            painter.drawEllipse(center, radius * 1.4, radius * 1.4)
+            painter.drawEllipse(center, radius * 1.28, radius * 1.28)
         faint = view.ended and not active and not stopped
         painter.setOpacity(0.5 if faint else 1.0)
-        style = _DASHED if "waiting" in view.marks and not active else Qt.PenStyle.SolidLine
+        style = _DASHED if "waiting" in view.marks and not filled else Qt.PenStyle.SolidLine
         painter.setPen(
             pen(color(main), (5 if active else 3) * max(0.4, min(unit, radius / 20)), style)
         )
@@ -446,7 +444,9 @@ class NetworkPainter:
             painter.setFont(sized(self.font, min(26 * unit, radius * 0.85), bold=True))
             ink = text_color_on(own) if own else theme.on_color if filled else theme.text
             painter.setPen(color(ink))
-            painter.drawText(_square(center, radius), _CENTER, view.label)
+            painter.drawText(
+                qrect(Box.around(node.center, 2 * radius, 2 * radius)), _CENTER, view.label
+            )
         painter.setOpacity(1.0)
         if node.index == self.selected_device:
             painter.setBrush(Qt.BrushStyle.NoBrush)
@@ -460,16 +460,17 @@ class NetworkPainter:
             return
         painter, theme, unit = self.painter, self.theme, self.picture.unit
         line = node.box.height / len(node.words)
-        changes = len(node.words) - len(self.snapshot.devices[node.index].changes)
+        view = self.snapshot.devices[node.index]
+        changes = len(view.words) - len(view.changes)
         for number, text in enumerate(node.words):
             area = QRectF(node.box.x, node.box.y + number * line, node.box.width, line)
             change = number >= changes
-            painter.setFont(sized(self.font, 15 * unit, bold=change))
-            if change:
-                painter.setPen(Qt.PenStyle.NoPen)
-                painter.setBrush(color(theme.lit))
-                painter.drawRoundedRect(area.adjusted(-2, 1, 2, -1), 4, 4)
-            painter.setPen(color(ink if change or ink == theme.bad else theme.muted))
+            painter.setFont(sized(self.font, 17 * unit, bold=change))
+            ground = color(theme.lit) if change else color(theme.surface, 0.85)
+            painter.fillRect(
+                painter.boundingRect(area, _CENTER, text).adjusted(-2, 0, 2, 0), ground
+            )
+            painter.setPen(color(ink))
             painter.drawText(area, _CENTER, text)
 
     def _pill(self, pill: Pill) -> None:
@@ -485,8 +486,8 @@ class NetworkPainter:
                 return
         painter.setPen(pen(color(theme.text) if chosen else ink, (3.5 if chosen else 2) * unit))
         painter.setBrush(ink if pill.current else color(theme.surface))
-        painter.drawRoundedRect(box, box.height() / 2, box.height() / 2)
-        painter.setFont(sized(self.font, (18 if pill.current else 13) * unit, bold=True))
+        painter.drawRoundedRect(box, 6 * unit, 6 * unit)
+        painter.setFont(sized(self.font, (18 if pill.current else 14) * unit, bold=True))
         painter.setPen(color(theme.on_color) if pill.current else ink)
         painter.drawText(box, _CENTER, pill.text)
 
@@ -540,11 +541,3 @@ class NetworkPainter:
         painter.setPen(Qt.PenStyle.NoPen)
         painter.setBrush(ink)
         painter.drawPolygon(qpolygon(arrow_head(tip, middle, 20 * unit)))
-
-
-def _wider(box: Box, margin: float) -> Box:
-    return Box(box.x - margin, box.y - margin, box.width + 2 * margin, box.height + 2 * margin)
-
-
-def _square(center: QPointF, reach: float) -> QRectF:
-    return QRectF(center.x() - reach, center.y() - reach, 2 * reach, 2 * reach)

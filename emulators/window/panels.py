@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from PyQt6.QtCore import QModelIndex, QPoint, Qt
+from PyQt6.QtCore import QModelIndex, Qt
 from PyQt6.QtGui import QAction, QColor, QFont, QPainter, QPaintEvent
 from PyQt6.QtWidgets import (
     QComboBox,
@@ -18,12 +18,13 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
-from emulators.window.actions import Actions, controls_as_html, device_menu, message_menu, open_menu
+from emulators.window.actions import Actions, controls_as_html, device_menu, message_menu
 from emulators.window.branch_tree_view import HistoryView
 from emulators.window.session import NONE, Session
 from emulators.window.snapshot import STEPS, Snapshot
 from emulators.window.tables import DeviceTable, EventView, TransitTable
-from emulators.window.widgets import Button, LineEdit, OutputText, TableView
+from emulators.window.theme import palette_with_edges
+from emulators.window.widgets import Button, LineEdit, OutputText, TableView, describe_widget
 
 
 class Panels(QTabWidget):
@@ -39,8 +40,7 @@ class Panels(QTabWidget):
         self.output = OutputView(session)
         self.breakpoints = BreakpointView(session)
         self.controls = QTextBrowser()
-        self.controls.setAccessibleName("Keys")
-        self.controls.setAccessibleDescription("All actions and their keys")
+        describe_widget(self.controls, "Keys", "All actions and their keys")
         self.controls.setFrameShape(QTextBrowser.Shape.NoFrame)
         self.setDocumentMode(True)
         self.panels: dict[str, QWidget] = {
@@ -60,18 +60,6 @@ class Panels(QTabWidget):
     def _show_controls(self) -> None:
         self.controls.setHtml(controls_as_html(self.session.theme))
 
-    def places(self) -> list[QWidget]:
-        """Return the widgets to which the keyboard focus can move, in order."""
-        return [
-            self.transit,
-            self.events.list,
-            self.devices,
-            self.history.tree,
-            self.output,
-            self.breakpoints.list,
-            self.controls,
-        ]
-
 
 class DeviceList(TableView):
     """Panel with a list of all devices and their states."""
@@ -83,21 +71,13 @@ class DeviceList(TableView):
         self.show_model(self.table, ("Device", "not started", "10000"))
         self.on_select(session.select_device)
         session.device_selected.connect(self._on_selected)
-        self.setContextMenuPolicy(Qt.ContextMenuPolicy.CustomContextMenu)
-        self.customContextMenuRequested.connect(self._menu)
+        self.menu_of = lambda row: device_menu(session, self.table.items[row], self)
 
     def _on_selected(self, index: int) -> None:
         if index == NONE:
             self.clearSelection()
         elif index != self.currentIndex().row():
             self.setCurrentIndex(self.table.index(index, 0))
-
-    def _menu(self, where: QPoint) -> None:
-        index = self.indexAt(where)
-        if index.isValid():
-            open_menu(
-                device_menu(self.session, self.table.items[index.row()], self), self.at(where)
-            )
 
 
 class TransitList(TableView):
@@ -115,8 +95,7 @@ class TransitList(TableView):
         self.on_enter(
             lambda index: session.request("act", "pick", self.table.items[index.row()].serial)
         )
-        self.setContextMenuPolicy(Qt.ContextMenuPolicy.CustomContextMenu)
-        self.customContextMenuRequested.connect(self._menu)
+        self.menu_of = lambda row: message_menu(session, [self.table.items[row]], self)
 
     def take_focus(self) -> None:
         """Give the keyboard to the list, and select its first message if none is selected."""
@@ -136,12 +115,6 @@ class TransitList(TableView):
                 if row != self.currentIndex().row():
                     self.setCurrentIndex(self.table.index(row, 0))
                 return
-
-    def _menu(self, where: QPoint) -> None:
-        index = self.indexAt(where)
-        if index.isValid():
-            messages = [self.table.items[index.row()]]
-            open_menu(message_menu(self.session, messages, self), self.at(where))
 
 
 class OutputView(OutputText):
@@ -177,9 +150,9 @@ class BreakpointView(QWidget):
         super().__init__()
         self.session = session
         self.list = QListWidget(self)
-        self.list.setAccessibleName("Breakpoints")
-        self.list.setAccessibleDescription("Conditions at which running stops")
+        describe_widget(self.list, "Breakpoints", "Conditions at which running stops")
         self.list.setFrameShape(QListWidget.Shape.NoFrame)
+        self.setFocusProxy(self.list)
         self.field = condition_field("Stop whenever this becomes true")
         self.field.returnPressed.connect(self.add)
         self.button = Button("Remove", self)
@@ -213,8 +186,7 @@ def condition_field(title: str) -> LineEdit:
     """Return a field for a condition over the run."""
     field = LineEdit()
     field.setPlaceholderText(f"{title}: round 5, Vote …")
-    field.setAccessibleName(title)
-    field.setAccessibleDescription(_CONDITIONS)
+    describe_widget(field, title, _CONDITIONS)
     field.setToolTip(f"{title}\n{_CONDITIONS}")
     return field
 
@@ -271,8 +243,7 @@ class Footer(QWidget):
             )
         }
         self.slider = Timeline(session, self)
-        self.slider.setAccessibleName("Timeline")
-        self.slider.setAccessibleDescription("The position in this run; drag it to travel")
+        describe_widget(self.slider, "Timeline", "The position in this run; drag it to travel")
         self.slider.setToolTip("Drag through the run")
         self.slider.setPageStep(10)
         self.slider.setMaximum(0)
@@ -281,8 +252,7 @@ class Footer(QWidget):
         for speed in _SPEEDS:
             self.speed.addItem(f"{speed:g} / s" if speed else "fastest", speed)
         self.speed.setCurrentIndex(_SPEEDS.index(session.speed))
-        self.speed.setAccessibleName("Speed")
-        self.speed.setAccessibleDescription("How many steps in a second while running")
+        describe_widget(self.speed, "Speed", "How many steps in a second while running")
         self.speed.setToolTip("Steps in a second while running")
         self.speed.setFocusPolicy(Qt.FocusPolicy.ClickFocus)
         self.until = condition_field("Run until")
@@ -313,6 +283,9 @@ class Footer(QWidget):
         colors.setColor(colors.ColorRole.Button, QColor(theme.text))
         colors.setColor(colors.ColorRole.ButtonText, QColor(theme.window))
         button.setPalette(colors)
+        colors = palette_with_edges(theme)
+        colors.setColor(colors.ColorRole.Highlight, QColor(theme.muted))
+        self.slider.setPalette(colors)
         font.setBold(True)
         button.setFont(font)
 

@@ -162,7 +162,7 @@ class Session(QObject):
         """The message that was just sent or received, with that event; None if something else has
         happened since.
         """
-        for event in reversed(self.events):
+        for event in () if self.snapshot and self.snapshot.ended else reversed(self.events):
             if event.kind in STEPS:
                 return event
             if event.kind not in ("round", "lose", "duplicate", "delay", "corrupt"):
@@ -275,7 +275,7 @@ class Session(QObject):
         own(value)
 
     def _on_snapshot(self, snapshot: Snapshot) -> None:
-        history = self.history
+        history, was_ended = self.history, self.snapshot is not None and self.snapshot.ended
         history.truncate(snapshot.kept)
         if len(history.lanes) > len(snapshot.devices):  # another run
             self.history = EventIndex()
@@ -289,7 +289,7 @@ class Session(QObject):
             self.select(NONE)
         if all(one.serial != self.selected_message for one in snapshot.waiting):
             self.select_message(0)
-        if self.selected_device >= len(snapshot.devices):
+        if snapshot.ended and not was_ended:  # so that the results are seen
             self.select_device(NONE)
         self.moved.emit(snapshot)
         self._worker.acknowledge()
@@ -297,6 +297,8 @@ class Session(QObject):
     def _on_config(self, config: RunConfig) -> None:
         self.config = config
         self.miniatures.clear()
+        self.select(NONE)
+        self.select_device(NONE)
         self.opened.emit(config)
 
     def _on_going(self, on: bool) -> None:

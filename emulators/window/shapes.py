@@ -10,6 +10,7 @@ Measure = Callable[[str], float]
 """How wide a text is."""
 
 ELLIPSIS = "…"
+_MOST_WORDS = 12
 
 
 class Point(NamedTuple):
@@ -32,6 +33,11 @@ class Box(NamedTuple):
     y: float
     width: float
     height: float
+
+    @staticmethod
+    def around(center: Point, width: float, height: float) -> Box:
+        """Return the rectangle of a size with a center."""
+        return Box(center.x - width / 2, center.y - height / 2, width, height)
 
     def overlaps(self, other: Box) -> bool:
         """Return whether two rectangles overlap."""
@@ -130,11 +136,13 @@ def elided(text: str, width: float, measure: Measure) -> str:
 
 
 def short_texts(text: str, width: float, measure: Measure) -> list[str]:
-    """Return how a text can be written, the best way first: whole, or up to a comma."""
-    short = text.partition(",")[0]
-    short = short if short.count("(") == short.count(")") else text
-    whole = [one for one in (text, short) if measure(one) <= width]
-    return list(dict.fromkeys(whole)) or [elided(short, width, measure)]
+    """Return how a text can be written, the longest way first; … stands for words left out."""
+    words = text.split()[:_MOST_WORDS]
+    starts = (" ".join(words[:count]).rstrip(",:;") for count in range(len(words) - 1, 0, -1))
+    closed = (one for one in starts if sum(map(one.count, "([{")) == sum(map(one.count, ")]}")))
+    short = (f"{one} {ELLIPSIS}" for one in closed if 2 < len(one) < len(text) - 2)
+    fit = [one for one in (text, *short) if measure(one) <= width]
+    return fit or [elided(text, width, measure)]
 
 
 # -- colours

@@ -27,6 +27,13 @@ State = tuple[tuple[str, str], ...]
 Part = tuple[str, int | None]
 """A part of a sentence; one with a device is written in the color of that device."""
 
+
+class Content(str):
+    """What a message says, as a part of a sentence: it stands on the color of its sender."""
+
+    __slots__ = ()
+
+
 _MORE_SENTENCES = {"round": "{text}", "pick": "{message} from {from} to {to} comes next"}
 
 
@@ -54,31 +61,34 @@ class EventRow:
             return None
         return MessageInTransit(self.message, self.source, self.destination, self.text, True)
 
-    @property
-    def sentence(self) -> tuple[Part, ...]:
-        """What happens, in the words of the page of a run."""
-        named = {
-            "device": self.device,
-            "from": self.source,
-            "to": self.destination,
-        }
+    def sentence(self, template: str = "") -> tuple[Part, ...]:
+        """Return what happens, by default in the words of the page of a run."""
+        named = {"device": self.device, "from": self.source, "to": self.destination}
         kind = "failure" if self.kind == "fail" and self.device is None else self.kind
-        template = SENTENCES.get(kind) or _MORE_SENTENCES.get(kind, "{device}: {text}")
+        template = template or SENTENCES.get(kind) or _MORE_SENTENCES.get(kind, "{device}: {text}")
         parts: list[Part] = []
         for before, name, _, _ in Formatter().parse(template):
             parts.append((before, None))
             if name in named:
                 index = named[name]
-                parts.append((name_of(index, self.names), index))
+                again = (
+                    self.kind in ("send", "receive") and name != "device" and index == self.device
+                )
+                parts.append(("itself" if again else name_of(index, self.names), index))
+            elif name == "message":
+                parts.append((Content(self.text), self.source))
             elif name:
                 parts.append((self.text, None))
         (first, device), *rest = [part for part in parts if part[0]] or [("", None)]
-        return (first[:1].upper() + first[1:], device), *rest
+        return (
+            first if isinstance(first, Content) else first[:1].upper() + first[1:],
+            device,
+        ), *rest
 
     @property
     def words(self) -> str:
         """The sentence as plain text."""
-        return "".join(text for text, _ in self.sentence)
+        return "".join(text for text, _ in self.sentence())
 
 
 def name_of(device: int | None, names: Mapping[int, str]) -> str:
@@ -175,7 +185,9 @@ class DeviceView:
     def changes(self) -> list[str]:
         """What the message at hand has changed in the device, in short."""
         now = dict(self.state) if self.acts else {}
-        known = [(name, old) for name, old in self.changed.items() if name in now]
+        known = [
+            (name, old) for name, old in self.changed.items() if name in now and name != "_has_work"
+        ]
         if not all(name.startswith("_") for name in now):  # then these are of no interest
             known = [(name, old) for name, old in known if not name.startswith("_")]
         return [described_change(name, old, now[name]) for name, old in known[:_MOST_CHANGES]]
@@ -203,7 +215,7 @@ def described_change(name: str, old: str, new: str) -> str:
     name = name.lstrip("_")
     if name in _OF_DEVICES and (old + new).translate(_LISTS).isdecimal():
         found = ast.literal_eval(new)
-        return f"{name}: {devices(found) if found else 'nobody'}"
+        return f"{name.replace('waiting', 'kept waiting')}: {devices(found) if found else 'nobody'}"
     with contextlib.suppress(ValueError, SyntaxError):
         before, after = ast.literal_eval(old), ast.literal_eval(new)
         if isinstance(before, list) and isinstance(after, list) and len(old + new) > _MOST_WHOLE:
@@ -242,6 +254,11 @@ class Light(NamedTuple):
     text: str
     row: int = -1
 
+    @property
+    def title(self) -> str:
+        """What is the case, in a word or two."""
+        return "no deadlock" if self.holds and self.name == "deadlock" else self.name
+
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
@@ -253,6 +270,7 @@ class Snapshot:
     tree of a blockchain, `reason` why the last message was sent, `silence` what a device does
     instead of answering the last one, and why, `rule` how the exercise describes its devices. At
     its end, `ending` says whether it ended well, how, and a detail, and `waits` who waits for whom.
+    `in_batch`: the last message was taken by ``receive_all``.
     """
 
     position: int
@@ -279,3 +297,4 @@ class Snapshot:
     reason: str = ""
     rule: str = ""
     silence: str = ""
+    in_batch: bool = False

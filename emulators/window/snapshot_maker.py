@@ -78,6 +78,8 @@ class SnapshotMaker:
             self._move(stepper, slow)
         result, stuck = result_so_far(config, stepper)
         judged = lights(result, stuck) if checked or not result.todos else []
+        if stuck and all(one[0] != "deadlock" for one in judged):
+            judged.append(("deadlock", False, ending(result, stuck)[1], ()))
         messages = (
             (event.kind, event.envelope.sender, event.envelope.destination)
             for event in stepper.trace
@@ -109,6 +111,7 @@ class SnapshotMaker:
                 Light(name, holds, text, rows.row_of(events[-1]) if events else -1)
                 for name, holds, text, events in judged
             ),
+            in_batch=self._effect.in_batch,
             ending=ending(result, stuck) if stepper.ended else None,
             waits=tuple(waits_for(result, messages)) if stuck else (),
         )
@@ -171,6 +174,8 @@ class SnapshotMaker:
         looks = self._appearance(port.device)
         if looks.get("text", str(index)) == str(index) and role:
             looks["text"] = role
+            if not role.startswith("node"):  # the number of a node is its address
+                looks.setdefault("name", f"{role} {index}")
         state = self._now.get(index, ())
         if closely and not state:
             state = self._now[index] = self._state(stepper, index)

@@ -10,10 +10,10 @@ import math
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from itertools import islice
 
 from PyQt6.QtCore import QPointF, QRectF, Qt
-from PyQt6.QtGui import QBrush, QFont, QFontMetricsF, QPainter, QPainterPath
+from PyQt6.QtGui import QBrush, QColor, QFont, QFontMetricsF, QPainter, QPainterPath
 
 from emulators.window.event_index import (
     CONCURRENT,
@@ -29,10 +29,7 @@ from emulators.window.event_index import (
     device_of_step,
 )
 from emulators.window.shapes import Box, Point, arrow_head, distance_to_line, short_texts
-from emulators.window.theme import color, draw_cross, pen, qpoint, qpolygon, qrect, sized
-
-if TYPE_CHECKING:
-    from emulators.window.theme import Theme
+from emulators.window.theme import Theme, color, draw_cross, pen, qpoint, qpolygon, qrect, sized
 
 MOST_ARROWS = 1200
 """With more messages than this the picture shows densities instead."""
@@ -40,6 +37,7 @@ LEAST_COLUMN = 2.0
 """Pixels of an event below which the picture shows densities instead."""
 _LEAST_LABELLED = 14.0
 """Pixels of an event below which messages have no labels."""
+_MOST_LABELS = 6
 _LARGE = 1.3
 """How much larger the label of the message at hand is."""
 _BUCKET = 3
@@ -71,6 +69,11 @@ class Viewport:
     header: float = 20.0
     line: float = 14.0
 
+    @property
+    def unit(self) -> float:
+        """Size of lines and marks, which grow with the type."""
+        return self.line / 16
+
     def x(self, row: float) -> float:
         """Return the x coordinate of a row's column."""
         return self.gutter + (row + 0.5) * self.column - self.left
@@ -100,6 +103,11 @@ class ArrowLine:
     tip: Point
     relation: str
 
+    def at(self, share: float) -> Point:
+        """Return the point at a share of the way."""
+        rest, parts = 1 - share, zip(self.tail, self.turn, self.tip, strict=True)
+        return Point(*(rest**2 * a + 2 * rest * share * b + share**2 * c for a, b, c in parts))
+
 
 @dataclass(frozen=True)
 class EventMark:
@@ -112,6 +120,7 @@ class EventMark:
     relation: str
     label: str = ""
     below: bool = False
+    box: Box | None = None
 
 
 class SpaceTimePicture:
@@ -168,7 +177,7 @@ class SpaceTimePicture:
             share = _LOST_AT if arrow.fate == LOST else 1.0
             return Point(view.x(arrow.end), tail.y + share * (goal - tail.y))
         short = 0.3 * view.lane if arrow.source != arrow.destination else 0.0
-        return Point(tail.x + _STUB * min(view.column, 24.0), goal - short * down)
+        return Point(tail.x + _STUB * min(view.column, 20 * view.unit), goal - short * down)
 
     def _relation(self, arrow: Arrow) -> str:
         """Return whether a message is in the past or future of the selected event."""
@@ -199,11 +208,18 @@ class SpaceTimePicture:
             if text and x > view.gutter:
                 sides = (False, True) if view.lane > 2.6 * view.line else (False,)
                 place = next((side for side in sides if ends.get((device, side), 0.0) <= x), None)
-            if place is not None:
-                ends[device, place] = x + self.measure(text) + 6
             center = Point(x, view.y(device))
-            shown = "" if place is None else text
-            yield EventMark(row, device, center, event.kind, relation, shown, bool(place))
+            if place is None:
+                yield EventMark(row, device, center, event.kind, relation)
+                continue
+            box = Box(
+                x,
+                center.y + view.line * (0.4 if place else -1.4),
+                self.measure(text) + 2,
+                view.line,
+            )
+            ends[device, place] = x + box.width + view.line / 2
+            yield EventMark(row, device, center, event.kind, relation, text, place, box)
 
     # -- finding
 
@@ -220,57 +236,47 @@ class SpaceTimePicture:
         best = min(self.lines, key=lambda line: _away(point, line), default=None)
         return best if best is not None and _away(point, best) <= reach else None
 
-    def labels(self, device: int, size: float) -> Iterator[tuple[str, Box, ArrowLine, bool]]:
-        """Return what messages say, where it fits: first the last one, then those of a device."""
-        view, history, taken = self.view, self.history, list[Box]()
-        if view.column < _LEAST_LABELLED:
-            return
-        current = history.rows[history.steps[-1]].message if history.steps else 0
+    def labels(self, device: int, current: int) -> Iterator[tuple[str, Box, ArrowLine]]:
+        """Return what messages say, where it fits: the `current` one, then those of a device."""
+        size = self.view.line
+        taken = [Box.around(mark.center, 0.7 * size, 0.7 * size) for mark in self.marks]
+        taken += [mark.box for mark in self.marks if mark.box]
 
         def order(line: ArrowLine) -> tuple[bool, bool, int]:
             arrow = line.arrow
             of_device = device in (arrow.source, arrow.destination)
-            return arrow.message != current, not of_device, -arrow.start
+            return arrow.message != current, not of_device, -(arrow.end or arrow.start)
 
-        for line in sorted(self.lines, key=order):
+        lines = [line for line in self.lines if line.relation != CONCURRENT]
+        for line in sorted(lines, key=order) if self.view.column >= _LEAST_LABELLED else ():
             large = line.arrow.message == current
-            scale = _LARGE if large else 1.0
-            text = history.rows[line.arrow.start].text
-            if line.relation == CONCURRENT or not text:
-                continue
-            for shown in short_texts(text, 20 * size, self.measure):
-                box = self._place(line, scale * self.measure(shown) + 6, scale * size, large, taken)
-                if box is not None:
+            for text, box in self._places(line, large):
+                if not any(box.overlaps(one) for one in taken):
                     taken.append(box)
-                    yield shown, box, line, large
+                    ways = (line.at(part / 30) for part in range(31 * large))
+                    taken += [Box.around(point, size / 2, size / 2) for point in ways]
+                    yield text, box, line
                     break
 
-    def _place(
-        self, line: ArrowLine, width: float, height: float, large: bool, taken: list[Box]
-    ) -> Box | None:
-        """Return a free place for what a message says, along its arrow."""
-        view = self.view
-        left, right = max(line.tail.x, view.gutter), min(line.tip.x, view.width)
-        if right - left < (1 if large else width):
-            return None
-        beside = large and line.arrow.fate == FLYING and line.tip.x + width + 8 < view.width
-        for share in (0.5, 0.35, 0.65, 0.2, 0.8):
-            x = left + (right - left) * share
-            part = (x - line.tail.x) / ((line.tip.x - line.tail.x) or 1.0)
-            y = line.tail.y + (line.tip.y - line.tail.y) * part - 0.75 * height
-            x = min(max(x - width / 2, view.gutter + 2), view.width - width - 2)
-            if beside:  # it would hide where the message goes
-                x, y = line.tip.x + 8, (line.tail.y + line.tip.y) / 2
-            box = Box(x, y - height / 2, width, height)
-            if not any(box.overlaps(one) for one in taken):
-                return box
-        return None
+    def _places(self, line: ArrowLine, large: bool) -> Iterator[tuple[str, Box]]:
+        """Return texts and places for what a message says: on its arrow, or `large` at its tip."""
+        view, scale = self.view, _LARGE if large else 0.95
+        body = Box(view.gutter, view.header, view.width - view.gutter, view.height - view.header)
+        whole = self.history.rows[line.arrow.start].text
+        for text in short_texts(whole, 11 * view.line, self.measure):
+            width, height = scale * self.measure(text) + 6, scale * view.line
+            long = abs(line.tip.y - line.tail.y) > 2.5 * height or line.tip.x - line.tail.x > width
+            centers = [line.at(share) for share in (0.5, 0.35, 0.65, 0.2, 0.8) if long]
+            if large:
+                x, y = line.tip.x + (width + height) / 2, line.tip.y
+                beyond = y + math.copysign(height, y - line.tail.y)
+                centers = [Point(x, y), Point(min(x, view.width - width / 2 - 1), beyond), *centers]
+            boxes = (Box.around(center, width, height) for center in centers)
+            yield from ((text, box) for box in boxes if box.is_inside(body))
 
 
 def _away(point: Point, line: ArrowLine) -> float:
-    if line.tail.y != line.tip.y:
-        return distance_to_line(point, line.tail, line.tip)
-    top = Point(line.turn.x, (line.turn.y + line.tail.y) / 2)
+    top = line.at(0.5)
     return min(distance_to_line(point, line.tail, top), distance_to_line(point, top, line.tip))
 
 
@@ -294,7 +300,8 @@ class SpaceTimePainter:
         self._body = QRectF(
             view.gutter, view.header, view.width - view.gutter, view.height - view.header
         )
-        self._size = max(1.8, min(5.0, view.column * 0.3, view.lane * 0.2))
+        self._unit = view.unit
+        self._size = max(1.8, min(5 * view.unit, view.column * 0.3, view.lane * 0.2))
         self._now = view.x(len(self._history) - 0.5)
 
     def paint(self, selected_device: int = -1) -> None:
@@ -303,7 +310,8 @@ class SpaceTimePainter:
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         self._times()
         painter.setClipRect(self._body)
-        self._light_last_event()
+        if self._history.steps:
+            self._light_last_event()
         self._partitions()
         for device in self.picture.devices:
             self._lane(device, device == selected_device)
@@ -317,6 +325,9 @@ class SpaceTimePainter:
         self._labels(selected_device)
         painter.setClipping(False)
         self._names(selected_device)
+
+    def _pen(self, ink: QColor, width: float, style: Qt.PenStyle = _SOLID) -> None:
+        self.painter.setPen(pen(ink, width * self._unit, style))
 
     # -- ground
 
@@ -339,35 +350,25 @@ class SpaceTimePainter:
         for row in rounds[begin:end]:
             x = view.x(row - 0.5)
             if every == 1 and x > view.gutter:
-                painter.setPen(pen(color(self.theme.line), 1.5, _DASHED))
+                self._pen(color(self.theme.line), 1.5, _DASHED)
                 painter.drawLine(QPointF(x, 4), QPointF(x, view.height))
         for row in rounds[begin:end:every]:
-            text = "round " + history.rows[row].text.partition(" ")[2]
+            text = history.rows[row].text.lower()
             labels.append((max(view.gutter, view.x(row - 0.5)) + 4, text))
         width = QFontMetricsF(self.small).horizontalAdvance
-        end_of_room, stride = view.width, max(1, math.ceil(110 / view.column))
-        now = len(history) - 1
-        if first <= now <= last and not history.times("rounds", None, now, now):
-            text = self._time(now)
-            middle = max(view.x(now) - width(text) / 2, view.gutter)
-            end_of_room = min(middle, view.width - width(text))
-            labels.append((end_of_room, text))
+        stride, now = max(1, math.ceil(6 * view.line / view.column)), len(history) - 1
         labels += [
-            (view.x(row) + 4, self._time(row))
-            for row in range(math.ceil(first / stride) * stride, math.floor(last) + 1, stride)
-            if not history.times("rounds", None, row, row)
+            (view.x(row - 0.5), f"{history.rows[row].time / 1_000_000:.3f} s")
+            for row in (*range(math.ceil(first / stride) * stride, int(last) + 1, stride), now)
+            if first <= row <= last and not history.times("rounds", None, row, row)
         ]
         painter.setFont(self.small)
         painter.setPen(color(self.theme.muted))
-        taken, said = view.gutter, ""
-        for x, text in sorted(labels):
-            room = view.width + 1 if x == end_of_room else end_of_room
-            if x >= taken and text != said and x + width(text) <= room:
+        free, said = view.width, ""
+        for x, text in sorted(labels, reverse=True):  # the latest matters most
+            if text != said and x + width(text) <= free:
                 painter.drawText(QRectF(x, 0, view.width, view.header), _LEFT, text)
-                taken, said = x + width(text) + view.line, text
-
-    def _time(self, row: int) -> str:
-        return f"{self._history.rows[row].time / 1_000_000:.3f} s"
+                free, said = x - view.line / 2, text
 
     def _light_last_event(self) -> None:
         view = self.picture.view
@@ -386,9 +387,8 @@ class SpaceTimePainter:
             left, right = max(view.gutter, view.x(start)), min(view.width, view.x(end))
             area = QRectF(left, view.header, right - left, view.height - view.header)
             painter.fillRect(area, color(self.theme.bad, 0.1))
-            painter.setPen(pen(color(self.theme.bad), 1.5, _DASHED))
+            self._pen(color(self.theme.bad), 1.5, _DASHED)
             painter.drawLine(area.topLeft(), area.bottomLeft())
-            painter.drawLine(area.topRight(), area.bottomRight())
             text = f"partition {self._history.rows[int(start)].text}"
             if metrics.horizontalAdvance(text) < area.width() - 8:
                 painter.drawText(QPointF(left + 4, view.height - metrics.descent() - 2), text)
@@ -400,15 +400,15 @@ class SpaceTimePainter:
         y, width = view.y(device), 3.0 if selected else 2.0
         left = view.gutter
         crashed, ended = list(self._spans("crashed", device)), list(self._spans("ended", device))
-        painter.setPen(pen(ink, width))
+        self._pen(ink, width)
         for begin, length in [*sorted(crashed + ended), (view.width, 0.0)]:
             if begin > left:
                 painter.drawLine(QPointF(left, y), QPointF(begin, y))
             left = max(left, begin + length)
-        painter.setPen(pen(ink, width, _DOTTED))
+        self._pen(ink, width, _DOTTED)
         for begin, length in ended:
             painter.drawLine(QPointF(begin, y), QPointF(begin + length, y))
-        height = max(4.0, min(20.0, view.lane * 0.5))
+        height = max(4.0, min(20 * view.unit, view.lane * 0.5))
         painter.setPen(Qt.PenStyle.NoPen)
         painter.setBrush(color(theme.inside, 0.45))
         for begin, length in self._spans("inside", device):
@@ -442,7 +442,7 @@ class SpaceTimePainter:
         view, painter, names = self.picture.view, self.painter, self._names_of_lanes
         ground = QRectF(0, view.header, view.gutter, view.height - view.header)
         painter.fillRect(ground, color(self.theme.surface))
-        size = max(8.0, min(1.5 * view.line, 0.8 * view.lane))
+        size = max(8.0, min(1.4 * view.line, 0.8 * view.lane))
         painter.setFont(sized(painter.font(), size, bold=True))
         for device in self.picture.devices:
             area = QRectF(4, view.y(device) - size, view.gutter - 12, 2 * size)
@@ -450,7 +450,7 @@ class SpaceTimePainter:
             name = names[device] if device < len(names) else str(device)
             painter.drawText(area, _CENTER, name)
             if device == selected_device:
-                painter.setPen(pen(color(self.theme.text), 2.0))
+                self._pen(color(self.theme.text), 2.0)
                 painter.setBrush(Qt.BrushStyle.NoBrush)
                 painter.drawRoundedRect(area.adjusted(0, 0.35 * size, 0, -0.35 * size), 5, 5)
 
@@ -463,7 +463,7 @@ class SpaceTimePainter:
         ink = color(self.theme.bad if wrong else self.theme.device(line.arrow.source), faint)
         width = 4.0 if current else 2.6 if line.relation in (PAST, FUTURE, SELECTED) else 1.7
         painter = self.painter
-        painter.setPen(pen(ink, width, _DASHED if fate == FLYING else _SOLID))
+        self._pen(ink, width, _DASHED if fate == FLYING else _SOLID)
         tail, tip = qpoint(line.tail), qpoint(line.tip)
         if line.tail.y == line.tip.y:
             painter.setBrush(Qt.BrushStyle.NoBrush)
@@ -471,20 +471,20 @@ class SpaceTimePainter:
             path.quadTo(qpoint(line.turn), tip)
             painter.drawPath(path)
         else:
-            short = line.tip.towards(line.tail, self._size + width)
+            short = line.tip.towards(line.tail, self._size + 2 * width * self._unit)
             painter.drawLine(tail, qpoint(short if fate == RECEIVED else line.tip))
-        size = max(5.0, min(10.0, self._size * 2)) + 2 * (width - 1.7)
+        size = max(5.0, self._size * 2.2) + 2 * (width - 1.7) * self._unit
         if wrong:
-            painter.setPen(pen(ink, 2.5))
+            self._pen(ink, 2.5)
             draw_cross(painter, tip, max(4.0, self._size))
             return
         if fate == FLYING:  # it has not arrived
-            painter.setPen(pen(ink, max(1.5, 0.6 * width)))
+            self._pen(ink, max(1.5, 0.6 * width))
             painter.setBrush(color(self.theme.surface))
             painter.drawEllipse(tip, 0.45 * size, 0.45 * size)
             return
         turn = line.turn if line.tail.y == line.tip.y else line.tail
-        end = line.tip.towards(turn, self._size * 0.9) if fate == RECEIVED else line.tip
+        end = line.tip.towards(turn, self._size * 0.9)
         painter.setPen(Qt.PenStyle.NoPen)
         painter.setBrush(ink)
         painter.drawPolygon(qpolygon(arrow_head(end, turn, size)))
@@ -492,8 +492,8 @@ class SpaceTimePainter:
     def _labels(self, device: int) -> None:
         """Write what messages say, on a ground that hides the lines below."""
         painter, size = self.painter, QFontMetricsF(self.small).height()
-        for text, box, line, large in self.picture.labels(device, self.picture.view.line):
-            area = qrect(box)
+        for text, box, line in islice(self.picture.labels(device, self._current), _MOST_LABELS):
+            area, large = qrect(box), line.arrow.message == self._current
             painter.setFont(sized(self.small, (1.0 if large else 0.78) * size, large))
             painter.fillRect(area.adjusted(1, 1, -1, -1), color(self.theme.surface, 0.85))
             painter.setPen(color(self.theme.device(line.arrow.source)))
@@ -508,7 +508,7 @@ class SpaceTimePainter:
         painter, view, over = self.painter, self.picture.view, 0.42 * self.picture.view.lane
         painter.setFont(self.small)
         for snapshot, found in self._history.cuts.items():
-            painter.setPen(pen(color(self.theme.text), 2.4, Qt.PenStyle.DashDotLine))
+            self._pen(color(self.theme.text), 2.4, Qt.PenStyle.DashDotLine)
             for device, row in found.items():
                 x, y = view.x(row), view.y(device)
                 below = view.x(found[device + 1]) if device + 1 in found else x
@@ -525,15 +525,15 @@ class SpaceTimePainter:
         painter, center, size = self.painter, qpoint(mark.center), self._size
         bad = mark.kind in _BAD
         ink = color(self.theme.bad if bad else self.theme.device(mark.device))
-        painter.setPen(pen(ink, 1.6))
+        self._pen(ink, 1.6)
         painter.setBrush(ink)
         if mark.kind == "crash":
-            painter.setPen(pen(ink, 3.0))
+            self._pen(ink, 3.0)
             draw_cross(painter, center, size * 1.6)
         elif mark.relation in (PAST, FUTURE):
             self._pointer(center, size * 1.4, mark.relation == FUTURE)
         elif mark.relation == CONCURRENT:
-            painter.setPen(pen(color(ink.name(), 0.5), 1.2))
+            self._pen(color(ink.name(), 0.5), 1.2)
             painter.setBrush(color(self.theme.surface))
             painter.drawEllipse(center, size * 0.8, size * 0.8)
         elif mark.kind in ("ask", "enter", "leave", "cut", "end"):
@@ -546,10 +546,13 @@ class SpaceTimePainter:
         if mark.relation == SELECTED:
             painter.setBrush(Qt.BrushStyle.NoBrush)
             for name, width in ((self.theme.surface, 5.0), (self.theme.text, 2.4)):
-                painter.setPen(pen(color(name), width))
+                self._pen(color(name), width)
                 painter.drawEllipse(center, size + 5, size + 5)
-        if mark.label:
-            self._clock(mark)
+        if mark.box:
+            painter.setFont(self.small)
+            painter.fillRect(qrect(mark.box), color(self.theme.surface, 0.7))
+            painter.setPen(color(self.theme.text))
+            painter.drawText(qrect(mark.box), _LEFT, mark.label)
 
     def _pointer(self, center: QPointF, size: float, right: bool) -> None:
         way = size if right else -size
@@ -558,23 +561,13 @@ class SpaceTimePainter:
             QPointF(x + way, y), QPointF(x - way * 0.8, y - size), QPointF(x - way * 0.8, y + size)
         )
 
-    def _clock(self, mark: EventMark) -> None:
-        painter, metrics, away = self.painter, QFontMetricsF(self.small), self._size + 2
-        y = mark.center.y + (away if mark.below else -away - metrics.height())
-        width = metrics.horizontalAdvance(mark.label)
-        area = QRectF(mark.center.x + self._size * 0.4, y, width + 2, metrics.height())
-        painter.setFont(self.small)
-        painter.fillRect(area, color(self.theme.surface, 0.7))
-        painter.setPen(color(self.theme.text))
-        painter.drawText(area, _LEFT, mark.label)
-
     def legend(self, strip: QRectF) -> None:
         """Explain below the diagram how past, future and concurrent events look."""
         painter, x = self.painter, strip.x() + 12
         painter.setFont(self.small)
         for relation, words in _LEGEND.items():
             sign = QPointF(x, strip.center().y())
-            painter.setPen(pen(color(self.theme.text), 1.4))
+            self._pen(color(self.theme.text), 1.4)
             painter.setBrush(color(self.theme.text))
             if relation == CONCURRENT:
                 painter.setBrush(color(self.theme.surface))

@@ -6,7 +6,7 @@ import math
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import takewhile
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, cast
 
 from PyQt6.QtCore import QEvent, QPointF, QRectF, Qt
 from PyQt6.QtGui import (
@@ -22,15 +22,11 @@ from PyQt6.QtGui import (
 )
 from PyQt6.QtWidgets import QAbstractScrollArea, QFrame, QScrollBar, QToolTip, QWidget
 
-from emulators.window.event_index import (
-    CausalCone,
-    EventIndex,
-    causal_cone,
-    device_of_step,
-)
-from emulators.window.shapes import Point
+from emulators.window.event_index import CausalCone, EventIndex, causal_cone, device_of_step
+from emulators.window.shapes import Point, elided
 from emulators.window.spacetime_painter import SpaceTimePainter, SpaceTimePicture, Viewport
 from emulators.window.theme import as_tooltip, color, sized
+from emulators.window.widgets import describe_widget
 
 if TYPE_CHECKING:
     from emulators.window.session import Session
@@ -38,9 +34,9 @@ if TYPE_CHECKING:
 
 
 _WIDEST, _NARROWEST = 90.0, 0.002
-_TALLEST = 180.0
-_LOWEST = 0.84
-_USUAL = 34.0
+_TALLEST = 9
+_LOWEST = 0.7
+_USUAL = 28.0
 _AFTER = 6
 _BEFORE = 6
 """Events before the first difference that a comparison shows."""
@@ -61,9 +57,11 @@ class SpaceTimeView(QAbstractScrollArea):
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self._session = session
+        self.surface = cast("QWidget", self.viewport())
+        self._across = cast("QScrollBar", self.horizontalScrollBar())
+        self._down = cast("QScrollBar", self.verticalScrollBar())
         self._column = _USUAL
         self.follow = True
-        self._own_scrolling = False
         self._cone: CausalCone | None = None
         self._show = "none"
         self._pressed: QPointF | None = None
@@ -71,18 +69,18 @@ class SpaceTimeView(QAbstractScrollArea):
         self.picture: SpaceTimePicture | None = None
         self._compared: list[tuple[int, EventIndex]] = []
         self._compared_at = (0, 0)
-        self.setAccessibleName("Space-time diagram")
-        self.setAccessibleDescription(_ABOUT)
+        describe_widget(self, "Space-time diagram", _ABOUT)
         self.setWhatsThis(
             "Arrow keys left and right select an event, up and down one on another lane. Control "
             "and the wheel, + and - zoom, 0 shows the whole run; drag to pan."
         )
+        self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self.setFrameShape(QFrame.Shape.NoFrame)
         self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
         self.setMinimumSize(160, 120)
         self.surface.setMouseTracking(True)
         self.surface.setAutoFillBackground(False)
-        self._bar(Qt.Orientation.Horizontal).valueChanged.connect(self._scrolled)
+        self._across.valueChanged.connect(self._scrolled)
         session.moved.connect(self._on_moved)
         session.compared.connect(self.compare)
         session.selected.connect(self._selected)
@@ -98,8 +96,6 @@ class SpaceTimeView(QAbstractScrollArea):
             self._compared = []
         self._cone = causal_cone(self._history, self._session.selected_row)
         self._set_ranges()
-        if self.follow:
-            self.scroll_to_end()
 
     def _selected(self, row: int) -> None:
         self._cone = causal_cone(self._history, row)
@@ -108,40 +104,27 @@ class SpaceTimeView(QAbstractScrollArea):
         self.setAccessibleDescription(self.event_text(row) if row >= 0 else _ABOUT)
         self._repaint()
 
-    @property
-    def surface(self) -> QWidget:
-        """The widget on which the diagram is painted."""
-        viewport = self.viewport()
-        assert viewport is not None
-        return viewport
-
-    def _bar(self, orientation: Qt.Orientation) -> QScrollBar:
-        across = orientation == Qt.Orientation.Horizontal
-        bar = self.horizontalScrollBar() if across else self.verticalScrollBar()
-        assert bar is not None
-        return bar
-
     def set_follow(self, on: bool) -> None:
         """Set whether the view scrolls to each new event."""
         self.follow = on
         if on:
-            self.scroll_to_end()
+            self._across.setValue(self._across.maximum())
 
     def view(self, height: int = 0) -> Viewport:
         """Return which part of the diagram is visible, by default in its whole height."""
-        metrics = QFontMetricsF(self.font())
-        line = metrics.height()
-        header = line * 1.7
+        metrics = QFontMetricsF(self._small_font())
+        line = 1.17 * self._small_font().pixelSize()
+        header = line * 1.4
         below = (height or self.surface.height()) - self._below(line)
         count = max(1, len(self._history.lanes))
-        lane = min(_TALLEST, max(line * _LOWEST, (below - header) / count))
+        lane = min(_TALLEST * line, max(line * _LOWEST, (below - header) / count))
         return Viewport(
             width=self.surface.width(),
             height=max(1.0, below),
-            column=self._column,
+            column=self._column * line / 16 / self._session.theme.font_scale,
             lane=lane,
-            left=self._bar(Qt.Orientation.Horizontal).value(),
-            top=self._bar(Qt.Orientation.Vertical).value(),
+            left=self._across.value(),
+            top=self._down.value(),
             gutter=metrics.horizontalAdvance("0" * len(str(count - 1))) + 2.2 * line,
             header=header,
             line=line,
@@ -155,44 +138,27 @@ class SpaceTimeView(QAbstractScrollArea):
         view = self.view()
         width = (len(self._history) + _AFTER) * view.column + view.gutter
         height = view.header + len(self._history.lanes) * view.lane
-        self._own_scrolling = True
-        try:
-            for orientation, size, page in (
-                (Qt.Orientation.Horizontal, width, view.width),
-                (Qt.Orientation.Vertical, height, view.height),
-            ):
-                bar = self._bar(orientation)
-                bar.setRange(0, max(0, round(size - page)))
-                bar.setPageStep(max(1, round(page)))
-                bar.setSingleStep(max(1, round(view.lane)))
-        finally:
-            self._own_scrolling = False
+        follow = self.follow
+        for bar, size, page in (
+            (self._across, width, view.width),
+            (self._down, height, view.height),
+        ):
+            bar.setRange(0, max(0, round(size - page)))
+            bar.setPageStep(max(1, round(page)))
+            bar.setSingleStep(max(1, round(view.lane)))
+        self.set_follow(follow)
         self._repaint()
-
-    def scroll_to_end(self) -> None:
-        """Scroll to the newest event."""
-        self._scroll_to(self._bar(Qt.Orientation.Horizontal).maximum())
-
-    def _scroll_to(self, left: float) -> None:
-        self._own_scrolling = True
-        try:
-            self._bar(Qt.Orientation.Horizontal).setValue(round(left))
-        finally:
-            self._own_scrolling = False
 
     def _scrolled(self, value: int) -> None:
         """Stop following the newest event when the user scrolls away from it."""
-        if not self._own_scrolling:
-            self.follow = value >= self._bar(Qt.Orientation.Horizontal).maximum() - 2
+        self.follow = value >= self._across.maximum() - 2
 
     def _bring_into_sight(self, row: int) -> None:
         view = self.view()
         x = view.x(row)
         if not view.gutter + view.column / 2 <= x <= view.width - view.column / 2:
             middle = (view.gutter + view.width) / 2
-            self._scroll_to(view.left + x - middle)
-            bar = self._bar(Qt.Orientation.Horizontal)
-            self.follow = bar.value() >= bar.maximum() - 2
+            self._across.setValue(round(view.left + x - middle))
         device = device_of_step(self._history, row)
         if device is not None:
             self._bring_lane_into_sight(view, device)
@@ -200,7 +166,7 @@ class SpaceTimeView(QAbstractScrollArea):
     def _bring_lane_into_sight(self, view: Viewport, device: int) -> None:
         y = view.y(device)
         if not view.header + view.lane / 2 - 1 <= y <= view.height - view.lane / 2 + 1:
-            bar = self._bar(Qt.Orientation.Vertical)
+            bar = self._down
             bar.setValue(round(view.top + y - (view.header + view.height) / 2))
 
     # -- zooming
@@ -209,23 +175,22 @@ class SpaceTimeView(QAbstractScrollArea):
         """Change the width of the columns; the position `x` stays where it is."""
         view = self.view()
         if x is None:
-            x = view.width - 4 if self.follow else (view.gutter + view.width) / 2
+            x = view.width if self.follow else (view.gutter + view.width) / 2
         row = view.row(x)
         self._set_column(self._column * factor)
-        self._scroll_to((row + 0.5) * self._column + view.gutter - x)
-        self._repaint()
+        self._across.setValue(round((row + 0.5) * self.view().column + view.gutter - x))
 
     def show_all(self) -> None:
         """Zoom out until the whole run is visible, or back to the usual size."""
         view = self.view()
-        whole = (view.width - view.gutter) / (len(self._history) + _AFTER)
+        whole = (
+            (view.width - view.gutter) / (len(self._history) + _AFTER) * self._column / view.column
+        )
         if math.isclose(self._column, min(_WIDEST, max(_NARROWEST, whole))):
             self._set_column(_USUAL)
             self.set_follow(True)
             return
         self._set_column(whole)
-        self._scroll_to(0)
-        self._repaint()
 
     def _set_column(self, width: float) -> None:
         self._column = min(_WIDEST, max(_NARROWEST, width))
@@ -237,8 +202,6 @@ class SpaceTimeView(QAbstractScrollArea):
         """Adapt the height of the lanes to the new size."""
         super().resizeEvent(event)
         self._set_ranges()
-        if self.follow:
-            self.scroll_to_end()
 
     def scrollContentsBy(self, dx: int, dy: int) -> None:  # noqa: N802
         """Repaint the diagram after scrolling."""
@@ -265,7 +228,10 @@ class SpaceTimeView(QAbstractScrollArea):
         return str(clock or "")
 
     def _small_font(self) -> QFont:
-        return sized(self.font(), 0.9 * QFontMetricsF(self.font()).height())
+        font = self.font()
+        return sized(
+            font, 1.25 * max(font.pixelSize(), font.pointSizeF() * self.logicalDpiY() / 72)
+        )
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
         """Paint the visible part of the diagram."""
@@ -326,20 +292,26 @@ class SpaceTimeView(QAbstractScrollArea):
         same = sum(1 for _ in takewhile(lambda pair: pair[0] == pair[1], pairs))
         painter.setFont(self.font())
         painter.fillRect(self.surface.rect(), color(theme.surface))
-        for place, (number, history) in enumerate(self._compared):
-            view = self.view(height)
-            lane = (view.height - view.header) / max(1, len(history.lanes))
-            left = max(0.0, (same - _BEFORE) * _USUAL)
-            view = replace(view, lane=lane, column=_USUAL, left=left, top=0.0)
-            measure = QFontMetricsF(self._small_font()).horizontalAdvance
-            picture = SpaceTimePicture(history, view, measure)
-            painter.save()
-            painter.translate(0, place * height)
-            SpaceTimePainter(painter, picture, theme, self._small_font()).paint()
+        font, view = self._small_font(), self.view(height)
+        title, column = 1.4 * view.line, _USUAL * view.column / self._column
+        lane = (view.height - view.header - title) / max(1, len(one.lanes))
+        left = max(0.0, (same - _BEFORE) * column)
+        view = replace(view, height=view.height - title, lane=lane, column=column, left=left, top=0)
+        for number, history in self._compared:
+            first = history.rows[same].words if same < len(history) else "ends here"
+            painter.fillRect(QRectF(0, 0, view.width, title), color(theme.line))
             painter.setPen(color(theme.text))
-            area = QRectF(0, 0, view.width - 12, view.header)
-            painter.drawText(area, Qt.AlignmentFlag.AlignRight, f"Branch {number}")
-            painter.restore()
+            painter.setFont(sized(font, font.pixelSize(), bold=True))
+            text = elided(
+                f"Branch {number}: {first}",
+                view.width - 20,
+                painter.fontMetrics().horizontalAdvance,
+            )
+            painter.drawText(QPointF(10, view.line), text)
+            painter.translate(0, title)
+            picture = SpaceTimePicture(history, view, QFontMetricsF(font).horizontalAdvance)
+            SpaceTimePainter(painter, picture, theme, font).paint()
+            painter.translate(0, height - title)
 
     # -- words
 
@@ -397,11 +369,7 @@ class SpaceTimeView(QAbstractScrollArea):
         if self._panned or moved.manhattanLength() >= _DRAG:
             self._panned = True
             self._pressed = event.position()
-            for orientation, distance in (
-                (Qt.Orientation.Horizontal, moved.x()),
-                (Qt.Orientation.Vertical, moved.y()),
-            ):
-                bar = self._bar(orientation)
+            for bar, distance in ((self._across, moved.x()), (self._down, moved.y())):
                 bar.setValue(bar.value() - round(distance))
 
     def mouseReleaseEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
@@ -419,7 +387,7 @@ class SpaceTimeView(QAbstractScrollArea):
         if event is not None and self.picture is not None:
             row = self.picture.event_at(Point(event.position().x(), event.position().y()))
             if row is not None:
-                self._session.request("go_to", self._history.position(row))
+                self._session.go_to_event(row)
 
     def wheelEvent(self, event: QWheelEvent | None) -> None:  # noqa: N802
         """Zoom if Control is pressed, else scroll."""
@@ -429,8 +397,8 @@ class SpaceTimeView(QAbstractScrollArea):
         if event.modifiers() & Qt.KeyboardModifier.ControlModifier:
             self.zoom(1.0015 ** turned.y(), event.position().x())
         else:
-            bar = self._bar(Qt.Orientation.Horizontal)
-            other = self._bar(Qt.Orientation.Vertical)
+            bar = self._across
+            other = self._down
             if event.modifiers() & Qt.KeyboardModifier.ShiftModifier or other.maximum():
                 other.setValue(other.value() - turned.y())
                 bar.setValue(bar.value() - turned.x())
@@ -443,7 +411,7 @@ class SpaceTimeView(QAbstractScrollArea):
         if event is None:
             return
         key = event.key()
-        bar = self._bar(Qt.Orientation.Horizontal)
+        bar = self._across
         if key in (Qt.Key.Key_Left, Qt.Key.Key_Right):
             self._select_next(1 if key == Qt.Key.Key_Right else -1)
         elif key in (Qt.Key.Key_Up, Qt.Key.Key_Down):

@@ -35,7 +35,7 @@ from emulators.start.file_locations import command
 from emulators.stdlib.loader import PROJECT
 from emulators.window import theme as themes
 from emulators.window.theme import Theme, settings
-from emulators.window.widgets import Banner, Button, OutputText, TallRows, signal
+from emulators.window.widgets import Banner, Button, OutputText, TallRows, describe_widget, signal
 
 TYPES = (
     ("sync", "Synchronous: in rounds"),
@@ -51,7 +51,7 @@ class StartWindow(QWidget):
 
     def __init__(self) -> None:
         super().__init__()
-        self.setWindowTitle("Distributed systems: start a run")
+        self.setWindowTitle("Start a run")
         self.theme = themes.theme(str(settings().value("theme", themes.NAMES[0])))
         self.folder = EXERCISES
         self.banner = Banner(self)
@@ -113,15 +113,11 @@ class StartWindow(QWidget):
         self._row(form, "", self.quiet, "Print results and statistics only")
         self._row(form, "&Folder", self.folder_label, "Of the exercise files", self.folder_button)
         self._row(form, "&Colours", self.theme_box, "The theme of the windows")
-        describe_widget(self.lectures, "Lectures", "All lectures with their titles")
-        describe_widget(
-            self.start_button, "Start", "Start a run; any number can run at the same time"
-        )
-        describe_widget(self.seed_button, "Draw a seed", "Draw a seed that stays for the next runs")
-        describe_widget(
-            self.folder_button, "Another folder", "Take the exercise files of another folder"
-        )
-        describe_widget(self.tabs, "Runs", "What the runs print")
+        _with_tip(self.lectures, "Lectures", "All lectures with their titles")
+        _with_tip(self.start_button, "Start", "Start a run; any number can run at the same time")
+        _with_tip(self.seed_button, "Draw a seed", "Draw a seed that stays for the next runs")
+        _with_tip(self.folder_button, "Another folder", "Take the exercise files of another folder")
+        _with_tip(self.tabs, "Runs", "What the runs print")
         heading = QLabel("&Lectures")
         heading.setBuddy(self.lectures)
         left = QWidget()
@@ -155,7 +151,7 @@ class StartWindow(QWidget):
     def _row(
         self, form: QFormLayout, title: str, field: QWidget, tip: str, beside: QWidget | None = None
     ) -> None:
-        describe_widget(field, title.replace("&", "") or "Results only", tip)
+        _with_tip(field, title.replace("&", "") or "Results only", tip)
         if beside is None:
             form.addRow(title, field)
             return
@@ -356,12 +352,9 @@ def usual_algorithm(path: Path, found: list[str], networks: tuple[str, ...] = ()
     return next(iter(whole or found), "")
 
 
-def describe_widget(widget: QWidget, title: str, tip: str) -> None:
-    """Set the tooltip of a widget, and its name for screen readers."""
-    widget.setAccessibleName(title)
-    widget.setAccessibleDescription(tip)
-    if not widget.toolTip():
-        widget.setToolTip(tip)
+def _with_tip(widget: QWidget, title: str, tip: str) -> None:
+    describe_widget(widget, title, tip)
+    widget.setToolTip(tip)
 
 
 def _number(value: object, otherwise: int) -> int:
@@ -373,13 +366,13 @@ def _number(value: object, otherwise: int) -> int:
 
 _MOST_LINES = 20_000
 _PATIENCE = 1500
-STATUS = {0: "done", 1: "failed", 2: "could not begin", 130: "interrupted"}
+STATUS = {0: "Finished", 1: "Failed", 2: "Not started", 130: "Interrupted"}
 
 
 _UNFINISHED = (
-    ("Not implemented yet", "done, but parts of the exercise are not implemented yet"),
-    ("Not finished", "not finished: stopped at a limit"),
-    ("Stopped after", "stopped at a limit"),
+    ("Not implemented yet", "Not finished: parts of the exercise are not implemented yet"),
+    ("Not finished", "Not finished: stopped at a limit"),
+    ("Stopped after", "Stopped at a limit"),
 )
 """What a run prints that ended without a failure, and yet is not done."""
 
@@ -394,7 +387,7 @@ class RunView(QWidget):
         self.arguments = arguments
         self.theme = theme
         self.status: int | None = None
-        self.state = QLabel("runs …", self)
+        self.state = QLabel("Running …", self)
         self.state.setAccessibleName("How the run stands")
         self.output = OutputText("What the run prints", self)
         self.output.setMaximumBlockCount(_MOST_LINES)
@@ -467,7 +460,7 @@ class RunView(QWidget):
         self._read(False)
         self._read(True)
         ended = how == QProcess.ExitStatus.NormalExit
-        words = STATUS.get(code, f"ended with status {code}")
+        words = STATUS.get(code, f"Ended with status {code}")
         if code == 0:
             text = self.output.toPlainText()
             words = next((said for sign, said in _UNFINISHED if f"\n{sign}" in text), words)

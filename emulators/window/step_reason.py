@@ -87,6 +87,7 @@ class Effect(NamedTuple):
     state: State
     enters: bool
     silence: str = ""
+    in_batch: bool = False
 
 
 class Lookahead(Observer):
@@ -140,6 +141,7 @@ class Lookahead(Observer):
         frames = task.coroutine.frames if task and task.coroutine else lambda: iter(())
         handling = Handling(emulator.ports[index].device, frames())
         self._wanted, received = index, 0
+        in_batch = any(frame.f_code.co_name == "receive_all" for frame in frames())
         while (last := self._last) is not None and last[2] == index and len(found) < _MOST_AHEAD:
             message = None
             if last[0] == "receive":
@@ -157,7 +159,10 @@ class Lookahead(Observer):
         self._wanted = -1
         return {
             at: Effect(
-                state, enters, "" if enters or message is None else handling.silence(message)
+                state,
+                enters,
+                "" if enters or message is None else handling.silence(message),
+                in_batch,
             )
             for at, (message, state, enters) in found.items()
         }

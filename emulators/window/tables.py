@@ -24,7 +24,7 @@ from emulators.kernel.time_units import seconds
 from emulators.window.session import NONE, Session
 from emulators.window.snapshot import DeviceView, EventRow, MessageInTransit, Snapshot
 from emulators.window.theme import Theme
-from emulators.window.widgets import LineEdit, TableView
+from emulators.window.widgets import LineEdit, TableView, describe_widget
 
 _Role = Qt.ItemDataRole
 Whole = QModelIndex()
@@ -219,10 +219,7 @@ class EventView(QWidget):
         self.list = TableView(
             "Events", "All events of the run; select one to see it everywhere", self
         )
-        self.list.show_model(
-            self.filtered,
-            ("10000", "0.123456"),
-        )
+        self.list.show_model(self.filtered, ("10000", "0.123456"))
         self.list.on_enter(
             lambda index: session.go_to_event(self.filtered.mapToSource(index).row())
         )
@@ -230,7 +227,7 @@ class EventView(QWidget):
         self.kind = QComboBox(self)
         self.text = LineEdit(self)
         self._kinds: list[str] = []
-        self._types_seen = 0
+        self.setFocusProxy(self.list)
         self._lay_out()
         self.device.addItem(_ALL)
         self.kind.addItem(_ALL)
@@ -258,8 +255,7 @@ class EventView(QWidget):
         for title, field, description in fields:
             label = QLabel(title, self)
             label.setBuddy(field)
-            field.setAccessibleName(title.replace("&", ""))
-            field.setAccessibleDescription(description)
+            describe_widget(field, title.replace("&", ""), description)
             field.setToolTip(description)
             bar.addWidget(label)
             bar.addWidget(field, 1 if field is self.text else 0)

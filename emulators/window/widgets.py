@@ -4,19 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from functools import partial
+from html import escape
 
 from PyQt6.QtCore import (
     QAbstractItemModel,
     QEvent,
     QItemSelection,
     QModelIndex,
-    QPoint,
     QSize,
     Qt,
     QTimer,
     pyqtSignal,
 )
-from PyQt6.QtGui import QKeyEvent
+from PyQt6.QtGui import QContextMenuEvent, QKeyEvent
 from PyQt6.QtWidgets import (
     QAbstractItemView,
     QFrame,
@@ -25,6 +25,7 @@ from PyQt6.QtWidgets import (
     QHeaderView,
     QLabel,
     QLineEdit,
+    QMenu,
     QPlainTextEdit,
     QPushButton,
     QScrollArea,
@@ -36,7 +37,14 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
+from emulators.window.actions import open_menu
 from emulators.window.theme import Theme, blend
+
+
+def describe_widget(widget: QWidget, name: str, description: str) -> None:
+    """Tell screen readers what a widget is."""
+    widget.setAccessibleName(name)
+    widget.setAccessibleDescription(description)
 
 
 def takes_return(widget: QWidget | None) -> bool:
@@ -57,7 +65,11 @@ class LineEdit(QLineEdit):
 
     def event(self, event: QEvent | None) -> bool:
         """Handle Tab here, so that it triggers no action of the window."""
-        return _kept(event, (Qt.Key.Key_Tab,)) or super().event(event)
+        is_tab = isinstance(event, QKeyEvent) and event.key() == Qt.Key.Key_Tab
+        if event is not None and is_tab and event.type() == QEvent.Type.ShortcutOverride:
+            event.accept()
+            return True
+        return super().event(event)
 
     def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
         """Leave the field with Escape."""
@@ -84,16 +96,6 @@ class Button(QPushButton):
             super().keyPressEvent(event)
 
 
-def _kept(event: QEvent | None, keys: tuple[Qt.Key, ...]) -> bool:
-    """Accept a key so that it triggers no action of the window; return whether it was one."""
-    if not isinstance(event, QKeyEvent) or event.type() != QEvent.Type.ShortcutOverride:
-        return False
-    if event.key() not in keys:
-        return False
-    event.accept()
-    return True
-
-
 class TallRows(QStyledItemDelegate):
     """Makes the rows of a tree higher than their text."""
 
@@ -118,10 +120,10 @@ class TableView(QTableView):
 
     def __init__(self, name: str, description: str, parent: QWidget | None = None) -> None:
         super().__init__(parent)
+        self.menu_of: Callable[[int], QMenu] | None = None
         self._widest: tuple[str, ...] = ()
         self._call: Callable[[int], object] | None = None
-        self.setAccessibleName(name)
-        self.setAccessibleDescription(description)
+        describe_widget(self, name, description)
         self.setShowGrid(False)
         self.setWordWrap(False)
         self.setTabKeyNavigation(False)
@@ -191,11 +193,10 @@ class TableView(QTableView):
         if rows and self._call is not None:
             self._call(rows[0].row())
 
-    def at(self, place: QPoint) -> QPoint:
-        """Convert a point in the table to a point on the screen."""
-        viewport = self.viewport()
-        assert viewport is not None
-        return viewport.mapToGlobal(place)
+    def contextMenuEvent(self, event: QContextMenuEvent | None) -> None:  # noqa: N802
+        """Open the menu of a row, if rows have one."""
+        if event is not None and self.menu_of and (row := self.rowAt(event.pos().y())) >= 0:
+            open_menu(self.menu_of(row), event.globalPos())
 
     def on_enter(self, call: Callable[[QModelIndex], object]) -> None:
         """Register a function to call for Return or a double click on a row."""
@@ -210,8 +211,7 @@ class OutputText(QPlainTextEdit):
         super().__init__(parent)
         self.setReadOnly(True)
         self.setUndoRedoEnabled(False)
-        self.setAccessibleName("Output")
-        self.setAccessibleDescription(description)
+        describe_widget(self, "Output", description)
         self._fit()
 
     def changeEvent(self, event: QEvent | None) -> None:  # noqa: N802
@@ -229,12 +229,11 @@ class Banner(QFrame):
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
-        self.setAccessibleName("Message")
-        self.setAccessibleDescription("What went wrong, or a remark")
+        describe_widget(self, "Message", "What went wrong, or a remark")
         self.setAutoFillBackground(True)
         self.label = QLabel(self)
         self.label.setWordWrap(True)
-        self.label.setTextFormat(Qt.TextFormat.PlainText)
+        self.label.setTextFormat(Qt.TextFormat.RichText)
         self.label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
         self.label.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Preferred)
         button = QToolButton(self)
@@ -244,10 +243,10 @@ class Banner(QFrame):
         button.setToolTip("Put this away (Esc)")
         button.clicked.connect(self.hide)
         layout = QHBoxLayout(self)
-        layout.setContentsMargins(10, 4, 4, 4)
+        layout.setContentsMargins(16, 4, 4, 4)
         layout.addWidget(self.label, 1)
         layout.addWidget(button, 0, Qt.AlignmentFlag.AlignTop)
-        self._bad = True
+        self._bad, self._text = True, ""
         self._timer = QTimer(self)
         self._timer.setSingleShot(True)
         self._timer.timeout.connect(self.hide)
@@ -256,12 +255,15 @@ class Banner(QFrame):
     @property
     def text(self) -> str:
         """The visible text, or an empty one."""
-        return "" if self.isHidden() else self.label.text()
+        return "" if self.isHidden() else self._text
 
     def say(self, text: str, theme: Theme, bad: bool = True) -> None:
         """Show a text; a remark disappears after some time."""
-        self._bad = bad
-        self.label.setText(text)
+        self._bad, self._text = bad, text
+        first, newline, rest = escape(text).partition("\n")
+        self.label.setText(
+            f"<p style='white-space:pre-wrap'><font size='+2'>{first}</font>{newline}{rest}"
+        )
         self.dress(theme)
         self.show()
         if bad:

@@ -423,6 +423,23 @@ def test_hovering_and_clocks_tell_more_of_an_event(at):
         view.show_clocks("physical")
 
 
+def test_what_messages_say_covers_no_clock_and_no_other_message(at):
+    shown = at(100)
+    shown.spacetime.show_clocks("lamport")
+    picture = painted(shown)
+    labels = [box for _, box, _ in picture.labels(-1, shown.session.last_message.message)]
+    boxes = labels + [mark.box for mark in picture.marks if mark.box]
+    assert labels
+    assert not any(one.overlaps(other) for one in labels for other in boxes if one is not other)
+
+
+def test_the_diagram_grows_with_the_window(at):
+    shown = at(5)
+    before = shown.spacetime.view().column
+    shown.resize(1920, 1080)
+    assert shown.spacetime.view().column > 1.2 * before
+
+
 def test_clocks_do_not_overlap(at):
     shown = at(100)
     shown.spacetime.show_clocks("vector")

@@ -43,3 +43,8 @@ def test_ink_is_read_on_its_ground():
     grounds = ["#ffffff", "#f2c230", "#000000", "#274c9b"]
     inks = ["#111111", "#111111", "#ffffff", "#ffffff"]
     assert [shapes.text_color_on(ground) for ground in grounds] == inks
+
+
+def test_a_shortened_message_says_so_and_leaves_no_bracket_open():
+    assert shapes.short_texts("0, 2", 20, len) == ["0, 2"]
+    assert shapes.short_texts("Put on [2, 4, 3]", 14, len) == ["Put on …", "Put …"]

@@ -78,7 +78,7 @@ def test_runs_show_what_they_print_and_how_they_end(own):
         wait(lambda view=view: view.status is not None, view.ended)
         assert "device 0 is done" in view.output.toPlainText()
         assert "of 15 messages received" in view.output.toPlainText()
-        assert (view.status, view.state.text()) == (0, "done")
+        assert (view.status, view.state.text()) == (0, "Finished")
     assert [own.tabs.tabText(row) for row in range(2)] == ["Talker sync ✓"] * 2
     own.tabs.tabCloseRequested.emit(0)
     assert own.tabs.count() == 1
@@ -107,7 +107,7 @@ def test_a_run_can_be_stopped(own, tmp_path):
     wait(lambda: "ROUND 3" in view.output.toPlainText(), view.output.textChanged)
     view.stop()
     wait(lambda: view.status is not None, view.ended)
-    assert view.state.text() == "interrupted"
+    assert view.state.text() == "Interrupted"
 
 
 def test_themes_can_be_changed(app, start):

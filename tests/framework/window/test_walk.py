@@ -225,6 +225,8 @@ def test_the_longest_chain_is_in_the_first_row_and_a_fork_below_it():
             5,
             lambda shown: (0, 2) not in shown.edges and len(shown.edges) == 4,
         ),
+        (8, "GfsNetwork", 6, lambda shown: shown.devices[1].name == "chunkserver 1"),
+        (8, "GfsNetwork", 6, lambda shown: shown.places[0][1] < 0.5 < shown.places[1][1]),
         (11, "ChordNetwork", 5, lambda shown: len(set(shown.places)) == 5),
         (16, "Sanders", 5, lambda shown: "our vote" in shown.devices[0].legend),
         (16, "Sanders", 9, lambda shown: shown.places[3] == (0.5, 0.0)),  # its matrix

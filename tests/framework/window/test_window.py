@@ -16,9 +16,10 @@ from PyQt6.QtWidgets import (
     QTextBrowser,
 )
 
+from emulators.runs.run import RunConfig
 from emulators.window import theme as themes
 from emulators.window.session import NONE
-from tests.framework.window.walking import LOOP, settled, wait
+from tests.framework.window.walking import LOOP, settled, wait, window
 
 Key = Qt.Key
 NATIVE = QKeySequence.SequenceFormat.NativeText
@@ -178,10 +179,26 @@ def test_one_sentence_says_what_happens_and_how_it_ended(shown, session):
     session.request("act", "crash", 2)
     settled(session)
     assert shown.headline.text == "Device 2 crashes"
+    session.select_device(1)
     session.request("finish")
     settled(session)
     assert shown.headline.text == "All devices have finished"
     assert "heard" in shown.inspector.state.toPlainText()  # the results
+
+
+def test_no_light_is_green_before_the_end_and_a_deadlock_has_a_red_one():
+    shown = window(RunConfig(4, "Maekawa", "stepping", 3, seed=1))
+    try:
+        press(shown, Key.Key_Space)
+        assert shown.headline.text.endswith("to let it enter: REQUEST")
+        go_to(shown, 60)
+        assert "○ mutual exclusion" in shown.header.lights.text()
+        press(shown, Key.Key_Return)
+        assert "✓ mutual exclusion" in shown.header.lights.text()
+        assert "✗ deadlock" in shown.header.lights.text()
+        assert "device 0 waits for device 1" in shown.headline.accessibleDescription()
+    finally:
+        assert shown.session.close()
 
 
 def test_events_can_be_narrowed(shown, session):
@@ -359,12 +376,14 @@ def test_another_run_takes_the_place_of_this_one(shown, opened, session, tmp_pat
     small.session.request("save", str(tmp_path / "small.jsonl"))
     settled(small.session)
     go_to(shown, 9)
+    session.select_device(2)
     session.request("act", "crash", 99)
     settled(session)
     assert "there is no device 99" in shown.banner.text
     shown.open_run(str(tmp_path / "small.jsonl"))
     settled(session)
     assert len(shown.spacetime.picture.devices) == len(shown.network.picture.nodes) == 2
+    assert session.selected_device == NONE
     assert shown.banner.text == ""
     go_to(shown, 2)
     session.request("act", "swap")
