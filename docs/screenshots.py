@@ -106,7 +106,7 @@ def stepping() -> None:
 
 
 def branches() -> None:
-    """Show two branches beside each other: in one a message was lost."""
+    """Show two branches, one over the other: in one a message was lost."""
     with window_at(60, "dark") as window:
         session = window.session
         session.back()
@@ -115,7 +115,6 @@ def branches() -> None:
         session.step()
         settle(session)
         session.select_device(3)
-        window.show_panel("History")
         session.request("compare", 1, 2)
         settle(session)
         write(window, "window-dark")

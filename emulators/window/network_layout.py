@@ -98,12 +98,13 @@ class NetworkPicture:
         return sorted(found, key=lambda pill: (not pill.current, not pill.text))
 
     def channel_at(self, point: Point) -> tuple[int, int] | None:
-        """Return the channel at a point."""
-        for one, other in self.channels:
-            ends = self.nodes[one].center, self.nodes[other].center
-            if distance_to_line(point, *ends) <= 5:
-                return one, other
-        return None
+        """Return the closest channel near a point."""
+        away = {
+            link: distance_to_line(point, *(self.nodes[end].center for end in link))
+            for link in self.channels
+        }
+        near = [link for link in away if away[link] <= 10 * self.unit]
+        return min(near, key=away.__getitem__, default=None)
 
 
 def network_picture(
@@ -331,7 +332,7 @@ class _Space:
         across, down = right.x - start.x, right.y - start.y
         steep = abs(across) > 0.5
         texts = self._texts(message.text, size) if labelled and message.text else ()
-        for text, side, row in itertools.product(texts, (1, -1), (0, 1, -1, 2)):
+        for text, row, side in itertools.product(texts, (0, 1, -1, 2), (1, -1)):
             width, height = self._measure(text, size) + 0.8 * size, 1.8 * size
             if steep:
                 aside = side * (0.55 * spot.width + width / 2)

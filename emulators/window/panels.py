@@ -75,7 +75,7 @@ class DeviceList(TableView):
 
     def _on_selected(self, index: int) -> None:
         if index == NONE:
-            self.clearSelection()
+            self.setCurrentIndex(QModelIndex())
         elif index != self.currentIndex().row():
             self.setCurrentIndex(self.table.index(index, 0))
 

@@ -239,7 +239,8 @@ class SpaceTimePicture:
     def labels(self, device: int, current: int) -> Iterator[tuple[str, Box, ArrowLine]]:
         """Return what messages say, where it fits: the `current` one, then those of a device."""
         size = self.view.line
-        taken = [Box.around(mark.center, 0.7 * size, 0.7 * size) for mark in self.marks]
+        ends = {*(mark.center for mark in self.marks), *(line.tip for line in self.lines)}
+        taken = [Box.around(end, 0.7 * size, 0.7 * size) for end in ends]
         taken += [mark.box for mark in self.marks if mark.box]
 
         def order(line: ArrowLine) -> tuple[bool, bool, int]:
