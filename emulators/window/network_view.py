@@ -402,7 +402,13 @@ class NetworkPainter:
         if not self._arrives:  # it has left its sender, and is not there yet
             whole = math.dist(start, end)
             parts = [whole * part / 40 for part in range(14, 40)]
-            below = (one for one in parts if pill.box.overlaps(Box(*start.towards(end, one), 1, 1)))
+            points = {one: start.towards(end, one) for one in parts}
+            below = (
+                one
+                for one, point in points.items()
+                if pill.box.overlaps(Box(*point, 1, 1))
+                or picture.node_at(point) not in (None, other)
+            )
             end = start.towards(end, min(0.9 * whole, max(below, default=parts[0]) + 34 * unit))
         painter.setPen(pen(ink, 5 * unit))
         painter.drawLine(qpoint(start), qpoint(end.towards(start, 10 * unit)))

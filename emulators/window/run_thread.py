@@ -458,6 +458,8 @@ class RunThread(QObject):
         """
         self._rebuild_if_closed()
         branch, end = self.stepper.branch, self.stepper.position
+        if self.config.plan is not None:  # there is no time in it by which to delay a message
+            raise UsageError("this run has a fixed order; `explore` prints which other order helps")
         broken = self._broken()
         if not broken:
             raise UsageError("no property is violated here")
@@ -479,7 +481,7 @@ class RunThread(QObject):
             self.compare(branch.number, other)
             return
         self._travel(branch, end)
-        raise UsageError("it happens, too, if one of the last messages comes later")
+        raise UsageError("none found: it also happens if any one of the last messages comes later")
 
     def _broken(self) -> set[str]:
         """Return the properties that are violated so far; a deadlock is one."""

@@ -16,7 +16,7 @@ from PyQt6.QtCore import (
     QTimer,
     pyqtSignal,
 )
-from PyQt6.QtGui import QContextMenuEvent, QKeyEvent
+from PyQt6.QtGui import QColor, QContextMenuEvent, QKeyEvent, QPalette
 from PyQt6.QtWidgets import (
     QAbstractItemView,
     QFrame,
@@ -243,7 +243,7 @@ class Banner(QFrame):
         button.setToolTip("Put this away (Esc)")
         button.clicked.connect(self.hide)
         layout = QHBoxLayout(self)
-        layout.setContentsMargins(16, 4, 4, 4)
+        layout.setContentsMargins(20, 4, 4, 4)
         layout.addWidget(self.label, 1)
         layout.addWidget(button, 0, Qt.AlignmentFlag.AlignTop)
         self._bad, self._text = True, ""
@@ -274,11 +274,9 @@ class Banner(QFrame):
     def dress(self, theme: Theme) -> None:
         """Set the colors of a theme."""
         color = theme.bad if self._bad else theme.inside
-        back = blend(theme.surface, color, 0.14)
-        self.setStyleSheet(
-            f"Banner {{ background: {back}; border-left: 4px solid {color}; }}"
-            f"Banner QLabel, Banner QToolButton {{ color: {theme.text}; }}"
-        )
+        colors = QPalette()
+        colors.setColor(QPalette.ColorRole.Window, QColor(blend(theme.surface, color, 0.2)))
+        self.setPalette(colors)
 
 
 def table_of(content: Iterable[Iterable[str | QWidget]], title: str) -> QScrollArea:

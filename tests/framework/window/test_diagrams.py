@@ -433,11 +433,12 @@ def test_what_messages_say_covers_no_clock_and_no_other_message(at):
     assert not any(one.overlaps(other) for one in labels for other in boxes if one is not other)
 
 
-def test_the_diagram_grows_with_the_window(at):
+def test_the_diagram_and_the_banner_grow_with_the_window(at):
     shown = at(5)
     before = shown.spacetime.view().column
     shown.resize(1920, 1080)
     assert shown.spacetime.view().column > 1.2 * before
+    assert shown.banner.label.font().pointSizeF() == shown.spacetime.font().pointSizeF()
 
 
 def test_clocks_do_not_overlap(at):

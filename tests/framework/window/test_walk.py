@@ -6,6 +6,7 @@ import pytest
 
 from emulators.network.scenario import Network
 from emulators.runs.run import EXERCISES, RunConfig
+from emulators.simulation.untimed import ScheduleOptions
 from emulators.window.lecture_pictures import Block, rows_of
 from tests.framework.window.walking import TALK, Heard, config, settled, started
 
@@ -254,6 +255,12 @@ def test_a_violation_is_shown_beside_a_run_in_which_a_message_comes_later(walk, 
     assert shown.noted.values[-1].startswith("This does not happen if device")
     assert [branch.number for branch in shown.snapshot.branches] == [one, other]
     assert left != right
+
+
+def test_nothing_is_claimed_about_delays_in_a_run_without_time(begin):
+    shown = begin(plan=ScheduleOptions(moves=5))
+    shown.do("avoid")
+    assert "fixed order" in shown.failed.values[-1]
 
 
 @pytest.fixture
