@@ -6,6 +6,7 @@ import pytest
 
 from emulators.network.scenario import Network
 from emulators.runs.run import EXERCISES, RunConfig
+from emulators.simulation.untimed import ScheduleOptions
 from emulators.window.lecture_pictures import Block, rows_of
 from tests.framework.window.walking import TALK, Heard, config, settled, started
 
@@ -84,7 +85,7 @@ def test_what_is_printed_is_that_up_to_where_the_run_stands(shown):
 
 
 def test_a_run_stops_where_a_breakpoint_becomes_true_and_not_at_once_again(shown):
-    shown.session.add_breakpoint("round 3")
+    shown.session.request("add_breakpoint", "round 3")
     shown.do("run", 0)
     assert (shown.snapshot.round, shown.noted.values) == (3, ["Breakpoint: round 3"])
     shown.do("run", 0)
@@ -225,6 +226,8 @@ def test_the_longest_chain_is_in_the_first_row_and_a_fork_below_it():
             5,
             lambda shown: (0, 2) not in shown.edges and len(shown.edges) == 4,
         ),
+        (8, "GfsNetwork", 6, lambda shown: shown.devices[1].name == "chunkserver 1"),
+        (8, "GfsNetwork", 6, lambda shown: shown.places[0][1] < 0.5 < shown.places[1][1]),
         (11, "ChordNetwork", 5, lambda shown: len(set(shown.places)) == 5),
         (16, "Sanders", 5, lambda shown: "our vote" in shown.devices[0].legend),
         (16, "Sanders", 9, lambda shown: shown.places[3] == (0.5, 0.0)),  # its matrix
@@ -252,6 +255,12 @@ def test_a_violation_is_shown_beside_a_run_in_which_a_message_comes_later(walk, 
     assert shown.noted.values[-1].startswith("This does not happen if device")
     assert [branch.number for branch in shown.snapshot.branches] == [one, other]
     assert left != right
+
+
+def test_nothing_is_claimed_about_delays_in_a_run_without_time(begin):
+    shown = begin(plan=ScheduleOptions(moves=5))
+    shown.do("avoid")
+    assert "fixed order" in shown.failed.values[-1]
 
 
 @pytest.fixture

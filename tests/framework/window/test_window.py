@@ -16,9 +16,10 @@ from PyQt6.QtWidgets import (
     QTextBrowser,
 )
 
+from emulators.runs.run import RunConfig
 from emulators.window import theme as themes
 from emulators.window.session import NONE
-from tests.framework.window.walking import LOOP, settled, wait
+from tests.framework.window.walking import LOOP, settled, wait, window
 
 Key = Qt.Key
 NATIVE = QKeySequence.SequenceFormat.NativeText
@@ -161,7 +162,7 @@ def test_the_views_share_the_selection(shown, session):
 
 def test_the_inspector_shows_the_line_and_what_changed(shown, session):
     inspector = shown.inspector
-    session.run_until("kind == 'receive'")
+    session.request("run_until", "kind == 'receive'")
     settled(session)
     place = session.device(inspector.index).place
     assert inspector._below.tabText(0) == f"exercise1.py, line {place.line}"
@@ -178,10 +179,26 @@ def test_one_sentence_says_what_happens_and_how_it_ended(shown, session):
     session.request("act", "crash", 2)
     settled(session)
     assert shown.headline.text == "Device 2 crashes"
+    session.select_device(1)
     session.request("finish")
     settled(session)
     assert shown.headline.text == "All devices have finished"
     assert "heard" in shown.inspector.state.toPlainText()  # the results
+
+
+def test_no_light_is_green_before_the_end_and_a_deadlock_has_a_red_one():
+    shown = window(RunConfig(4, "Maekawa", "stepping", 3, seed=1))
+    try:
+        press(shown, Key.Key_Space)
+        assert shown.headline.text.endswith("to let it enter: REQUEST")
+        go_to(shown, 60)
+        assert "○ mutual exclusion" in shown.header.lights.text()
+        press(shown, Key.Key_Return)
+        assert "✓ mutual exclusion" in shown.header.lights.text()
+        assert "✗ deadlock" in shown.header.lights.text()
+        assert "device 0 waits for device 1" in shown.headline.accessibleDescription()
+    finally:
+        assert shown.session.close()
 
 
 def test_events_can_be_narrowed(shown, session):
@@ -261,11 +278,14 @@ def test_what_goes_wrong_is_said_in_the_window_until_it_is_over(shown, opened):
 
 def test_breakpoints_are_shown_and_removed(shown):
     view = shown.panels.breakpoints
-    view.field.setText("round 3")
-    view.field.returnPressed.emit()
+    for text in ("device[0].leeder == 1", "round 3"):  # what is refused is not listed
+        view.field.setText(text)
+        view.field.returnPressed.emit()
+    settled(shown.session)
     assert view.list.item(0).text() == "round 3"
     view.list.setCurrentRow(0)
     view.button.click()
+    settled(shown.session)
     assert view.list.count() == 0
 
 
@@ -273,7 +293,7 @@ def test_pictures_are_written_or_it_is_said_why_not(shown, session, tmp_path):
     go_to(shown, 6)
     node = shown.network.picture.nodes[0]  # which the picture has at the same place
     for name in ("run.png", "run.svg", "run.html"):
-        session.export_picture(str(tmp_path / name))
+        shown.export(str(tmp_path / name))
     settled(session)
     assert '"events":[[' in (tmp_path / "run.html").read_text(encoding="utf-8")
     image = QImage(str(tmp_path / "run.png"))
@@ -283,7 +303,7 @@ def test_pictures_are_written_or_it_is_said_why_not(shown, session, tmp_path):
     assert "<svg" in text
     assert text.count("<path") + text.count("<circle") > 10
     for name in ("run.gif", "nowhere/run.png"):
-        session.export_picture(str(tmp_path / name))
+        shown.export(str(tmp_path / name))
         assert name in shown.banner.text
 
 
@@ -356,12 +376,14 @@ def test_another_run_takes_the_place_of_this_one(shown, opened, session, tmp_pat
     small.session.request("save", str(tmp_path / "small.jsonl"))
     settled(small.session)
     go_to(shown, 9)
+    session.select_device(2)
     session.request("act", "crash", 99)
     settled(session)
     assert "there is no device 99" in shown.banner.text
     shown.open_run(str(tmp_path / "small.jsonl"))
     settled(session)
     assert len(shown.spacetime.picture.devices) == len(shown.network.picture.nodes) == 2
+    assert session.selected_device == NONE
     assert shown.banner.text == ""
     go_to(shown, 2)
     session.request("act", "swap")
