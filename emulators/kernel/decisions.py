@@ -48,7 +48,7 @@ class Seeded:
 
     def between(self, low: int, high: int) -> Callable[[], int]:
         """Return a function that draws a duration in ticks from `low` to below `high`."""
-        random, span = self.random, max(0, high - low)
+        random, span = self.random, float(max(0, high - low))
         return lambda: low + trunc(random() * span)  # faster than int()
 
     def below(self, count: int) -> int:

@@ -218,8 +218,8 @@ class Scheduler:
             if item.started and first[0] <= self.deadline:
                 self.now = first[0]
                 if item is not current:
-                    self.current = item
-                    item.resume()
+                    self.current, resume = item, item.resume
+                    resume()
                 return
             heappush(timers, first)
         else:
@@ -245,8 +245,8 @@ class Scheduler:
             if item.started:
                 ready.popleft()
                 self.steps += 1
-                self.current = item
-                item.resume()
+                self.current, resume = item, item.resume
+                resume()
                 return
         self.suspend()
 

@@ -81,10 +81,10 @@ class EventTiming(Timing):
 
     def wait(self, port: Port, task: Task) -> None:
         """Let a random duration of virtual time pass: there are no rounds here."""
-        scheduler = self.scheduler
+        scheduler, duration = self.scheduler, self.round_duration
         if scheduler.now >= self.simulation.next_look:
             self.simulation.plan_look()
-        scheduler.pause(self.round_duration())
+        scheduler.pause(duration())
 
     def take_over(self) -> None:
         """Let all messages in transit arrive now."""

@@ -2,7 +2,8 @@
 
 A message takes the same path in every run: `Port.send`, its channel if that has faults, `put` and
 `take` of the timing model, `Port.receive`. This is the fast path, so the methods of a port are
-assigned to the medium of its device.
+assigned to the medium of its device, and a function in an attribute is put into a variable before
+it is called: Python finds it much faster so.
 """
 
 from __future__ import annotations
@@ -139,7 +140,8 @@ class Port:
     def send(self, message: MessageStub) -> None:
         """Send a message of this device: copy its fields, count it and pass it to its channel."""
         simulation = self.simulation
-        if self.ident() != self.thread:
+        ident, latency, transmit = self.ident, self.latency, self.transmit
+        if ident() != self.thread:
             simulation.check_thread()
         cls = type(message)
         if cls in self.known_types:
@@ -153,24 +155,23 @@ class Port:
         simulation.sent = serial = simulation.sent + 1
         destination = fields.get("_destination")
         now = self.scheduler.now
-        arrives = now + self.latency()
+        arrives = now + latency()
         envelope = (arrives, serial, self.index, destination, cls, fields, plain, now)
         try:
-            target = self.reachable.get(destination)
-        except TypeError:  # not even something that could be an index
-            target = None
-        if target is None:
+            target = self.reachable[destination]
+        except (KeyError, TypeError):  # no device, or not even something that could be an index
             return simulation.report_undeliverable(envelope)
         event = ("send", now, self.index, envelope)
         for hear in self.send_listeners:
             hear(event)
-        self.transmit(target, envelope)
+        transmit(target, envelope)
         if serial >= simulation.most_messages:
             simulation.stop_at_message_limit()
 
     def receive(self) -> MessageStub | None:
         """Return a message that has arrived at this device, or None."""
-        if self.ident() != self.thread:
+        ident = self.ident
+        if ident() != self.thread:
             self.simulation.check_thread()
         envelope = self.timing.take(self)
         return None if envelope is None else self.deliver(envelope)
@@ -195,8 +196,8 @@ class Port:
 
     def wait_for_next_round(self) -> None:
         """Suspend the running task of this device until its next round."""
-        task = self.main
-        if task is None or self.scheduler.current is not task or self.ident() != self.thread:
+        task, ident = self.main, self.ident
+        if task is None or self.scheduler.current is not task or ident() != self.thread:
             task = self.own_task()
         self.timing.wait(self, task)
 
