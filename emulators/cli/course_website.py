@@ -27,8 +27,8 @@ from emulators.grading import suites
 from emulators.Medium import Medium
 from emulators.page.export_formats import run_again, write
 from emulators.runs.config import RunConfig
-from emulators.start.bootstrap import SetupError
 from emulators.start.file_locations import ORIGINALS, PACKAGE, PROGRAM
+from emulators.start.required_packages import SetupError
 from emulators.start.virtualenv import pip_install_into
 from emulators.usage_error import UsageError
 

@@ -11,7 +11,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from emulators.cli.run import config_from
+from emulators.cli.options_to_config import config_from
 from emulators.cli.run_options import Parser, seconds
 from emulators.cli.run_options import parser as options_of_run
 from emulators.cli.terminal_output import progress_bar

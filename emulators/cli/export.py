@@ -10,8 +10,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from emulators.cli.run_options import Parser, path
-from emulators.page.export_formats import FORMATS, check_path, recorded_data, write
-from emulators.page.formats import svg
+from emulators.page.export_formats import FORMATS, check_path, recorded_data, svg, write
 from emulators.start.file_locations import PROGRAM
 from emulators.usage_error import UsageError
 

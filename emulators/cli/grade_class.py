@@ -17,7 +17,7 @@ from emulators.grading.batch.sandbox import Limits, strongest, weakness
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.reports.course_platforms import FORMS
 from emulators.grading.suites import suite
-from emulators.start.bootstrap import PACKAGES
+from emulators.start.required_packages import PACKAGES
 
 
 def grade_many(options: argparse.Namespace) -> int:

@@ -11,8 +11,9 @@ import sys
 from dataclasses import replace
 from pathlib import Path
 
-from emulators.cli.run import ENDINGS, announce, handling, print_all, print_json, status
 from emulators.cli.run_options import Parser
+from emulators.cli.run_summary import announce, print_all, print_json, status
+from emulators.cli.terminal_output import ENDINGS, handling
 from emulators.processes.history import GlobalHistory, join_parts
 from emulators.processes.rendezvous import Hosts, public_file, secret_file, write_keys
 from emulators.runs.config import RunConfig

@@ -13,9 +13,10 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from emulators.check.linearizable import explain
-from emulators.cli.run import config_from, interruptible
+from emulators.cli.options_to_config import config_from
 from emulators.cli.run_options import Parser
 from emulators.cli.run_options import parser as options_of_run
+from emulators.cli.terminal_output import interruptible
 from emulators.course.replication_game_score import GameResult, Score
 from emulators.runs.config import RunConfig, load
 from emulators.runs.run import prepared

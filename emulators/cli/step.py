@@ -12,8 +12,9 @@ from pathlib import Path
 from queue import SimpleQueue
 from types import ModuleType
 
-from emulators.cli import run as console_run
+from emulators.cli import run_summary
 from emulators.cli import terminal_output as terminal
+from emulators.cli.options_to_config import config_from, prepare_data
 from emulators.cli.step_commands import Walk
 from emulators.cli.step_input import PAUSE, ByKeys, Keys, by_lines, say, terminal_stream
 from emulators.cli.terminal_output import no_display, no_window
@@ -56,13 +57,13 @@ def run_stepped(options: argparse.Namespace) -> int:
 def _config(options: argparse.Namespace) -> RunConfig:
     """Return the configuration of the run to step through, from the options or a recording."""
     if not options.replay:
-        config = console_run.config_from(options, None)
+        config = config_from(options, None)
     else:
         recorded = read_recording(options.replay, options.exercises or EXERCISES)
         with contextlib.closing(recorded):
             given = argparse.Namespace(**{**vars(options), "type": None})
-            config = console_run.config_from(given, recorded)
-    console_run.prepare_data(config)
+            config = config_from(given, recorded)
+    prepare_data(config)
     check(config)
     return replace(config, seed=secrets.randbits(32) if config.seed is None else config.seed)
 
@@ -89,7 +90,7 @@ def _run_in_window(options: argparse.Namespace) -> int | None:
         print(f"No window, stepping in the terminal: {error}", file=sys.stderr)
         return None
     config = _config(options)
-    console_run.announce(config, None)
+    run_summary.announce(config, None)
     if options.record:
         print("--record: in the window, Save writes the run to a file", file=sys.stderr)
     if options.remote:
@@ -136,18 +137,18 @@ def _run_in_terminal(options: argparse.Namespace) -> int:
             if keyboard is not None:
                 keyboard.release()
             if options.json:
-                console_run.print_json(result, stdout)
+                run_summary.print_json(result, stdout)
             else:
-                console_run.print_all(result, options)
+                run_summary.print_all(result, options)
 
-        with console_run.interruptible(stepped), terminal.speaking(stepped, finish):
+        with terminal.interruptible(stepped), terminal.speaking(stepped, finish):
             interrupted = _interrupted(options, Walk(config, stepper, options.show_all), keyboard)
         if options.record:
             _end_record(options.record, config, stepper)
         stepper.close()
         result = stepped.result(interrupted)
         finish(result)
-    return console_run.status(result)
+    return run_summary.status(result)
 
 
 def _begin_record(options: argparse.Namespace, config: RunConfig, stepper: Stepper) -> None:
@@ -172,7 +173,7 @@ def _begun(options: argparse.Namespace) -> tuple[RunConfig, Stepper]:
     """
     config = _config(options)
     if not options.replay:
-        console_run.announce(config, None)
+        run_summary.announce(config, None)
         return in_steps(config, quiet=options.quiet)
     config, stepper = open_recording(
         options.replay,
@@ -181,7 +182,7 @@ def _begun(options: argparse.Namespace) -> tuple[RunConfig, Stepper]:
         checks=config.checks,
     )
     with contextlib.closing(read_recording(options.replay)) as recorded:
-        console_run.announce(config, recorded)
+        run_summary.announce(config, recorded)
         departure = _departure(stepper, recorded)
         if departure:
             check_damage(config_of(recorded.header, config.exercises), recorded)

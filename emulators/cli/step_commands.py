@@ -17,7 +17,7 @@ from pathlib import Path
 from emulators.cli.terminal_output import FoldedOutput
 from emulators.errors import SourceLocation, UsageError, safe_str
 from emulators.kernel.time_units import seconds
-from emulators.runs.condition_expressions import parse_condition
+from emulators.runs.breakpoints import parse_condition
 from emulators.runs.run import RunConfig, save_recording
 from emulators.runs.stepper import Stepper
 from emulators.simulation.stepping_emulator import LINK, PendingMessage

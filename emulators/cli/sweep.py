@@ -16,10 +16,10 @@ from itertools import product
 from numbers import Real
 from typing import Any
 
-from emulators.cli.run import config_from, interruptible, prepare_data
+from emulators.cli.options_to_config import config_from, prepare_data
 from emulators.cli.run_options import Parser
 from emulators.cli.run_options import parser as options_of_run
-from emulators.cli.terminal_output import progress_bar
+from emulators.cli.terminal_output import interruptible, progress_bar
 from emulators.runs.config import RunConfig, load
 from emulators.runs.run import prepared
 from emulators.simulation.simulation import Simulation

@@ -1,4 +1,4 @@
-"""Terminal: progress bars, whether a window can be opened, and the last words of a stuck run.
+"""Terminal of a run: folded output, progress bars, Ctrl-C, and the last words of a stuck run.
 
 A run whose code cannot be interrupted is ended by the watchdog. It calls `say`, or what `speaking`
 prepares, from its own thread, and ends the process.
@@ -10,6 +10,7 @@ import contextlib
 import io
 import os
 import re
+import signal
 import subprocess
 import sys
 from collections import deque
@@ -17,13 +18,14 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import AbstractContextManager
 from importlib.util import find_spec
 from threading import get_ident
-from typing import Any, Protocol, TextIO
+from typing import TYPE_CHECKING, Any, Protocol, TextIO
 
-from emulators.errors import Failure, SourceLocation, Unresponsive
-from emulators.runs.run import Result
+from emulators.errors import Failure, SourceLocation, Unresponsive, UsageError
 from emulators.simulation import watchdog
-from emulators.simulation.simulation import Simulation
-from emulators.usage_error import UsageError
+
+if TYPE_CHECKING:
+    from emulators.runs.run import Result
+    from emulators.simulation.simulation import Simulation
 
 _TRY = "import sys; del sys.path[0]; from PyQt6.QtWidgets import QApplication; QApplication([])"
 _PATIENCE = 20
@@ -313,3 +315,47 @@ def speaking(made: Made, finish: Callable[[Result], None]) -> AbstractContextMan
         finish(made.result())
 
     return last_words(speak)
+
+
+@contextlib.contextmanager
+def interruptible(made: Made) -> Iterator[None]:
+    """Context manager: Ctrl-C ends the run, even if student code catches all exceptions."""
+
+    def interrupt(number: int, frame: Any) -> None:
+        made.emulator.scheduler.stop("interrupted")
+        recorder = getattr(made, "recorder", None)
+        if recorder is None or recorder.interrupt():
+            raise KeyboardInterrupt
+
+    with handling({**dict.fromkeys(ENDINGS, interrupt), "SIGTSTP": _stop}):
+        yield
+
+
+ENDINGS = ("SIGINT", "SIGTERM", "SIGHUP")
+"""Signals that end a run in good order: Ctrl-C, `kill`, a terminal that is closed."""
+
+
+@contextlib.contextmanager
+def handling(handlers: Mapping[str, Callable[[int, Any], Any]]) -> Iterator[None]:
+    """Context manager: call functions for signals such as SIGINT; keep those that `nohup`
+    ignores.
+    """
+    before: dict[int, Any] = {}
+    with contextlib.suppress(ValueError):  # not in the main thread
+        for name, handler in handlers.items():
+            if (number := getattr(signal, name, None)) is None:
+                continue
+            is_nohup = name == "SIGHUP" and signal.getsignal(number) == signal.SIG_IGN
+            if not is_nohup:
+                before[number] = signal.signal(number, handler)
+    try:
+        yield
+    finally:
+        for number, handler in before.items():
+            signal.signal(number, handler)
+
+
+def _stop(number: int, frame: Any) -> None:
+    """Suspend this process, as Ctrl-Z does, and tell the watchdog."""
+    watchdog.suspend_alarm()
+    os.kill(os.getpid(), signal.SIGSTOP)

@@ -18,7 +18,6 @@ from typing import Any, NamedTuple
 from emulators.check.describe_violations import devices, wait
 from emulators.check.property import Property, Violation
 from emulators.Device import Device
-from emulators.errors import hidden_errors
 from emulators.explore.device_transitions import (
     CRASHED,
     FEW_INTERNAL,
@@ -28,6 +27,7 @@ from emulators.explore.device_transitions import (
 )
 from emulators.explore.global_states import Action, TransitionSystem
 from emulators.explore.search_options import CAN_FINISH, GRAPH_CHECKS, LIVELOCK, QUIESCENT_CHECKS
+from emulators.simulation.mistake_hints import hidden_errors
 from emulators.trace.events import CALL
 
 # -- quiescent states

@@ -203,6 +203,11 @@ class Scheduler:
             return current
         return None
 
+    def owner(self) -> Any:
+        """Return the owner of the code that is running, in a task or not."""
+        task = self.task()
+        return self.callback_owner if task is None else task.owner
+
     def pause(self, duration: int) -> None:
         """Suspend the running task for `duration` ticks.
 

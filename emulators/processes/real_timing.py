@@ -21,19 +21,12 @@ from emulators.processes.codec import Codec, Frame, Malformed, NotSerializable, 
 from emulators.processes.history import DeviceHistory
 from emulators.processes.real_time_scheduler import NEVER, RealTimeScheduler
 from emulators.processes.rendezvous import Greeting, Rendezvous
-from emulators.processes.separate_memory import (
-    LOST,
-    IsolatedDevices,
-    ProcessTiming,
-    derive_seed,
-)
+from emulators.processes.separate_memory import LOST, IsolatedDevices, ProcessTiming, derive_seed
+from emulators.simulation.device_lifecycle import not_storable, stable_attributes
 from emulators.simulation.event_timing import PAUSE, POLL
-from emulators.simulation.fault_injector import not_storable, stable_attributes
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
-from emulators.trace.events import (
-    RawEnvelope,
-)
+from emulators.trace.events import RawEnvelope
 
 _LIFE = 32
 """Bits of a message's number within one life of its sender; the others count the lives."""

@@ -17,20 +17,12 @@ from emulators.MessageStub import MessageStub
 from emulators.network.scenario import Network
 from emulators.processes.real_time_scheduler import NEVER
 from emulators.processes.real_timing import restore_stable
-from emulators.processes.separate_memory import (
-    LOST,
-    IsolatedDevices,
-    ProcessTiming,
-)
+from emulators.processes.separate_memory import LOST, IsolatedDevices, ProcessTiming
 from emulators.simulation.event_timing import LATENCY, POLL
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.stepping_emulator import SteppingEmulator
-from emulators.trace.events import (
-    CALL,
-    RawEnvelope,
-    RawEvent,
-)
+from emulators.trace.events import CALL, RawEnvelope, RawEvent
 
 _NOT_LOGGED = frozenset({"todo", "crash", "restart", "lose", "duplicate"})
 """Kinds of events that are not counted as entries in the log of a device."""
@@ -157,8 +149,7 @@ class ReplayedTiming(ProcessTiming):
 
     def _count_decision(self, draw: Callable[[], Decision]) -> Decision:
         """Return a decision of the running device, and count it as an entry in its log."""
-        task = self.scheduler.task()
-        port = self.scheduler.callback_owner if task is None else task.owner
+        port = self.scheduler.owner()
         if port is not None:
             self._stop_at_end_of_log(port.index)
             self._remaining[port.index] = self._remaining.get(port.index, 0) - 1

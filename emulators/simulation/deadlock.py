@@ -18,12 +18,13 @@ from types import (
 from typing import TYPE_CHECKING, Any
 
 from emulators.EmulatorStub import EmulatorStub
-from emulators.errors import SourceLocation, hidden_errors, is_framework_file, listed, wait
+from emulators.errors import DEADLOCK, Failure, SourceLocation, is_framework_file, listed, wait
 from emulators.errors import devices as named
 from emulators.kernel.coroutines import Coroutine
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.kernel.time_units import ticks
 from emulators.Medium import Medium
+from emulators.simulation.mistake_hints import hidden_errors
 from emulators.trace.events import Observer, RawEvent
 
 if TYPE_CHECKING:
@@ -48,9 +49,59 @@ class DeadlockDetector:
         self._progress = (0, 0)
         self._interval = QUIET
         self._before: tuple[int, bytes] | None = None
-        self.next = QUIET
+        self.next = QUIET if run.name in ("sync", "async") else sys.maxsize
+
+    def plan_look(self) -> None:
+        """Schedule `look` for the moment when no device is running."""
+        self.next = sys.maxsize
+        self._run.scheduler.call_at(self._run.scheduler.now, self.look)
 
     def look(self) -> bool:
+        """Stop the run if its devices are deadlocked; return whether they are.
+
+        Devices that have had messages, and wait for more, may be servers: they go on.
+        """
+        run = self._run
+        if not self._all_repeat():
+            return False
+        run.standstill = True
+        wants = any(getattr(port.device, "_has_work", False) for port in run.unfinished())
+        wrong = wants or run.must_end or not run.sent
+        if wrong and not run.todos and not run.inside and run.may_stop():
+            self.report()
+            run.scheduler.stop("deadlock")
+        return run.deadlocked
+
+    def hangs(self) -> bool:
+        """Return whether a run that was stopped by a limit waited for the critical section at last.
+
+        Devices that count rounds could still act: after `QUIET` ticks nobody expects it.
+        """
+        run = self._run
+        asked, at_limit = run.open_requests, run.scheduler.stopped in ("rounds", "time")
+        if asked is None or not at_limit or run.failures or run.todos or run.inside:
+            return False
+        is_quiet = run.scheduler.now - asked.last >= QUIET and not run.in_transit()
+        return is_quiet and asked.is_waiting and run.may_stop()
+
+    def report(self) -> None:
+        """Report a deadlock as a failure of the run, with where each device waits."""
+        run = self._run
+        run.deadlocked = True
+        summary, details, hint = explain_standstill(run)
+        summary = f"Stopped: {summary}"
+        run.report(Failure(None, run.when(), DEADLOCK, details=details, hint=hint, summary=summary))
+
+    def _expects_message(self) -> bool:
+        """Return whether a message is on its way, or the network plans something."""
+        run = self._run
+        network, now = run.fault_injector, run.scheduler.now
+        if run.lifecycle.returning or (network and (network.rounds_to_come or network.held())):
+            return True
+        ports = run.ports.values()
+        return any(port.arriving or any(one[0] > now for one in port.inbox) for port in ports)
+
+    def _all_repeat(self) -> bool:
         """Return whether all devices wait for ever."""
         scheduler = self._run.scheduler
         before, self._before = self._before, None
@@ -75,7 +126,7 @@ class DeadlockDetector:
         `serial` is the number of the moment: what is planned later has a higher one.
         """
         run, scheduler = self._run, self._run.scheduler
-        if any(type(one[2]) is not Task for one in scheduler.timers) or run.expects_message():
+        if any(type(one[2]) is not Task for one in scheduler.timers) or self._expects_message():
             return None
         frames = [
             one for task in scheduler.tasks if task.coroutine for one in _frames(task.coroutine)

@@ -82,8 +82,8 @@ class EventTiming(Timing):
     def wait(self, port: Port, task: Task) -> None:
         """Let a random duration of virtual time pass: there are no rounds here."""
         scheduler, duration = self.scheduler, self.round_duration
-        if scheduler.now >= self.simulation.next_look:
-            self.simulation.plan_look()
+        if scheduler.now >= self.deadlock_detector.next:
+            self.deadlock_detector.plan_look()
         scheduler.pause(duration())
 
     def take_over(self) -> None:
@@ -153,7 +153,7 @@ class EventTiming(Timing):
     def set_timer(self, index: int, delay: float, callback: Callable[[], Any]) -> None:
         """Call `callback` as device `index` after `delay` virtual seconds."""
         time = self.scheduler.time_after(ticks(delay))
-        self.simulation.call_later(index, time, callback)
+        self.simulation.lifecycle.call_later(index, time, callback)
 
     def now(self) -> float:
         """Return the virtual time in seconds."""

@@ -6,15 +6,12 @@ the run; moments are timers of its scheduler or, where they count rounds, the be
 
 from __future__ import annotations
 
-import copy
 import sys
 from collections.abc import Callable
 from functools import partial
 from heapq import heapify, heappop, heappush
 from typing import TYPE_CHECKING, Any
 
-from emulators.errors import StudentError
-from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import ROUND
 from emulators.network.byzantine import Byzantine, Liar
 from emulators.network.checked_fields import DeviceChoice, Time, in_ticks, is_in_rounds
@@ -23,7 +20,7 @@ from emulators.network.latency import Latency
 from emulators.network.scenario import Network
 from emulators.network.topology import Graph
 from emulators.simulation.faulty_channel import Channel, ChannelBehavior
-from emulators.simulation.port import Port, StoppedDeviceStub
+from emulators.simulation.port import Port
 from emulators.trace.events import RawEnvelope
 
 if TYPE_CHECKING:
@@ -341,93 +338,3 @@ class FaultInjector:
         if ends:
             self.frozen[index] = max(ends)
         self.slow[index] = max(factors, default=1.0)
-
-
-class DeviceLifecycle:
-    """Crashes and restarts the devices of a run.
-
-    A device that crashes does nothing more: its tasks are ended, and what they do on their way out
-    reaches nobody. What its class declares as `stable` is kept for the next life.
-    """
-
-    def __init__(self, simulation: Simulation, number_of_devices: int) -> None:
-        self._simulation = simulation
-        self.crashes = [0] * number_of_devices
-        self.returning = 0  # restarts that are still to come
-        self._stable: dict[int, dict[str, Any]] = {}
-
-    def call(self, index: int, callback: Callable[[], Any]) -> Callable[[], Any]:
-        """Return a function that calls `callback` unless device `index` has crashed since."""
-        life = self.crashes[index]
-        return lambda: callback() if self.crashes[index] == life else None
-
-    def crash(self, port: Port) -> None:
-        """Stop a running device, as a crash does."""
-        simulation = self._simulation
-        simulation.leave_round(port)
-        self._keep_stable(port)
-        port.connect_medium_to(StoppedDeviceStub(simulation))
-        port.ended, port.main = True, None  # so that the end of its task is not its own end
-        port.waiters = []
-        for task in [task for task in simulation.scheduler.tasks if task.owner is port]:
-            simulation.scheduler.kill(task)
-        self._forget_the_dead()
-        self.crashes[port.index] += 1
-        simulation.inside.discard(port.index)
-        simulation.emit("crash", port.index)
-
-    def restart(self, port: Port, stable: bool = True) -> None:
-        """Create a crashed device again, and start its `run` from the beginning."""
-        simulation = self._simulation
-        if simulation.fault_injector is not None:
-            simulation.fault_injector.came_up(port)
-        port.connect_medium()
-        port.ended = False
-        simulation.build_again(port)
-        kept = self._stable.pop(port.index, {})
-        if port.ended:
-            return
-        if stable:
-            for name, value in kept.items():
-                setattr(port.device, name, value)
-        simulation.emit("restart", port.index)
-        port.main = simulation.scheduler.spawn(port.work, f"device {port.index}", port)
-        simulation.timing.join_round(port)
-
-    def _keep_stable(self, port: Port) -> None:
-        kept = self._stable[port.index] = {}
-        for name in stable_attributes(port.device):
-            try:
-                kept[name] = copy.deepcopy(getattr(port.device, name))
-            except Exception:
-                unfit = not_storable(port.device, name)
-                self._simulation.report_lost_storage(port, unfit)
-
-    def _forget_the_dead(self) -> None:
-        """Remove the tasks of crashed devices from the queues of the scheduler."""
-        scheduler = self._simulation.scheduler
-        queued = [item for _, _, item in scheduler.timers] + [*scheduler.ready]
-        dead = {item for item in queued if isinstance(item, Task) and not item.alive}
-        if dead:
-            scheduler.timers[:] = [entry for entry in scheduler.timers if entry[2] not in dead]
-            heapify(scheduler.timers)
-            alive = [item for item in scheduler.ready if item not in dead]
-            scheduler.ready.clear()
-            scheduler.ready.extend(alive)
-
-
-def stable_attributes(device: Any) -> list[str]:
-    """Return the attributes of a device that its class declares as `stable`."""
-    names = getattr(type(device), "stable", ())
-    if not isinstance(names, (list, tuple)):
-        return []
-    return [name for name in names if isinstance(name, str) and hasattr(device, name)]
-
-
-def not_storable(device: Any, name: str) -> StudentError:
-    """Return the error for a stable attribute that cannot be saved for a restart."""
-    kind = type(getattr(device, name)).__name__
-    return StudentError(
-        f"its stable attribute {name!r} holds a {kind}, which cannot be kept over a crash",
-        "keep only data in stable storage: numbers, text, lists, dictionaries",
-    )

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Coroutine, Generator, Iterable
 from inspect import iscoroutinefunction, isgeneratorfunction
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
@@ -311,3 +311,13 @@ class StoppedDeviceStub(EmulatorStub):
     def ids(self) -> list[int]:
         """The indices of all devices."""
         return self._simulation.ids
+
+
+class Serializer(Protocol):
+    """Interface that carries messages as bytes, between devices that share no memory."""
+
+    def pack(self, index: int, message: MessageStub) -> dict[str, Any]:
+        """Convert a message of a device to bytes; return its fields for the observers."""
+
+    def transmit(self, target: Port, envelope: RawEnvelope) -> None:
+        """Send the message that was packed last."""

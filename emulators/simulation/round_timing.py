@@ -7,12 +7,13 @@ has called ``wait_for_next_round()`` or returned. A device that sleeps holds its
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable, Collection
 from math import ceil
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
-from emulators.errors import Failure, PollingError, Unresponsive
+from emulators.errors import Failure, PollingError, Unresponsive, location_of_frame
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.MessageStub import MessageStub
@@ -108,7 +109,8 @@ class RoundTiming(Timing):
         )
         if port.polls > 2 * MOST_POLLS and self.scheduler.task() is not None:
             # The exception is swallowed in the loop: report it from here, and do not come back.
-            self.simulation.refuse(port, error)
+            self.simulation.report_error(port, error, place=location_of_frame(sys._getframe()))
+            self.scheduler.suspend()
         raise error
 
     def wait(self, port: Port, task: Task) -> None:
@@ -278,7 +280,7 @@ class RoundTiming(Timing):
         if scheduler.now >= scheduler.deadline:
             scheduler.stop("time")
             return False
-        if scheduler.now >= simulation.next_look and simulation.look_for_deadlock():
+        if scheduler.now >= self.deadlock_detector.next and self.deadlock_detector.look():
             return False
         self._start_round()
         return True
@@ -416,7 +418,9 @@ class RoundTiming(Timing):
 
     def set_timer(self, index: int, delay: float, callback: Callable[[], Any]) -> None:
         """Call `callback` as device `index` after `delay` rounds."""
-        self.simulation.call_later(index, self.scheduler.now + round(delay * ROUND), callback)
+        self.simulation.lifecycle.call_later(
+            index, self.scheduler.now + round(delay * ROUND), callback
+        )
 
     def now(self) -> float:
         """Return the number of the round."""

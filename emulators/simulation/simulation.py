@@ -14,29 +14,24 @@ from contextlib import AbstractContextManager, nullcontext
 from typing import Any, Protocol
 
 from emulators.Device import Device, explain_missing_init, misspelt_methods
-from emulators.EmulatorStub import EmulatorStub, set_active_emulator
+from emulators.EmulatorStub import EmulatorStub
 from emulators.errors import (
-    DEADLOCK,
     Failure,
     MutualExclusionViolated,
     PollingError,
-    SharedVariables,
     SourceLocation,
     StudentError,
     Unresponsive,
     describe,
-    hint_of,
-    hint_without_message,
     location_of_error,
     location_of_frame,
     location_of_function,
     safe_str,
     shown_path,
-    slips,
 )
 from emulators.kernel.coroutines import CoroutineBackend
 from emulators.kernel.decisions import Seeded, draw_seed
-from emulators.kernel.scheduler import Scheduler, Task, set_active_scheduler
+from emulators.kernel.scheduler import Scheduler, Task
 from emulators.kernel.time_units import Limits, ticks
 from emulators.legacy_syntax import factory_uses_calls
 from emulators.Medium import CallMedium, Medium
@@ -44,13 +39,27 @@ from emulators.MessageStub import MessageStub
 from emulators.network.scenario import Network, fifo_channels
 from emulators.network.topology import Graph
 from emulators.simulation import watchdog
-from emulators.simulation.deadlock import QUIET, DeadlockDetector, OpenRequests, explain_standstill
-from emulators.simulation.fault_injector import DeviceLifecycle, FaultInjector
+from emulators.simulation.deadlock import DeadlockDetector, OpenRequests
+from emulators.simulation.device_lifecycle import DeviceLifecycle
+from emulators.simulation.fault_injector import FaultInjector
 from emulators.simulation.faulty_channel import Unreached
-from emulators.simulation.port import ControlledPort, Port, StoppedDeviceStub, check_message
+from emulators.simulation.mistake_hints import (
+    SharedVariables,
+    hint_of,
+    hint_without_message,
+    slips,
+    swapped_addresses,
+)
+from emulators.simulation.port import (
+    ControlledPort,
+    Port,
+    Serializer,
+    StoppedDeviceStub,
+    check_message,
+)
 from emulators.simulation.timing import Timing
 from emulators.simulation.watchdog import rare_garbage_collection
-from emulators.stdlib.patch_imported_files import PatchedNames, StandIns
+from emulators.stdlib.patch_imported_files import ActiveRun, PatchedNames, StandIns
 from emulators.trace.console_and_log_files import Console, log_line
 from emulators.trace.events import (
     CALL,
@@ -70,13 +79,6 @@ from emulators.trace.statistics import Statistics
 GRACE = ticks(5.0)
 """Ticks that the others may go on after a device has failed: 50 rounds, 5 virtual seconds."""
 
-_LOOKING = ("sync", "async")
-"""Types of runs that look for deadlocks of devices that wait in loops."""
-_MADE_WITH = (
-    "__init__ takes (self, index, number_of_devices, medium) where a class is run; "
-    "devices that need more are made by another class, and that one is run"
-)
-
 
 class Judge(Protocol):
     """Interface of a property: an observer that is also called at the start and end of a run."""
@@ -92,43 +94,6 @@ class Judge(Protocol):
 
     def end(self, run: Simulation) -> None:
         """Check what can only be decided when the run is over."""
-
-
-class Serializer(Protocol):
-    """Interface that carries messages as bytes, between devices that share no memory."""
-
-    def pack(self, index: int, message: MessageStub) -> dict[str, Any]:
-        """Convert a message of a device to bytes; return its fields for the observers."""
-
-    def transmit(self, target: Port, envelope: RawEnvelope) -> None:
-        """Send the message that was packed last."""
-
-
-class ActiveRun:
-    """Context manager: makes a simulation the active run of this thread, which student code uses.
-
-    A run in steps enters it anew for each step. The names to replace are searched only once.
-    """
-
-    def __init__(
-        self, run: Simulation, names: PatchedNames, modules: AbstractContextManager[None]
-    ) -> None:
-        self._run = run
-        self._parts = (names, modules) if names else (modules,)
-        self._before: list[tuple[EmulatorStub | None, Scheduler | None]] = []
-
-    def __enter__(self) -> None:
-        run = self._run
-        self._before.append((set_active_emulator(run), set_active_scheduler(run.scheduler)))
-        for part in self._parts:
-            part.__enter__()
-
-    def __exit__(self, *error: object) -> None:
-        for part in self._parts:
-            part.__exit__(None, None, None)
-        emulator, scheduler = self._before.pop()
-        set_active_emulator(emulator)
-        set_active_scheduler(scheduler)
 
 
 class Simulation(EmulatorStub):
@@ -182,8 +147,7 @@ class Simulation(EmulatorStub):
         self.may_stop: Callable[[], bool] = lambda: True
         self.first_release = first_release
         self.watchdog = watchdog.Watchdog(self, lingers=self.in_steps)
-        self._deadlock_detector = DeadlockDetector(self)
-        self.next_look = self._deadlock_detector.next if self.name in _LOOKING else sys.maxsize
+        self.deadlock_detector = DeadlockDetector(self)
         self.standstill = False
         self.last_sender: tuple[int, SourceLocation | None] | None = None
         self.open_requests: OpenRequests | None = None
@@ -213,7 +177,7 @@ class Simulation(EmulatorStub):
         self.observe(console or Console(messages=not quiet, reports=reports))
         self.scheduler.attach(carrier)
         self.scheduler.on_task_end = self._task_ended
-        self.lifecycle = DeviceLifecycle(self, number_of_devices)
+        self.lifecycle = DeviceLifecycle(self, kind, number_of_devices)
         self.fault_injector = FaultInjector(self, network, number_of_devices) if network else None
         self.graph: Graph | None = self.fault_injector.graph if self.fault_injector else None
         self.serializer: Serializer | None = None
@@ -222,7 +186,7 @@ class Simulation(EmulatorStub):
         self.timing = timing(self)
         self._shared_variables = SharedVariables(kind)
         with self.active_run(), rare_garbage_collection():
-            self._build(number_of_devices)
+            self._build()
 
     # -- observers
 
@@ -255,8 +219,7 @@ class Simulation(EmulatorStub):
 
     def report_call(self, name: str, value: Any) -> None:
         """Report to the properties that the running device has called a method."""
-        task = self.scheduler.task()
-        owner = self.scheduler.callback_owner if task is None else task.owner
+        owner = self.scheduler.owner()
         if owner is not None:
             self.emit(CALL, owner.index, (name, value))
 
@@ -266,10 +229,10 @@ class Simulation(EmulatorStub):
         """Return the context manager in which student code can run."""
         if self._active_run is None or not self.in_steps:
             names = PatchedNames(self._sources, self._stand_ins)
-            self._active_run = ActiveRun(self, names, self._within())
+            self._active_run = ActiveRun(self, self.scheduler, names, self._within())
         return self._active_run
 
-    def _build(self, number_of_devices: int) -> None:
+    def _build(self) -> None:
         style = CallMedium if factory_uses_calls(self._kind) else Medium
         ports, injector = self.ports, self.fault_injector
         for index in self._ids:
@@ -284,11 +247,9 @@ class Simulation(EmulatorStub):
         self.connect_ports()
         with self.watchdog:
             for port in self.unfinished():
-                port.device = self._built(port, number_of_devices)
-        self._device_list = [
-            port.device for port in self.ports.values() if isinstance(port.device, Device)
-        ]
-        self._sources += dict.fromkeys(map(type, self._device_list))
+                self.lifecycle.construct(port)
+        self.device_list = [port.device for port in ports.values() if port.device is not None]
+        self._sources += dict.fromkeys(map(type, self.device_list))
         self._active_run = None
         for port in self.ports.values():
             if not port.ended:
@@ -302,57 +263,10 @@ class Simulation(EmulatorStub):
         for port in self.ports.values():
             port.connect(self.timing, first)
 
-    def build_again(self, port: Port) -> None:
-        """Construct a new device in place of one that has crashed."""
-        port.device = self._built(port, len(self._ids))
-        self._device_list = [other.device for other in self.ports.values() if other.device]
-
-    def _kind_of(self, index: int) -> Callable[[int, int, Medium], Any]:
-        """Return the class that device `index` is constructed from: its own or a byzantine one."""
-        return (
-            self._kind
-            if self.fault_injector is None
-            else self.fault_injector.places.get(index, self._kind)
-        )
-
-    def _built(self, port: Port, number_of_devices: int) -> Any:
-        self.scheduler.callback_owner = port
-        device = None
-        try:
-            device = self._kind_of(port.index)(port.index, number_of_devices, port.medium)
-            self._check_built(device)
-            return device
-        except (Exception, Unresponsive, SystemExit) as error:
-            port.ended = True
-            place = location_of_error(error)
-            if place is None and isinstance(error, TypeError):
-                error = StudentError(describe(error), _MADE_WITH)
-            place = place or location_of_function(self._maker(device))
-            self.report_error(port, error, "in its constructor", place)
-            return None
-        finally:
-            self.scheduler.callback_owner = None
-
-    def _maker(self, device: Any) -> Any:
-        """Return the function that constructed a device, to name its line in an error."""
-        if isinstance(device, Device):
-            return type(device).__init__
-        if not isinstance(self._kind, type):
-            return self._kind
-        return self._kind.__init__ if issubclass(self._kind, Device) else self._kind.__new__
-
-    def _check_built(self, device: Any) -> None:
-        if not isinstance(device, Device):
-            raise StudentError(
-                f"{getattr(self._kind, '__name__', 'it')} made {device!r}, which is no Device",
-                "let the class extend Device, or its __new__ return one",
-            )
-        device.index  # raises where __init__ of Device was not called  # noqa: B018
-
     @property
     def devices(self) -> list[Device]:
         """The devices that were constructed without an error, in index order."""
-        return self._device_list
+        return self.device_list
 
     @property
     def ids(self) -> list[int]:
@@ -408,19 +322,8 @@ class Simulation(EmulatorStub):
             return
         self._begin()
         self.scheduler.run()
-        if self.unfinished() and (not self.scheduler.stopped or self._hangs()):
-            self._report_deadlock()
-
-    def _hangs(self) -> bool:
-        """Return whether a run that was stopped by a limit waited for the critical section at last.
-
-        Devices that count rounds could still act: after `QUIET` ticks nobody expects it.
-        """
-        asked, at_limit = self.open_requests, self.scheduler.stopped in ("rounds", "time")
-        if asked is None or not at_limit or self.failures or self.todos or self.inside:
-            return False
-        is_quiet = self.scheduler.now - asked.last >= QUIET and not self.in_transit()
-        return is_quiet and asked.is_waiting and self.may_stop()
+        if self.unfinished() and (not self.scheduler.stopped or self.deadlock_detector.hangs()):
+            self.deadlock_detector.report()
 
     def _begin(self) -> None:
         """Schedule the faults of the scenario, and start the timing model."""
@@ -549,11 +452,6 @@ class Simulation(EmulatorStub):
         """Return the last message that a device received, as text; empty if there was none."""
         return safe_str(open_envelope(port.last)) if port.last else ""
 
-    def refuse(self, port: Port, error: StudentError) -> None:
-        """Report an error of student code, and suspend its task, which could catch an exception."""
-        self.report_error(port, error, place=location_of_frame(sys._getframe()))
-        self.scheduler.suspend()
-
     def report(self, failure: Failure) -> None:
         """Add a failure to the report of the run, and tell the observers.
 
@@ -569,50 +467,6 @@ class Simulation(EmulatorStub):
         task = port.main
         return location_of_frame(task.coroutine.frame()) if task and task.coroutine else None
 
-    def expects_message(self) -> bool:
-        """Return whether a message is on its way, or a device or the network plans something."""
-        network, now = self.fault_injector, self.scheduler.now
-        if self.lifecycle.returning or (network and (network.rounds_to_come or network.held())):
-            return True
-        ports = self.ports.values()
-        return any(port.arriving or any(one[0] > now for one in port.inbox) for port in ports)
-
-    def plan_look(self) -> None:
-        """Schedule a check for a deadlock for the moment when no device is running."""
-        self.next_look = sys.maxsize
-        self.scheduler.call_at(self.scheduler.now, self.look_for_deadlock)
-
-    def look_for_deadlock(self) -> bool:
-        """Stop the run if its devices are deadlocked; return whether they are.
-
-        Devices that have had messages, and wait for more, may be servers: they go on.
-        """
-        found = self._deadlock_detector.look()
-        self.next_look = self._deadlock_detector.next
-        if not found:
-            return False
-        self.standstill = True
-        wants = any(getattr(port.device, "_has_work", False) for port in self.unfinished())
-        wrong = wants or self.must_end or not self.sent
-        if wrong and not self.todos and not self.inside and self.may_stop():
-            self._report_deadlock()
-            self.scheduler.stop("deadlock")
-        return self.deadlocked
-
-    def _report_deadlock(self) -> None:
-        self.deadlocked = True
-        summary, details, hint = explain_standstill(self)
-        self.report(
-            Failure(
-                device=None,
-                when=self.when(),
-                problem=DEADLOCK,
-                details=details,
-                hint=hint,
-                summary=f"Stopped: {summary}",
-            )
-        )
-
     # -- after the run
 
     def print_result(self, devices: Iterable[Device] | None = None) -> None:
@@ -622,17 +476,14 @@ class Simulation(EmulatorStub):
         """
         with self.active_run(), self.watchdog:
             for device in self.devices if devices is None else devices:
-                self._print_result_of(device)
-
-    def _print_result_of(self, device: Device) -> None:
-        port = self.ports.get(device._id)
-        try:
-            device.print_result()
-        except (Exception, Unresponsive, SystemExit) as error:
-            if port is None or port.begun:
-                self.report_error(port, error, "in print_result")
-            else:
-                print(f"Device {port.index}: no result, the run ended before it began")
+                port = self.ports.get(device._id)
+                try:
+                    device.print_result()
+                except (Exception, Unresponsive, SystemExit) as error:
+                    if port is None or port.begun:
+                        self.report_error(port, error, "in print_result")
+                    else:
+                        print(f"Device {port.index}: no result, the run ended before it began")
 
     def print_statistics(self) -> None:
         """Print totals and averages of the run."""
@@ -647,8 +498,7 @@ class Simulation(EmulatorStub):
 
     def dequeue(self, index: int) -> MessageStub | None:
         """Return the next message that has arrived at device `index`, or None."""
-        message: MessageStub | None = self.ports[index].receive()
-        return message
+        return self.ports[index].receive()
 
     def dequeue_from(self, index: int, sources: Collection[int]) -> MessageStub | None:
         """Return the next message at device `index` that one of `sources` has sent, or None."""
@@ -675,14 +525,6 @@ class Simulation(EmulatorStub):
         """End the turn of device `index`, and wait for the next round."""
         self.ports[index].wait_for_next_round()
 
-    def call_later(self, index: int, time: int, callback: Callable[[], Any]) -> None:
-        """Call `callback` as a task of device `index` at `time` (ticks)."""
-        self.check_thread()
-        port = self.ports[index]
-        scheduler = self.scheduler
-        call = self.lifecycle.call(index, callback)
-        scheduler.call_at(time, lambda: scheduler.spawn(call, "timer", port))
-
     def progress(self) -> int:
         """Return a number that grows whenever a device uses its medium or the clock."""
         messages = min(self.sent, self.most_messages) + self.statistics.received
@@ -704,28 +546,9 @@ class Simulation(EmulatorStub):
             return self.serializer.pack(index, message)
         if not has_slots(type(message)):
             self.known_types.add(type(message))
-        self.check_sender(index, message)
+        if not self.warnings:
+            self.warnings += swapped_addresses(index, message, self.when)
         return copy_message_fields(message)
-
-    def check_sender(self, index: int, message: MessageStub) -> None:
-        """Warn of the first message of a class in which sender and destination are swapped."""
-        source = getattr(message, "_source", index)
-        swapped = source != index and getattr(message, "_destination", None) == index
-        if not swapped or not isinstance(source, int) or self.warnings:
-            return
-        name = type(message).__name__
-        claimed = f"device {index} sent a message whose sender is device {source}"
-        self.warnings.append(
-            Failure(
-                device=index,
-                when=self.when(),
-                problem=claimed,
-                place=location_of_frame(sys._getframe()),
-                hint=f"the sender comes first: {name}(self.index, destination, …)",
-                fatal=False,
-                summary=f"Warning: {claimed}, to itself",
-            )
-        )
 
     def stop_at_message_limit(self) -> None:
         """Stop the run because its devices have sent as many messages as allowed."""
@@ -759,10 +582,6 @@ class Simulation(EmulatorStub):
         if self.sent >= self.most_messages:
             self.stop_at_message_limit()
 
-    def report_lost_storage(self, port: Port, error: StudentError) -> None:
-        """Report that a stable attribute cannot be saved for a restart."""
-        self.report_error(port, error, place=location_of_function(type(port.device).run))
-
     def log(self, index: int, text: str, name: str = "") -> None:
         """Write a line into the trace of the run, and into the log file with this name."""
         self.check_thread()
@@ -786,13 +605,8 @@ class Simulation(EmulatorStub):
 
     def is_byzantine(self) -> bool:
         """Return whether the running device is byzantine in this scenario."""
-        task = self.scheduler.task()
-        owner = self.scheduler.callback_owner if task is None else task.owner
-        return (
-            self.fault_injector is not None
-            and owner is not None
-            and owner.index in self.fault_injector.liars
-        )
+        owner, injector = self.scheduler.owner(), self.fault_injector
+        return injector is not None and owner is not None and owner.index in injector.liars
 
     def draw(self, count: int) -> int:
         """Return a random integer from 0 to `count` - 1."""

@@ -153,7 +153,7 @@ class SteppingEmulator(Simulation):
             return
         self.ended = True
         if self.unfinished() and not self.scheduler.stopped and not self.failures:
-            self._report_deadlock()
+            self.deadlock_detector.report()
 
     def _run(self) -> None:
         self.advance(self.most_steps)

@@ -37,6 +37,7 @@ class Timing:
     def __init__(self, simulation: Simulation) -> None:
         self.simulation = simulation
         self.scheduler = simulation.scheduler
+        self.deadlock_detector = simulation.deadlock_detector
         self.short_timeouts = simulation.first_release and simulation.in_steps
         """Whether a timeout is rounded down, and the inbox not looked into when it is over."""
 

@@ -6,7 +6,10 @@ Only the standard library is used here: this is read before any package is there
 """
 
 import os
+import re
+import shlex
 import sys
+from collections.abc import Iterable
 
 PACKAGE = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 """The folder `emulators`."""
@@ -44,9 +47,29 @@ if INSTALLED and COURSE not in sys.path:
 
 def command(*arguments: object) -> str:
     """Return the command line that calls this program with arguments, to print it in a hint."""
-    from emulators.start.virtualenv import command_line
-
     if INSTALLED:
         return command_line([PROGRAM, *arguments])
     script = SCRIPT if os.path.exists(SCRIPT) else os.path.join(ORIGINALS, SCRIPT)
     return command_line(["python" if os.name == "nt" else "python3", script, *arguments])
+
+
+_PLAIN = re.compile(r"[\w./\\:=+-]+")
+
+
+def command_line(words: "Iterable[object]", windows: bool = os.name == "nt") -> str:
+    """Join the words of a command, each quoted where necessary."""
+    quote = _quoted_on_windows if windows else shlex.quote
+    return " ".join(quote(str(word)) for word in words)
+
+
+def _quoted_on_windows(word: str) -> str:
+    """Quote a word for the command line of Windows."""
+    if _PLAIN.fullmatch(word):
+        return word
+    escaped = re.sub(r'(\\*)("|$)', lambda found: found[1] * 2 + found[2].replace('"', r"\""), word)
+    return f'"{escaped}"'
+
+
+def one_after_another(*commands: str, windows: bool = os.name == "nt") -> str:
+    """Join commands into one text that says to run them in this order."""
+    return ", then ".join(commands) if windows else " && ".join(commands)

@@ -9,17 +9,17 @@ import contextlib
 import importlib
 import os
 import re
-import shlex
 import shutil
 import subprocess
 import sys
 import sysconfig
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 from typing import NoReturn
 
-from emulators.start.bootstrap import (
+from emulators.start.file_locations import INSTALLED, command_line, one_after_another
+from emulators.start.required_packages import (
     GROUPS,
     MAY_FAIL,
     PACKAGES,
@@ -31,7 +31,6 @@ from emulators.start.bootstrap import (
     missing,
     say,
 )
-from emulators.start.file_locations import INSTALLED
 
 VENV = Path(ROOT, ".venv")
 PYTHON = VENV / ("Scripts/python.exe" if os.name == "nt" else "bin/python")
@@ -303,24 +302,4 @@ def restart(command: list[str], environment: dict[str, str]) -> NoReturn:
     sys.exit(process.returncode)
 
 
-_PLAIN = re.compile(r"[\w./\\:=+-]+")
 """What neither cmd nor PowerShell changes; a comma, for one, makes a list in PowerShell."""
-
-
-def command_line(words: Iterable[object], windows: bool = os.name == "nt") -> str:
-    """Join the words of a command, each quoted where necessary."""
-    quote = _quoted_on_windows if windows else shlex.quote
-    return " ".join(quote(str(word)) for word in words)
-
-
-def _quoted_on_windows(word: str) -> str:
-    """Quote a word for the command line of Windows."""
-    if _PLAIN.fullmatch(word):
-        return word
-    escaped = re.sub(r'(\\*)("|$)', lambda found: found[1] * 2 + found[2].replace('"', r"\""), word)
-    return f'"{escaped}"'
-
-
-def one_after_another(*commands: str, windows: bool = os.name == "nt") -> str:
-    """Join commands into one text that says to run them in this order."""
-    return ", then ".join(commands) if windows else " && ".join(commands)

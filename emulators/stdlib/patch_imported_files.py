@@ -12,12 +12,14 @@ import queue
 import sys
 import threading
 from collections.abc import Iterable, Iterator
-from contextlib import suppress
+from contextlib import AbstractContextManager, suppress
 from functools import partial
 from types import FunctionType, ModuleType
 from typing import Any
 
+from emulators.EmulatorStub import EmulatorStub, set_active_emulator
 from emulators.errors import is_framework_file, is_library_file
+from emulators.kernel.scheduler import Scheduler, set_active_scheduler
 from emulators.stdlib import replaced_objects
 from emulators.stdlib.loader import Loader
 
@@ -214,3 +216,34 @@ def _is_student_file(module: ModuleType) -> bool:
     if not file:  # what is typed at a prompt or into a notebook
         return module.__name__ == "__main__"
     return not is_framework_file(file) and not is_library_file(file)
+
+
+class ActiveRun:
+    """Context manager: makes a simulation the active run of this thread, which student code uses.
+
+    A run in steps enters it anew for each step. The names to replace are searched only once.
+    """
+
+    def __init__(
+        self,
+        run: EmulatorStub,
+        scheduler: Scheduler,
+        names: PatchedNames,
+        modules: AbstractContextManager[None],
+    ) -> None:
+        self._run, self._scheduler = run, scheduler
+        self._parts = (names, modules) if names else (modules,)
+        self._before: list[tuple[EmulatorStub | None, Scheduler | None]] = []
+
+    def __enter__(self) -> None:
+        run = self._run
+        self._before.append((set_active_emulator(run), set_active_scheduler(self._scheduler)))
+        for part in self._parts:
+            part.__enter__()
+
+    def __exit__(self, *error: object) -> None:
+        for part in self._parts:
+            part.__exit__(None, None, None)
+        emulator, scheduler = self._before.pop()
+        set_active_emulator(emulator)
+        set_active_scheduler(scheduler)

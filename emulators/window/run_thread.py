@@ -32,7 +32,7 @@ from emulators.errors import (
 )
 from emulators.page.export_formats import FORMATS, check_path, run_again, write
 from emulators.page.run_data import message_label
-from emulators.runs.condition_expressions import BreakCondition, parse_condition, violated
+from emulators.runs.breakpoints import BreakCondition, parse_condition, violated
 from emulators.runs.config import exercise_file
 from emulators.runs.run import (
     RunConfig,

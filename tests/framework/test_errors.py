@@ -5,15 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from emulators.errors import (
-    Failure,
-    SourceLocation,
-    StudentError,
-    group_reports,
-    hint_of,
-    location_of_error,
-)
+from emulators.errors import Failure, SourceLocation, StudentError, group_reports, location_of_error
 from emulators.kernel.decisions import Recording
+from emulators.simulation.mistake_hints import hint_of
 from tests.framework.commands import ROOT
 
 HERE = Path(__file__).relative_to(ROOT).as_posix()

@@ -5,8 +5,10 @@ import re
 import subprocess
 import sys
 from collections import Counter
+from graphlib import TopologicalSorter
 from pathlib import Path
 
+import grimp
 import pytest
 
 from tests.untouched import changed
@@ -55,6 +57,12 @@ def test_imports_go_down_only():
     code = "from importlinter.cli import lint_imports_command as lint; lint(['--no-cache'])"
     lint = subprocess.run([sys.executable, "-c", code], cwd=ROOT, capture_output=True, text=True)
     assert lint.returncode == 0, lint.stdout + lint.stderr
+
+
+def test_no_modules_import_each_other_in_a_circle():
+    graph = grimp.build_graph("emulators", exclude_type_checking_imports=True, cache_dir=None)
+    imports = {one: graph.find_modules_directly_imported_by(one) for one in graph.modules}
+    assert set(TopologicalSorter(imports).static_order()) == graph.modules
 
 
 MOST_MODULES = 77

@@ -20,8 +20,7 @@ if __name__ == "__main__":
     ensure()
 
 from emulators.cli.main import main  # noqa: E402
-from emulators.page.export_formats import recorded_data  # noqa: E402
-from emulators.page.formats import svg  # noqa: E402
+from emulators.page.export_formats import recorded_data, svg  # noqa: E402
 
 GIVEN, SOLVED = PROJECT / "exercises", PROJECT / "tests" / "solutions"
 RUNS = {

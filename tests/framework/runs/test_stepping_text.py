@@ -7,7 +7,7 @@ import sys
 
 from emulators.cli import main as command_line
 from emulators.cli.step_commands import COMMANDS, KEYS
-from emulators.runs.condition_expressions import NAMES, parse_condition
+from emulators.runs.breakpoints import NAMES, parse_condition
 from emulators.stdlib.loader import PROJECT
 from tests.framework.walking import stepper
 

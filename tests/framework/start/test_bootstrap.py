@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 
 from emulators.start import virtualenv
-from emulators.start.bootstrap import MAY_FAIL
+from emulators.start.required_packages import MAY_FAIL
 
 if sys.version_info >= (3, 11):
     import tomllib
@@ -24,9 +24,9 @@ else:
     import tomli as tomllib
 
 from emulators.start import bootstrap
-from emulators.start.bootstrap import GROUPS, PACKAGES
+from emulators.start.required_packages import GROUPS, PACKAGES
 
-ROOT = Path(bootstrap.ROOT)
+ROOT = Path(__file__).resolve().parents[3]
 SCRIPT = """
 import signal, sys
 signal.signal(signal.SIGINT, signal.default_int_handler)
@@ -194,6 +194,7 @@ def test_an_old_python_is_told_so_in_one_line(monkeypatch, capsys):
         "emulators/__main__.py",
         "emulators/start/__init__.py",
         "emulators/start/bootstrap.py",
+        "emulators/start/required_packages.py",
         "emulators/start/file_locations.py",
         "tests/__main__.py",
         "exercise_runner.py",

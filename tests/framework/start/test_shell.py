@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 
-from emulators.start.virtualenv import command_line, one_after_another
+from emulators.start.file_locations import command_line, one_after_another
 
 WORDS = ["run", r"C:\my files\a.jsonl", "--check", "a,b", 'say "hi"', "end\\ \\", ""]
 

@@ -1,0 +1,135 @@
+"""Conversion of command-line options, and of a recording to replay, to a `RunConfig`."""
+
+from __future__ import annotations
+
+import argparse
+import sys
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from emulators.cli.run_options import suggestion
+from emulators.course.lectures import LECTURES
+from emulators.errors import UsageError
+from emulators.network.scenario import Network, network_from_options
+from emulators.runs.config import usual_devices
+from emulators.runs.run import EXERCISES, RunConfig, config_of, digest
+from emulators.start.file_locations import command
+from emulators.usage_error import read_text
+
+if TYPE_CHECKING:
+    from emulators.trace.recording import Recorded
+
+
+_CONFIGURED = (
+    *("lecture", "algorithm", "type", "devices", "seed", "exercises", "latency"),
+    *("max_rounds", "max_time", "max_messages"),
+)
+
+
+def _example(given: dict[str, Any], called: str) -> str:
+    """Return a command that works, with the lecture or the algorithm that was typed."""
+    lecture, algorithm = given.get("lecture"), given.get("algorithm")
+    known = LECTURES.get(1 if lecture is None else lecture)
+    if algorithm is not None:
+        typed = suggestion(algorithm, ())
+    else:
+        typed = suggestion(known.file, ()) if known is not None else ""
+    words = typed or "--lecture 1 --algorithm Gossip"
+    return command(*([called] if called else []), *words.split())
+
+
+def config_from(
+    options: argparse.Namespace, recorded: Recorded | None, called: str = ""
+) -> RunConfig:
+    """Return the configuration of a run, from the options and a recording.
+
+    `called` is the command that asks, for its example.
+    """
+    given: dict[str, Any] = {
+        name: getattr(options, name) for name in _CONFIGURED if getattr(options, name) is not None
+    }
+    if options.fifo:
+        given["fifo"] = True
+    if options.settings:
+        given["settings"] = dict(options.settings)
+    if options.script is not None:
+        given = _with_script(options.script, given)
+    checks = tuple(options.checks)
+    network = _network(options, given, recorded)
+    if network is not None:
+        given["network"] = network
+    if recorded is not None:
+        return replace(_replayed_config(recorded, given), checks=checks)
+    for name in ("lecture", "algorithm"):
+        if name not in given:
+            raise UsageError(f"--{name} is missing, as in: {_example(given, called)}")
+    given.setdefault("type", "sync")
+    if given["lecture"] not in LECTURES:
+        raise UsageError(
+            f"there is no lecture {given['lecture']}; there are {', '.join(map(str, LECTURES))}"
+        )
+    config = RunConfig(**given, checks=checks)
+    return config if "devices" in given else replace(config, devices=usual_devices(config))
+
+
+def _with_script(path: Path, given: dict[str, Any]) -> dict[str, Any]:
+    """Return the settings of a run with the text of a script added."""
+    lecture = LECTURES.get(given.get("lecture", -1))
+    if lecture is None or lecture.needs_of_script is None:
+        scripted = [one.number for one in LECTURES.values() if one.needs_of_script]
+        raise UsageError(f"--script: only lecture {', '.join(map(str, scripted))} has scripts")
+    text = read_text(path, "script")
+    settings = {**given.get("settings", {}), "SCRIPT": text or "\n"}
+    return {"devices": lecture.needs_of_script(text), **given, "settings": settings}
+
+
+def _network(
+    options: argparse.Namespace, given: dict[str, Any], recorded: Recorded | None
+) -> Network | None:
+    """Return the network that the command-line options describe, or None."""
+    kind = given.get("type") or ("sync" if recorded is None else recorded.header.type)
+    rounds = given.pop("latency", None) if kind == "sync" else None
+    return network_from_options(
+        options.network,
+        options.topology,
+        options.loss,
+        options.duplicate,
+        rounds,
+        options.crashes,
+        options.cuts,
+    )
+
+
+def _replayed_config(recorded: Recorded, given: dict[str, Any]) -> RunConfig:
+    config = config_of(recorded.header, given.pop("exercises", EXERCISES))
+    if "network" in given and given.pop("network") != config.network:
+        raise UsageError(
+            f"{recorded.path} was recorded with another network: leave --network, --topology, "
+            "--loss, --duplicate, --crash and --latency out"
+        )
+    for name, value in given.items():
+        if getattr(config, name) != value:
+            raise UsageError(
+                f"{recorded.path} was recorded with {name} {getattr(config, name)}, "
+                f"not {value}: leave --{name.replace('_', '-')} out"
+            )
+    if config.lecture not in LECTURES:
+        raise UsageError(f"{recorded.path} is of lecture {config.lecture}, which does not exist")
+    if recorded.is_cut:
+        words = f"{recorded.path} was cut off after {recorded.events} events: so far it is replayed"
+        print(words, file=sys.stderr)
+    if digest(config) != recorded.header.program:
+        print("The exercise file has changed since the recording.", file=sys.stderr)
+    return config
+
+
+def prepare_data(config: RunConfig) -> None:
+    """Unpack the text files that the lecture about MapReduce needs."""
+    if config.lecture == 9 and "BOOKS_FOLDER" not in config.settings:
+        from ex9data.unpack import BooksError, ensure_books
+
+        try:
+            ensure_books()
+        except BooksError as error:
+            raise UsageError(str(error)) from None

@@ -1,0 +1,182 @@
+"""Breakpoints: conditions at which a run in steps stops, such as ``round 5`` or ``device 2``."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from typing import TYPE_CHECKING, Any
+
+from emulators.errors import Unresponsive, UsageError, describe
+from emulators.kernel.time_units import seconds
+from emulators.MessageStub import MessageStub
+from emulators.runs.condition_expressions import MISSING, Evaluation, Expression
+from emulators.trace.events import Event
+from emulators.usage_error import closest_match
+
+if TYPE_CHECKING:
+    from emulators.simulation.stepping_emulator import SteppingEmulator
+
+
+Source = Callable[["SteppingEmulator", "Event | None"], Any]
+"""What a name stands for at an event of a run."""
+
+
+def violated(emulator: SteppingEmulator) -> list[str]:
+    """Return the names of the properties that the run has violated so far."""
+    if emulator.ended:
+        emulator.judge()
+    return [one.name for one in emulator.properties if one.violation is not None]
+
+
+def _of_envelope(name: str) -> Source:
+    def read(emulator: SteppingEmulator, event: Event | None) -> Any:
+        envelope = event.envelope if event is not None else None
+        return MISSING if envelope is None else getattr(envelope, name)
+
+    return read
+
+
+NAMES: dict[str, Source] = {
+    "device": lambda emulator, event: {device._id: device for device in emulator.devices},
+    "devices": lambda emulator, event: emulator.devices,
+    "event": lambda emulator, event: event,
+    "failures": lambda emulator, event: len(emulator.failures),
+    "kind": lambda emulator, event: event.kind if event is not None else MISSING,
+    "message": lambda emulator, event: event.message if event is not None else MISSING,
+    "receiver": _of_envelope("destination"),
+    "round": lambda emulator, event: emulator.number_of_rounds,
+    "sender": _of_envelope("sender"),
+    "step": lambda emulator, event: emulator.steps,
+    "time": lambda emulator, event: seconds(emulator.scheduler.now),
+    "violated": lambda emulator, event: violated(emulator),
+}
+"""The names of conditions."""
+
+MOMENTARY = frozenset({"event", "kind", "message", "receiver", "sender"})
+"""Names that speak of the last message, not of a state that lasts."""
+EXAMPLE = "as in: device[2].leader == 2, round >= 5, message.type == 'Vote'"
+
+_PHRASES = (
+    (re.compile(r"round\s+(\d+)"), "round >= {}"),
+    (re.compile(r"time\s+(\d+(?:\.\d+)?)"), "time >= {}"),
+    (re.compile(r"step\s+(\d+)"), "step >= {}"),
+    (re.compile(r"device\s+(\d+)"), "event.device == {}"),
+    (re.compile(r"failures?()"), "failures > 0"),
+    (re.compile(r"violated\s+([a-z_]+)"), "{!r} in violated"),
+    (re.compile(r"([A-Z]\w*)"), "message.type == {!r}"),
+)
+"""Short forms: ``round 5``, ``device 2`` (sends or receives), ``Vote`` (a type of message)."""
+
+
+class BreakCondition:
+    """Condition that is evaluated after each event; its errors do not stop the run.
+
+    `trouble` says what kept it from being worked out: None < 3, an attribute that nobody has. After
+    trouble that costs too much it is `broken` and always holds, so that the run stops.
+    """
+
+    def __init__(self, text: str, expression: Expression) -> None:
+        self.text = text
+        self.momentary = bool(expression.names & MOMENTARY)
+        self.broken = False
+        self._expression = expression
+        self._trouble = ""
+        self._found: set[str] = set()
+        self._unknown: set[str] = set()
+
+    def __call__(self, emulator: SteppingEmulator, event: Event | None) -> bool:
+        """Evaluate the condition; return whether it is true now."""
+        if self.broken:
+            return True
+        moment = Evaluation({name: self._source(name, emulator, event) for name in self._names})
+        try:
+            value = self._expression.read(moment)
+            holds = value is not MISSING and bool(value)
+        except (Exception, SystemExit, Unresponsive) as error:
+            self.broken = isinstance(error, (moment.TooMuch, Unresponsive))
+            moment.trouble = moment.trouble or describe(error)
+            holds = self.broken
+        self._trouble = moment.trouble
+        self._found |= moment.found
+        self._unknown |= moment.unknown
+        return holds
+
+    @property
+    def _names(self) -> set[str]:
+        return self._expression.names
+
+    def _source(self, name: str, emulator: SteppingEmulator, event: Event | None) -> Any:
+        return lambda: NAMES[name](emulator, event)
+
+    def check(self, emulator: SteppingEmulator) -> None:
+        """Raise `UsageError` for a device, message type or attribute that the run cannot have."""
+        known = emulator.ids
+        for index in self._expression.indices:
+            if index not in known:
+                raise UsageError(
+                    f"the condition {self.text}: there is no device {index!r}; "
+                    f"there are 0 to {len(known) - 1}"
+                )
+        messages = {one.__name__: one for one in _subclasses(MessageStub)}
+        for name in self._expression.types - set(messages):
+            hint = closest_match(name, messages)
+            meant = f"did you mean {hint}?" if hint else f"there are {', '.join(messages)}"
+            raise UsageError(f"the condition {self.text}: no message is of type {name!r}; {meant}")
+        words = _words_of([*messages.values(), *(type(one) for one in emulator.devices)])
+        words |= {*_attributes(emulator)}
+        for name in self._expression.attributes:
+            hint = closest_match(name, words, _TYPO)
+            if hint and not {name, f"_{name}"} & words:
+                raise UsageError(
+                    f"the condition {self.text}: nothing has an attribute {name!r}; "
+                    f"did you mean {hint.lstrip('_')}?"
+                )
+
+    def trouble(self, emulator: SteppingEmulator) -> str:
+        """Return an error if the condition could not be evaluated, or an empty text."""
+        for name in sorted(self._unknown - self._found):
+            hint = closest_match(name, _attributes(emulator))
+            return f"nothing ever had an attribute {name!r}" + (
+                f" (did you mean {hint}?)" if hint else ""
+            )
+        return self._trouble
+
+
+_TYPO = 0.75
+"""How similar two names are of which one is a slip of the other."""
+
+
+def _subclasses(kind: type) -> Iterator[type]:
+    below: list[type] = kind.__subclasses__()
+    for one in below:
+        yield one
+        yield from _subclasses(one)
+
+
+def _words_of(kinds: Iterable[type]) -> set[str]:
+    """Return the attributes of classes, and all names in the code of their methods."""
+    words = {"type"}
+    for cls in {above for kind in kinds for above in kind.__mro__}:
+        for name, value in vars(cls).items():
+            words |= {name, *getattr(getattr(value, "__code__", None), "co_names", ())}
+    return words
+
+
+def _attributes(emulator: SteppingEmulator) -> list[str]:
+    names: dict[str, None] = {}
+    for device in emulator.devices:
+        names |= dict.fromkeys(vars(device))
+    return list(names)
+
+
+def parse_condition(text: str, names: Mapping[str, Source] = NAMES) -> BreakCondition:
+    """Parse a condition that was typed in one line. Raises `UsageError` for a mistake."""
+    text = text.strip()
+    if not text:
+        raise UsageError(f"a condition is missing, {EXAMPLE}")
+    full = text
+    for phrase, meaning in _PHRASES:
+        match = phrase.fullmatch(text)
+        if match is not None and text not in ("True", "False", "None"):
+            full = meaning.format(match[1])
+    return BreakCondition(text, Expression(full, names))

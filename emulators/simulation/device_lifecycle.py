@@ -1,0 +1,166 @@
+"""Life cycle of devices: how each is constructed, crashes, and restarts with its stable storage."""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Callable
+from heapq import heapify
+from typing import TYPE_CHECKING, Any
+
+from emulators.Device import Device
+from emulators.errors import (
+    StudentError,
+    Unresponsive,
+    describe,
+    location_of_error,
+    location_of_function,
+)
+from emulators.kernel.scheduler import Task
+from emulators.simulation.port import Port, StoppedDeviceStub
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+
+_MADE_WITH = (
+    "__init__ takes (self, index, number_of_devices, medium) where a class is run; "
+    "devices that need more are made by another class, and that one is run"
+)
+
+
+class DeviceLifecycle:
+    """Constructs, crashes and restarts the devices of a run.
+
+    A device that crashes does nothing more: its tasks are ended, and what they do on their way out
+    reaches nobody. What its class declares as `stable` is kept for the next life.
+    """
+
+    def __init__(
+        self, simulation: Simulation, kind: Callable[..., Any], number_of_devices: int
+    ) -> None:
+        self._simulation = simulation
+        self._kind = kind
+        self.crashes = [0] * number_of_devices
+        self.returning = 0  # restarts that are still to come
+        self._stable: dict[int, dict[str, Any]] = {}
+
+    def construct(self, port: Port) -> None:
+        """Construct the device of a port; if that fails, report it and end the port."""
+        simulation, injector = self._simulation, self._simulation.fault_injector
+        kind = self._kind if injector is None else injector.places.get(port.index, self._kind)
+        simulation.scheduler.callback_owner = port
+        device = None
+        try:
+            device = kind(port.index, len(simulation.ports), port.medium)
+            self._check_built(device)
+            port.device = device
+        except (Exception, Unresponsive, SystemExit) as error:
+            port.ended, port.device = True, None
+            place = location_of_error(error)
+            if place is None and isinstance(error, TypeError):
+                error = StudentError(describe(error), _MADE_WITH)
+            place = place or location_of_function(self._maker(device))
+            simulation.report_error(port, error, "in its constructor", place)
+        finally:
+            simulation.scheduler.callback_owner = None
+
+    def _maker(self, device: Any) -> Any:
+        """Return the function that constructed a device, to name its line in an error."""
+        if isinstance(device, Device):
+            return type(device).__init__
+        if not isinstance(self._kind, type):
+            return self._kind
+        return self._kind.__init__ if issubclass(self._kind, Device) else self._kind.__new__
+
+    def _check_built(self, device: Any) -> None:
+        if not isinstance(device, Device):
+            raise StudentError(
+                f"{getattr(self._kind, '__name__', 'it')} made {device!r}, which is no Device",
+                "let the class extend Device, or its __new__ return one",
+            )
+        device.index  # raises where __init__ of Device was not called  # noqa: B018
+
+    def call_later(self, index: int, time: int, callback: Callable[[], Any]) -> None:
+        """Call `callback` as a task of a device at `time`, unless the device crashes before."""
+        self._simulation.check_thread()
+        scheduler, port = self._simulation.scheduler, self._simulation.ports[index]
+        crashes = self.crashes[index]
+
+        def call() -> None:
+            if self.crashes[index] == crashes:
+                callback()
+
+        scheduler.call_at(time, lambda: scheduler.spawn(call, "timer", port))
+
+    def crash(self, port: Port) -> None:
+        """Stop a running device, as a crash does."""
+        simulation = self._simulation
+        simulation.leave_round(port)
+        self._keep_stable(port)
+        port.connect_medium_to(StoppedDeviceStub(simulation))
+        port.ended, port.main = True, None  # so that the end of its task is not its own end
+        port.waiters = []
+        for task in [task for task in simulation.scheduler.tasks if task.owner is port]:
+            simulation.scheduler.kill(task)
+        self._forget_the_dead()
+        self.crashes[port.index] += 1
+        simulation.inside.discard(port.index)
+        simulation.emit("crash", port.index)
+
+    def restart(self, port: Port, stable: bool = True) -> None:
+        """Create a crashed device again, and start its `run` from the beginning."""
+        simulation = self._simulation
+        if simulation.fault_injector is not None:
+            simulation.fault_injector.came_up(port)
+        port.connect_medium()
+        port.ended = False
+        self.construct(port)
+        simulation.device_list = [one.device for one in simulation.ports.values() if one.device]
+        kept = self._stable.pop(port.index, {})
+        if port.ended:
+            return
+        if stable:
+            for name, value in kept.items():
+                setattr(port.device, name, value)
+        simulation.emit("restart", port.index)
+        port.main = simulation.scheduler.spawn(port.work, f"device {port.index}", port)
+        simulation.timing.join_round(port)
+
+    def _keep_stable(self, port: Port) -> None:
+        kept = self._stable[port.index] = {}
+        for name in stable_attributes(port.device):
+            try:
+                kept[name] = copy.deepcopy(getattr(port.device, name))
+            except Exception:
+                unfit = not_storable(port.device, name)
+                place = location_of_function(type(port.device).run)
+                self._simulation.report_error(port, unfit, place=place)
+
+    def _forget_the_dead(self) -> None:
+        """Remove the tasks of crashed devices from the queues of the scheduler."""
+        scheduler = self._simulation.scheduler
+        queued = [item for _, _, item in scheduler.timers] + [*scheduler.ready]
+        dead = {item for item in queued if isinstance(item, Task) and not item.alive}
+        if dead:
+            scheduler.timers[:] = [entry for entry in scheduler.timers if entry[2] not in dead]
+            heapify(scheduler.timers)
+            alive = [item for item in scheduler.ready if item not in dead]
+            scheduler.ready.clear()
+            scheduler.ready.extend(alive)
+
+
+def stable_attributes(device: Any) -> list[str]:
+    """Return the attributes of a device that its class declares as `stable`."""
+    names = getattr(type(device), "stable", ())
+    if not isinstance(names, (list, tuple)):
+        return []
+    return [name for name in names if isinstance(name, str) and hasattr(device, name)]
+
+
+def not_storable(device: Any, name: str) -> StudentError:
+    """Return the error for a stable attribute that cannot be saved for a restart."""
+    kind = type(getattr(device, name)).__name__
+    return StudentError(
+        f"its stable attribute {name!r} holds a {kind}, which cannot be kept over a crash",
+        "keep only data in stable storage: numbers, text, lists, dictionaries",
+    )

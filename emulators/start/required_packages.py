@@ -1,0 +1,70 @@
+"""Table of the packages that commands need, and whether each is installed.
+
+The file keeps to what Python 3.6 can read, as bootstrap.py does.
+"""
+
+import os
+import sys
+
+ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+PACKAGES = {
+    "greenlet": ("greenlet>=3.2.4", 1, "a run"),
+    "msgspec": ("msgspec>=0.20", 0, "a run"),
+    "tomli": ("tomli>=2.0", 0, "a run"),
+    "PyQt6": ("PyQt6>=6.7", 90, "the window"),
+    "zmq": ("pyzmq>=26.2", 1, "real networks"),
+    "pytest": ("pytest>=8.3", 2, "tests"),
+    "cryptography": ("cryptography>=43", 5, "this program"),
+    "tqdm": ("tqdm>=4.66", 0, "progress bars"),
+    "blessed": ("blessed>=1.25", 0, "keys in the terminal"),
+    "pynput": ("pynput>=1.7.7", 1, "a presenter remote"),
+}
+"""By module: the package that brings it, its size in MB, and what it is for."""
+GROUPS = {
+    "run": ["greenlet", "msgspec", "tomli"],
+    "window": ["PyQt6"],
+    "real": ["zmq"],
+    "grading": ["pytest", "tqdm"],
+    "all": list(PACKAGES),
+}
+"""The modules that are needed together; pyproject.toml has the same groups."""
+PURPOSES = {"all": "all commands", "test": "the tests"}
+"""What the packages of a group are for, where they are for more than one thing."""
+MAY_FAIL = {PACKAGES["pynput"][0]}
+"""What everything else works without; on Linux it has to be compiled."""
+STATE = "TEACHING_FRAMEWORK_BOOTSTRAP"  # is set for a command that was started again in .venv
+UNFINISHED = "unfinished-packages.txt"  # in an environment: what is being installed there
+
+
+class SetupError(Exception):
+    """Raised when a package cannot be installed; the text says in one line what to do."""
+
+
+def missing(group: str) -> "list[str]":
+    """Return the requirements of a group that are not installed, without importing any of them."""
+    names = GROUPS[group] if group else []
+    return [PACKAGES[name][0] for name in names if not is_installed(name)]
+
+
+def is_installed(module: str) -> bool:
+    """Return whether a package can be imported, or is not needed by this Python."""
+    return (module == "tomli" and sys.version_info >= (3, 11)) or find(module) is not None
+
+
+def find(module: str):  # type: ignore[no-untyped-def]
+    """Return the import spec of a module, or None if it is not completely installed."""
+    from importlib.machinery import PathFinder
+
+    spec = PathFinder.find_spec(module)
+    if spec is None or spec.origin is None:  # a folder left behind has no origin
+        return None
+    try:
+        with open(os.path.join(sys.prefix, UNFINISHED), encoding="utf-8") as file:
+            return None if PACKAGES[module][0] in file.read().splitlines() else spec
+    except OSError:
+        return spec
+
+
+def say(text: str) -> None:
+    """Print a line to standard error."""
+    print(text, file=sys.stderr, flush=True)
