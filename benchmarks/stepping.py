@@ -118,11 +118,14 @@ def in_window(events: int, steps: int = STEPS) -> tuple[float, float]:
         window = MainWindow(session)
         window.show()
         loop = QEventLoop()
+        positions: list[int] = []
+        session.moved.connect(lambda snapshot: positions.append(snapshot.position))
         session.moved.connect(lambda snapshot: loop.quit())
         session.start()
         loop.exec()
         session.request("go_to", events)
-        loop.exec()
+        while positions[-1] < events:
+            loop.exec()
 
         def painted(move: Callable[[], object]) -> float:
             began = time.perf_counter()

@@ -176,7 +176,10 @@ class RLock:
 
 
 class Semaphore:
-    """Semaphore: a counter of free places; `release` gives a place to the longest waiting task."""
+    """Semaphore: a counter of free places; `release` gives a place to the longest waiting task.
+
+    Python's own class lets a newcomer take that place first, which would change recorded runs.
+    """
 
     def __init__(self, value: int = 1) -> None:
         if value < 0:
