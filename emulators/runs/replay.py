@@ -136,8 +136,10 @@ def _same(one: Line, other: Line) -> bool:
     """Return whether two lines of a recording are equal after conversion to JSON and back.
 
     Of failures only the classes of exceptions count: their words depend on the release, and on the
-    version of Python.
+    version of Python. A missing part of an exercise may have moved to another line.
     """
+    if one.e == other.e == "todo" and isinstance(one.s, list):
+        return (one.t, one.s[:2]) == (other.t, [*other.s[:2]])
     if one.e == other.e == "fail":
         classes = {found[1] for line in (one, other) if (found := _EXCEPTION.match(str(line.s)))}
         return (one.t, one.d) == (other.t, other.d) and len(classes) <= 1

@@ -326,6 +326,27 @@ def test_a_run_in_steps_with_timeouts_replays_whichever_release_has_recorded_it(
     assert (again.status, again.err) == (0, "")
 
 
+@pytest.mark.parametrize(
+    ("then", "now", "is_same"),
+    [
+        ("todo('vote')", "\n\n  todo('vote')", True),
+        ("todo('vote')", "todo('count')", False),
+        ("raise KeyError('a')", "raise KeyError('b')", True),
+        ("raise KeyError('a')", "raise ValueError('a')", False),
+    ],
+)
+def test_a_replay_minds_what_is_missing_or_fails_but_not_its_line_or_words(
+    tmp_path, then, now, is_same
+):
+    head = "from emulators.Device import Device\nfrom emulators.todo import todo\n"
+    head += "class PingPong(Device):\n def run(self):\n  "
+    write_exercise(tmp_path, head + then)
+    command("--exercises", tmp_path, *RUN, "--record", tmp_path / "run")
+    write_exercise(tmp_path, head + now)
+    again = command("--exercises", tmp_path, "--replay", tmp_path / "run")
+    assert ("does something else" not in again.err) == is_same
+
+
 PATIENT = """
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
