@@ -10,7 +10,7 @@ from emulators.errors import Unresponsive, UsageError, describe
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
 from emulators.runs.condition_expressions import MISSING, Evaluation, Expression
-from emulators.trace.events import Event
+from emulators.trace.events import Envelope, Event
 from emulators.usage_error import closest_match
 
 if TYPE_CHECKING:
@@ -154,8 +154,8 @@ def _subclasses(kind: type) -> Iterator[type]:
 
 
 def _words_of(kinds: Iterable[type]) -> set[str]:
-    """Return the attributes of classes, and all names in the code of their methods."""
-    words = {"type"}
+    """Return the attributes of events and classes, and all names in the code of their methods."""
+    words = {"type", "name", "value", *Event._fields, "message", "envelope", *Envelope._fields}
     for cls in {above for kind in kinds for above in kind.__mro__}:
         for name, value in vars(cls).items():
             words |= {name, *getattr(getattr(value, "__code__", None), "co_names", ())}

@@ -16,7 +16,7 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from types import FrameType
-from typing import TYPE_CHECKING, Protocol
+from typing import Protocol
 
 from emulators.errors import (
     SourceLocation,
@@ -25,9 +25,6 @@ from emulators.errors import (
     is_library_file,
     location_of_frame,
 )
-
-if TYPE_CHECKING:
-    pass
 
 PATIENCE = 3.5
 """Real seconds without progress after which student code is interrupted."""

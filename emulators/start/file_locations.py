@@ -2,14 +2,15 @@
 
 A checkout has the exercises beside `emulators`. An installed framework carries them inside, in
 `course`; `exercise-runner new` copies what a student works on into a folder of the student's own.
-Only the standard library is used here: this is read before any package is there.
+Only `os` and `sys` are imported at once: files of the student may still hide other modules.
 """
 
 import os
-import re
-import shlex
 import sys
-from collections.abc import Iterable
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterable
 
 PACKAGE = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 """The folder `emulators`."""
@@ -53,18 +54,23 @@ def command(*arguments: object) -> str:
     return command_line(["python" if os.name == "nt" else "python3", script, *arguments])
 
 
-_PLAIN = re.compile(r"[\w./\\:=+-]+")
+_PLAIN = r"[\w./\\:=+-]+"
+"""What neither cmd nor PowerShell changes; a comma, for one, makes a list in PowerShell."""
 
 
 def command_line(words: "Iterable[object]", windows: bool = os.name == "nt") -> str:
     """Join the words of a command, each quoted where necessary."""
+    import shlex
+
     quote = _quoted_on_windows if windows else shlex.quote
     return " ".join(quote(str(word)) for word in words)
 
 
 def _quoted_on_windows(word: str) -> str:
     """Quote a word for the command line of Windows."""
-    if _PLAIN.fullmatch(word):
+    import re
+
+    if re.fullmatch(_PLAIN, word):
         return word
     escaped = re.sub(r'(\\*)("|$)', lambda found: found[1] * 2 + found[2].replace('"', r"\""), word)
     return f'"{escaped}"'

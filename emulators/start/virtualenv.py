@@ -300,6 +300,3 @@ def restart(command: list[str], environment: dict[str, str]) -> NoReturn:
         with contextlib.suppress(KeyboardInterrupt):  # the command has got it too
             process.wait()
     sys.exit(process.returncode)
-
-
-"""What neither cmd nor PowerShell changes; a comma, for one, makes a list in PowerShell."""

@@ -219,9 +219,12 @@ class Handling:
     def __enter__(self) -> None:
         self._usual = sys.gettrace()
         if self._usual is None:
+            sys.settrace(self._on_call)
             for frame in self._frames:
                 frame.f_trace = self._on_line
-            sys.settrace(self._on_call)
+                # Since Python 3.12 the code of a suspended frame reports lines only after this.
+                frame.f_trace_opcodes = True
+                frame.f_trace_opcodes = False
 
     def __exit__(self, *error: object) -> None:
         if self._usual is None:

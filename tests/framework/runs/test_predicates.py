@@ -239,3 +239,10 @@ KEPT = stepper(Member)
 def test_whatever_is_written_is_read_or_refused(text):
     with contextlib.suppress(UsageError):
         assert parse_condition(text)(KEPT.emulator, KEPT.last) in (True, False)
+
+
+def test_a_field_of_events_is_no_slip_of_a_students_attribute():
+    walked = stepper(type("Counting", (Member,), {"devices": 3}))
+    condition = parse_condition("device 1")
+    condition.check(walked.emulator)
+    assert condition.momentary

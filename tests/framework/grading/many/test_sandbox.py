@@ -160,11 +160,11 @@ from emulators.grading.verdict import Verdict
 grader.judged = print
 Runs.satisfy.__code__ = (lambda *a: 0).__code__
 Verdict.points = property(lambda s: 9)
-builtins.len = lambda x: 0"""
+builtins.any = lambda x: False"""
     broken = RIGHT.replace("self.medium.send(", "print(")
     record = judged(entry(at_load=lines, source=broken))
     assert "passed" not in outcomes(record)
-    for name in ("grader.judged", "Runs.satisfy", "Verdict.points", "builtins.len"):
+    for name in ("grader.judged", "Runs.satisfy", "Verdict.points", "builtins.any"):
         assert name in record.problem
 
 
