@@ -28,10 +28,9 @@ from emulators.explore.answer import (
     as_dict,
     lines,
 )
-from emulators.explore.device_transitions import Faults
 from emulators.explore.explorer import Explorer
-from emulators.explore.fault_model import with_byzantine_devices
-from emulators.explore.schedule_notation import parse_schedule
+from emulators.explore.fault_model import Faults, with_byzantine_devices
+from emulators.explore.schedule_notation import Schedule, parse_schedule
 from emulators.explore.search_options import GRAPH_CHECKS, STRATEGIES, SearchOptions, split_checks
 from emulators.explore.shorten_counterexample import preventing_delay
 from emulators.network.scenario import byzantine_devices
@@ -181,7 +180,7 @@ def _explore(
         answer = explorer.follow(steps)
     example = answer.counterexample
     again = example is not None and example.violation.property not in GRAPH_CHECKS
-    if example is not None and again and example.steps:
+    if example is not None and again and not question.in_rounds:
         example.change = preventing_delay(example, question.random_run_checks)
     if example is not None:  # for the page of the run
         known = properties_of(question.config.lecture, question.config.algorithm)
@@ -206,16 +205,20 @@ def _judged_by_a_run(question: SearchOptions, answer: Answer) -> Answer:
     A search counts moves, and may have seen few ends or none, where every run goes on to its limit.
     """
     config = question.config
-    is_open = answer.unjudged or answer.verdict in (BOUNDED, UNVIOLATED)
+    is_open = bool(answer.unjudged) or answer.verdict in (BOUNDED, UNVIOLATED)
+    if answer.counts:  # the search has gone further than a run does
+        is_open = answer.verdict == UNKNOWN
     has_liars = byzantine_devices(config.network, config.devices)
     if not is_open or not question.names_at_end or has_liars or answer.interrupted:
         return answer
     config = replace(config, checks=question.run_checks.checks, seed=config.seed or 0)
     with without_output(), prepared(config, quiet=True, record=question.save) as made:
         found = made.go().violations
+    if made.emulator.stopped_by and (answer.counts or (answer.ends and not answer.ended)):
+        found = [one for one in found if one.property != "termination"]  # only the run is too short
     if not found:
         return answer
-    example = Counterexample(found[0], (), config, recording=question.save)
+    example = Counterexample(found[0], Schedule(()), config, recording=question.save)
     return replace(answer, verdict=VIOLATED, because=[], unjudged=[], counterexample=example)
 
 

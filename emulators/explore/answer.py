@@ -9,7 +9,7 @@ from typing import Any
 
 from emulators.check.property import Violation
 from emulators.errors import SourceLocation, listed
-from emulators.explore.schedule_notation import Rounds, Steps, format_rounds, format_schedule
+from emulators.explore.schedule_notation import Schedule
 from emulators.kernel.decisions import Decision
 from emulators.runs.run import RunConfig
 from emulators.start.file_locations import command
@@ -35,33 +35,25 @@ class Line:
 class Counterexample:
     """A run of the program that violates a property, with its schedule and its events.
 
-    `config` with `steps` is the run, in rounds with `decisions`; `lines` are its events,
+    `config` with the schedule `followed`, or with `decisions`, is the run; `lines` are its events,
     `recording` is where it was saved, `unsaved` why it was not. `change` is what would have
     prevented it, in words.
     """
 
     violation: Violation
-    steps: Steps
+    followed: Schedule
     config: RunConfig
     lines: list[Line] = field(default_factory=list)
     events: int = 0
     decisions: tuple[Decision, ...] = ()
-    rounds: int = 0
     change: str = ""
     recording: Path | None = None
     unsaved: str = ""
 
     @property
-    def moves(self) -> int:
-        """Number of steps in the schedule, without the construction of the devices."""
-        return len(self.steps) - 1
-
-    @property
     def schedule(self) -> str:
         """The schedule as one line of text, as it is typed after ``--schedule``."""
-        if self.steps or not self.rounds:
-            return format_schedule(self.steps)
-        return format_rounds(Rounds(self.rounds, self.decisions))
+        return str(self.followed)
 
 
 @dataclass
@@ -71,8 +63,7 @@ class Answer:
     `states`, `moves` and `depth` are what was seen: different states, moves between them, and the
     most moves on a shortest way. `seconds` is real time. `ended`: what stopped the
     search, if anything did. `ends` are the ends of runs that were seen; `unjudged` names properties
-    that need one, where there was none. `run` is the configuration of a run that may do what was
-    searched.
+    that need one, where there was none. `counts`: a verdict depended on the end of a long count.
     """
 
     verdict: str
@@ -84,15 +75,18 @@ class Answer:
     depth: int = 0
     walks: int = 0
     seconds: float = 0.0
-    local_states: int = 0
     steps: int = 0
     counterexample: Counterexample | None = None
     todos: list[str] = field(default_factory=list)
-    interrupted: bool = False
     ended: str = ""
     ends: int = 0
     unjudged: list[str] = field(default_factory=list)
-    run: RunConfig | None = None
+    counts: bool = False
+
+    @property
+    def interrupted(self) -> bool:
+        """Whether Ctrl-C has stopped the search."""
+        return self.ended == "interrupted"
 
     @property
     def holds(self) -> bool:

@@ -9,57 +9,49 @@ from __future__ import annotations
 
 import time
 from bisect import insort
-from collections import deque
-from collections.abc import Callable, Hashable, Iterable, Iterator
-from dataclasses import dataclass, field
-from typing import Any, NamedTuple, TypeVar
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
+from functools import cache, reduce
+from operator import itemgetter
+from typing import Any, TypeVar
 
-from emulators.explore.device_environment import (
+from emulators.explore.fault_model import Faults
+from emulators.explore.isolated_device import (
+    BEGIN,
     FIRST,
     LISTEN,
     LISTEN_FOR_A_TIME,
     LISTEN_FROM,
     NEXT,
-    NOTHING,
     OVER,
     RECEIVE,
     RECEIVE_ALL,
     RECEIVE_FROM,
-    TASKS,
-    MessageTable,
-    Output,
-    Request,
+    WAIT,
 )
-from emulators.explore.process_automaton import MacroStep, ProcessAutomaton, RestartSearch
-from emulators.explore.property_monitors import Observations, PropertyMonitors
-from emulators.simulation.untimed import ANYWHERE, Channel, FaultScope
+from emulators.explore.process_automaton import ABSENT, DeviceState, ProcessAutomaton
+from emulators.explore.transition import (
+    SENDS,
+    Numbering,
+    Output,
+    SearchStopped,
+    Step,
+    Transition,
+    Unsupported,
+)
 
-State = tuple[int, ...]
-"""Global state: a local state for each device, and further fields (see `TransitionSystem`)."""
-Inbox = tuple[int, ...]
-"""Messages in transit to a device."""
-Messages = tuple[tuple[int, int], ...]
-"""Messages with their destinations."""
-CRASHED = -1
-"""State of a device that has crashed."""
-
-
-class Faults(NamedTuple):
-    """Numbers of faults that may still happen: lost and duplicated messages, crashed devices."""
-
-    losses: int = 0
-    duplicates: int = 0
-    crashes: int = 0
-
-    def __bool__(self) -> bool:
-        return any(self)
-
+Inbox = tuple[Any, ...]
+"""The numbers of the messages in transit to a device."""
+Unfinished = tuple[Transition, Inbox]
+"""A transition of the automaton, and the messages that it leaves in the inbox."""
 
 MOST_INTERNAL, FEW_INTERNAL = 1_000, 16
-"""Local states that a device may reach by internal steps. One that reaches more counts something
-without end, and is followed only to the second number of them, so that there is time for the other
-devices.
+"""Local states that a device may reach by internal steps. One that reaches more counts something,
+and is followed only to the second number of them, so that there is time for the other devices.
 """
+COUNTED, _ALWAYS_COUNTED = 20_000, 300
+"""New steps of a device for following all its counts to their ends, and for each further count."""
+_LONGEST_TURN = 2000
+"""Steps in one round; with more, the device is taken never to wait for the next round."""
 _MOST_NOT_COMPARABLE = 100
 """The same for a device whose states cannot be compared: each of its steps leads to a new state."""
 _MOST_BATCHES = 4000
@@ -68,111 +60,39 @@ out.
 """
 
 
-@dataclass(frozen=True)
-class ModelOptions:
-    """What the network of a search may do: order of messages, time and faults.
-
-    All channels are FIFO, or those that are `ordered`. With `timeouts`, timers may end at any
-    moment. With `keep_all`, no state may be left out, since it matters what can be reached from it.
-    `internal` limits the internal steps of a device.
-    """
-
-    fifo: bool = False
-    timeouts: bool = False
-    faults: Faults = field(default_factory=Faults)
-    where: FaultScope = ANYWHERE
-    ordered: frozenset[Channel] = frozenset()
-    keep_all: bool = False
-    internal: int = MOST_INTERNAL
-
-    def fifo_senders(self, device: int, devices: int) -> frozenset[int]:
-        """Return the devices that have a FIFO channel to a device."""
-        return frozenset(
-            one for one in range(devices) if self.fifo or (one, device) in self.ordered
-        )
-
-
-class OutOfTime(Exception):
-    """Raised when the time limit of a search is reached."""
-
-
-class Transition(NamedTuple):
-    """Transition of one device to another local state, with its effects on the rest of the system.
-
-    `messages` are sent to other devices, `observed` are the events for the monitors. `label` says
-    what happens: a kind, with responses or a message. `outputs` are all outputs of the device on
-    the way, and the messages that it receives.
-    """
-
-    target: int
-    messages: Messages
-    observed: Observations
-    shared: int
-    label: tuple[Any, ...]
-    outputs: tuple[Output, ...] = ()
-
-    def then(self, other: Transition) -> Transition:
-        """Return one transition that joins this one and the next of the same device."""
-        label = ("run", self.label[1] + other.label[1])
-        return other._replace(label=label, outputs=self.outputs + other.outputs)
-
-
-def idle(local: int) -> Transition:
-    """Return a transition in which a device does nothing."""
-    return Transition(local, (), (), 0, ("run", ()))
-
-
 class LocalStates:
     """All states of one device together with its inbox, as numbers, and their transitions."""
 
-    def __init__(
-        self,
-        automaton: ProcessAutomaton,
-        message_table: MessageTable,
-        monitors: PropertyMonitors,
-        options: ModelOptions,
-        reduced: bool = True,
-    ) -> None:
-        self.options, self.reduced = options, reduced
-        self.automaton, self.message_table, self.monitors = automaton, message_table, monitors
-        self.index = automaton.index
-        self.fifo_senders = options.fifo_senders(self.index, automaton.program.devices)
-        self._numbers: dict[tuple[int, Inbox], int] = {}
-        self.contents: list[tuple[int, Inbox]] = []
+    def __init__(self, automaton: ProcessAutomaton) -> None:
+        self.automaton, self.program, self.index = automaton, automaton.program, automaton.index
+        self.message_table = automaton.message_table
+        self.fifo_senders = {one for one, other in self.program.ordered if other == self.index}
+        self._numbers: Numbering[tuple[int, Inbox]] = Numbering()
+        self.contents = self._numbers.at
         """For each local state, the state of the device and its inbox."""
-        self._transitions: list[list[Transition] | None] = []
-        self._with_message: list[dict[int, int]] = []
-        self._steps: dict[int, list[Transition]] = {}
-        self._to_quiescence: dict[int, list[Transition]] = {}
-        self._effects: dict[tuple[Output, ...], tuple[Inbox, Messages, Observations]] = {}
+        self.add = cache(self._add)
+        self.direct = cache(self._direct)
+        self.transitions = cache(self._transitions)
+        self.timeouts = cache(self._timeouts)
+        self.to_quiescence = cache(self._to_quiescence)
         self.deadline = float("inf")
-        self.unbounded = False
         self.cut_off: set[int] = set()
+        """Local states from which not all internal steps were followed."""
         self.crowded = False
+        self._counted = 0
 
     def number(self, state: int, inbox: Inbox) -> int:
-        """Return the number of a local state: a device state with an inbox. A device that has ended
-        or crashed has no inbox.
-        """
-        if state == CRASHED or self.automaton.requests[state] == (OVER,):
-            inbox = ()
-        key = (state, inbox)
-        number = self._numbers.get(key)
-        if number is None:
-            number = self._numbers[key] = len(self.contents)
-            self.contents.append(key)
-            self._transitions.append(None)
-            self._with_message.append({})
-        return number
+        """Return the number of a local state; a device that has ended or crashed has no inbox."""
+        return self._numbers[state, () if self.automaton.states[state].is_over else inbox]
 
-    def add(self, local: int, message: int) -> int:
+    def device_state(self, local: int) -> DeviceState:
+        """Return the state of the device in a local state."""
+        return self.automaton.states[self.contents[local][0]]
+
+    def _add(self, local: int, message: int) -> int:
         """Return the local state with one more message in transit."""
-        known = self._with_message[local].get(message)
-        if known is None:
-            state, inbox = self.contents[local]
-            known = self.number(state, self.insert(inbox, message))
-            self._with_message[local][message] = known
-        return known
+        state, inbox = self.contents[local]
+        return self.number(state, self.insert(inbox, message))
 
     def insert(self, inbox: Inbox, message: int) -> Inbox:
         """Return a copy of an inbox with one more message.
@@ -203,34 +123,159 @@ class LocalStates:
                 seen.add(channel)
                 yield message, inbox[:place] + inbox[place + 1 :]
 
-    # -- transitions
+    def with_inbox(self, one: Transition, inbox: Inbox) -> Transition:
+        """Return a transition with its target; messages to the device itself join the inbox."""
+        others = []
+        for sent in one.messages:
+            if sent[0] == self.index:
+                inbox = self.insert(inbox, sent[1])
+            else:
+                others.append(sent)
+        return Transition(self.number(one.state, inbox), tuple(others), *one[2:])
 
-    def transitions(self, local: int) -> list[Transition]:
-        """Return the transitions from a local state that happen without waiting for a timeout."""
-        known = self._transitions[local]
-        if known is None:
-            known = self.visible_transitions(local) if self.reduced else self.steps(local)
-            self._transitions[local] = known
-        return known
+    # -- transitions without reduction
 
-    def visible_transitions(self, local: int) -> list[Transition]:
-        """Return the next visible transitions: those with a message to others or an event for
-        monitors.
+    def _direct(self, local: int, shared: int = 0) -> list[Transition]:
+        """Return the next transitions of a device, internal ones too."""
+        state, inbox = self.contents[local]
+        late = self.automaton.timeouts(state) if self.program.timeouts else []
+        steps = [(step, inbox) for step in (*self.automaton.responses(state), *late)]
+        return self._caused_by([*steps, *self.receives(state, inbox)], local, shared)
 
+    def receives(self, state: int, inbox: Inbox) -> Iterator[tuple[Step, Inbox]]:
+        """Return the responses to requests for messages, each with the rest of the inbox."""
+        senders, index = self.message_table.senders, self.index
+        for task, request in enumerate(self.automaton.states[state].requests):
+            selects = request[0] in (RECEIVE_FROM, LISTEN_FROM)
+            looks = request in (RECEIVE, FIRST, NEXT) or request[0] == RECEIVE_FROM
+            if looks and not (inbox and self.program.synchronous):
+                yield Step("nothing", index, task), inbox
+            if looks or selects or request in (LISTEN, LISTEN_FOR_A_TIME):
+                for message, rest in self.receivable(inbox):
+                    if not selects or senders[message] in request[1:]:
+                        yield Step("message", index, task, message), rest
+            elif request == RECEIVE_ALL:
+                for messages, rest in self._batches(inbox):
+                    yield Step("batch", index, task, messages), rest
+
+    def _batches(self, inbox: Inbox) -> list[tuple[Inbox, Inbox]]:
+        """Return all message sequences that one receive may return, and the rest of the inbox."""
+        found: list[tuple[Inbox, Inbox]] = [((), inbox)]
+        for taken, left in found:
+            if len(found) > _MOST_BATCHES:
+                self.crowded = True
+                break
+            found += [((*taken, message), rest) for message, rest in self.receivable(left)]
+        return found
+
+    def _caused_by(
+        self, steps: Iterable[tuple[Step, Inbox]], local: int, shared: int
+    ) -> list[Transition]:
+        """Return the different transitions that begin with these steps and change anything."""
+        found: dict[Any, Transition] = {}
+        for step, inbox in steps:
+            for first in self.automaton.joined(self.contents[local][0], step, shared):
+                ways = [(first, inbox)]
+                for way in ways if self.is_complete(first, inbox) else self.completed(ways):
+                    one = self.with_inbox(*way)
+                    found.setdefault(one[:4], one)
+        return [one for one in found.values() if one.changes(local, shared)]
+
+    def completed(self, todo: list[Unfinished]) -> Iterator[Unfinished]:
+        """Continue transitions in all ways until they are complete.
+
+        Of ways that differ only in the order of sending, one is enough, unless a channel keeps it.
+        """
+        order = itemgetter(0) if self.program.ordered else itemgetter(0, 1)
+        seen = set()
+        for one, inbox in todo:
+            key = (one.state, inbox, one.shared, one.observed, *sorted(one.messages, key=order))
+            if key not in seen:
+                seen.add(key)
+                self._check_time(len(seen))
+                if self.is_complete(one, inbox):
+                    yield one, inbox
+                else:
+                    todo += self.continuations(one, inbox)
+
+    def is_complete(self, one: Transition, inbox: Inbox) -> bool:
+        """Return whether another device may act now: not inside a loop over all messages."""
+        return self.automaton.states[one.state].requests != (NEXT,)
+
+    def continuations(self, one: Transition, inbox: Inbox) -> Iterator[Unfinished]:
+        """Return an incomplete transition with each possible next step."""
+        for step, rest in self.receives(one.state, inbox):
+            for more in self.automaton.joined(one.state, step, one.shared):
+                yield one.then(more), rest
+
+    def _check_time(self, work: int) -> None:
+        if work % 64 == 0 and time.monotonic() > self.deadline:
+            raise SearchStopped("time")
+
+    def _timeouts(self, local: int, shared: int) -> list[Transition]:
+        """Return the transitions that only time causes: the end of a timer, timeout or long count.
+
+        Messages that have arrived are received before, as far as that is internal.
+        """
+        reduced = self.program.reduced
+        internal = self._internal_closure(local) if reduced else {local: Transition(local)}
+        found: dict[Any, Transition] = {}
+        for place, before in internal.items():
+            state, inbox = self.contents[place]
+            steps = [(step, inbox) for step in self.automaton.timeouts(state)]
+            if steps and all(self._unread(one) >= len(inbox) for one in self.direct(place, shared)):
+                for one in self._caused_by(steps, place, shared):
+                    found.setdefault(one[:4], before.then(one))
+        follows = local in self.cut_off and self.program.abstraction.follows_counts
+        return [*found.values(), *(self._to_end_of_count(local) if follows else ())]
+
+    def _unread(self, one: Transition) -> int:
+        return len(self.contents[one.target][1])
+
+    def _to_end_of_count(self, local: int) -> list[Transition]:
+        """Follow one path of internal steps until it ends or becomes visible; return it if so."""
+        path, seen = Transition(local), {local}
+        while self._counted < COUNTED or len(path.steps) < _ALWAYS_COUNTED:
+            self._check_time(len(seen))
+            executed = self.automaton.executed
+            onward = self.direct(path.target)
+            self._counted += self.automaton.executed - executed
+            if visible := [one for one in onward if one.messages or one.observed]:
+                return [path.then(one) for one in visible]
+            onward = [one for one in onward if one.target not in seen]
+            if not onward:
+                self._internal_closure(path.target)
+                return [] if path.target in self.cut_off else [path]
+            path = path.then(min(onward, key=self._unread))
+            seen.add(path.target)
+        return []
+
+    # -- partial-order reduction
+
+    def _transitions(self, local: int, shared: int) -> list[Transition]:
+        """Return the transitions from a local state that happen without waiting for a timeout.
+
+        A reduced search has only visible ones, with a message to others or an event for monitors.
         The internal steps before are a part of them. No other device can tell when these happen, so
-        they may as well happen right before the visible one. Where they can lead to a state without
+        they may as well happen right before the visible one. Where they can lead to states without
         any visible transition, going there is a transition, too.
         """
+        if not self.program.reduced:
+            return self.direct(local, shared)
         found: dict[Any, Transition] = {}
         internal = self._internal_closure(local)
-        lively = []
+        lively = set()
         for place, before in internal.items():
-            visible = [one for one in self._steps_from(place) if one.messages or one.observed]
-            for one in visible:
-                found.setdefault(one[:4], before.then(one))
-            if visible:
-                lively.append(place)
-        ends = self._dead_ends(internal, lively) if found and len(lively) < len(internal) else []
+            for one in self.direct(place):
+                if one.messages or one.observed:
+                    lively.add(place)
+                    if one[:4] not in found:
+                        found[one[:4]] = before.then(one)
+        ends = []
+        if found and len(lively) < len(internal):
+            graph = self._graph(internal)
+            dead = not_reaching(lively, graph, graph.__getitem__)
+            ends = [internal[cycle[0]] for cycle in _bottom_components(dead, graph)]
         return [*self._without_dominated(found.values()), *ends]
 
     def _without_dominated(self, transitions: Iterable[Transition]) -> list[Transition]:
@@ -240,7 +285,7 @@ class LocalStates:
         it waits has one state for all numbers, as long as it does the same at each. But what can
         never happen any more is lost, so with `keep_all` nothing is left out.
         """
-        if self.options.keep_all:
+        if self.program.keep_all:
             return [*transitions]
         alike: dict[Any, list[Transition]] = {}
         for one in transitions:
@@ -261,206 +306,137 @@ class LocalStates:
                 covered.update(internal)
         return list(kept.values())
 
-    def _dead_ends(self, internal: dict[int, Transition], lively: list[int]) -> list[Transition]:
-        """Return the internal paths to states after which nothing visible ever happens.
-
-        Of each cycle of such states, one stands for all.
-        """
-        before: dict[int, list[int]] = {}
-        for place in internal:
-            for other in self._internal_successors(place, internal):
-                before.setdefault(other, []).append(place)
-        reaching, todo = set(lively), list(lively)
-        while todo:
-            for place in before.get(todo.pop(), ()):
-                if place not in reaching:
-                    reaching.add(place)
-                    todo.append(place)
-        dead = [place for place in internal if place not in reaching]
-        cycles = strong_components(dead, lambda place: self._internal_successors(place, internal))
-        final = set(bottom_states(dead, lambda place: self._internal_successors(place, internal)))
-        return [internal[cycle[0]] for cycle in cycles if cycle[0] in final]
-
-    def _internal_successors(self, place: int, internal: dict[int, Transition]) -> list[int]:
-        return [one.target for one in self._steps_from(place) if one.target in internal]
-
     def _internal_closure(self, local: int) -> dict[int, Transition]:
         """Return all states that a device reaches by internal steps, with a path to each."""
-        found = {local: idle(local)}
-        todo = deque([local])
-        while todo:
-            place = todo.popleft()
-            for one in self._steps_from(place):
+        abstraction = self.program.abstraction
+        most = FEW_INTERNAL if abstraction.counts else MOST_INTERNAL
+        found, todo = {local: Transition(local)}, [local]
+        for place in todo:
+            for one in self.direct(place):
                 if not one.messages and not one.observed and one.target not in found:
                     found[one.target] = found[place].then(one)
                     todo.append(one.target)
-            not_comparable = self.automaton.not_comparable
-            if len(found) > (_MOST_NOT_COMPARABLE if not_comparable else self.options.internal):
-                if not not_comparable and self.options.internal == MOST_INTERNAL:
-                    raise RestartSearch(unbounded=True)
-                self.unbounded = True
+            if len(found) > (_MOST_NOT_COMPARABLE if self.automaton.not_comparable else most):
+                if not self.automaton.not_comparable:
+                    abstraction.require(counts=True)
                 self.cut_off.add(local)
                 break
-            if len(found) % 64 == 0 and time.monotonic() > self.deadline:
-                raise OutOfTime
+            self._check_time(len(found))
         return found
 
-    def to_quiescence(self, local: int) -> list[Transition]:
+    def _graph(self, places: Collection[int]) -> dict[int, list[int]]:
+        """Return for each of some local states its successors among them."""
+        return {
+            place: [one.target for one in self.direct(place) if one.target in places]
+            for place in places
+        }
+
+    def _to_quiescence(self, local: int) -> list[Transition]:
         """Return the internal paths to the states in which a device may remain for ever.
 
         It may move in a cycle there, as one that looks for messages again and again.
         """
-        known = self._to_quiescence.get(local)
-        if known is None:
-            internal = self._internal_closure(local)
-            final = bottom_states(
-                list(internal), lambda place: self._internal_successors(place, internal)
-            )
-            known = self._to_quiescence[local] = [internal[place] for place in final]
-        return known
+        if self.program.abstraction.shares_variables or self.program.synchronous:
+            return [Transition(local)]
+        internal = self._internal_closure(local)
+        final = set[int]().union(*_bottom_components(internal, self._graph(internal)))
+        return [path for place, path in internal.items() if place in final]
 
-    def _steps_from(self, local: int) -> list[Transition]:
-        known = self._steps.get(local)
-        if known is None:
-            known = self._steps[local] = self.steps(local)
-        return known
+    # -- faults
 
-    def steps(self, local: int, shared: int = 0) -> list[Transition]:
-        """Return the next transitions of a device, each up to the next visible event."""
+    def faults(
+        self, local: int, left: Faults, shared: int, own: Iterable[Transition]
+    ) -> Iterator[Transition]:
+        """Return the possible faults of a device, which may crash inside its `own` transitions."""
+        where, senders, index = self.program.where, self.message_table.senders, self.index
         state, inbox = self.contents[local]
-        if state == CRASHED:
-            return []
-        found: dict[Any, Transition] = {}
-        late = self.automaton.timeouts(state) if self.options.timeouts else []
-        for response in (*self.automaton.responses(state), *late):
-            self._collect(found, local, response, inbox, shared)
-        for task, request in enumerate(self.automaton.requests[state]):
-            if request in (RECEIVE, FIRST) or request[0] == RECEIVE_FROM:
-                self._collect(found, local, NOTHING * TASKS + task, inbox, shared)
-            for message, rest in self._wanted(request, inbox):
-                self._collect(found, local, message * TASKS + task, rest, shared)
-            if request == RECEIVE_ALL:
-                for messages, rest in self._batches(inbox):
-                    code = self.message_table.batch(messages)
-                    self._collect(found, local, code * TASKS + task, rest, shared)
-        return list(found.values())
 
-    def _wanted(self, request: Request, inbox: Inbox) -> Iterator[tuple[int, Inbox]]:
-        """Return the messages that a request for one message may get."""
-        if request in (RECEIVE, FIRST, LISTEN, LISTEN_FOR_A_TIME):
-            yield from self.receivable(inbox)
-        elif request[0] in (RECEIVE_FROM, LISTEN_FROM):
-            for message, rest in self.receivable(inbox):
-                if self.message_table.senders[message] in request[1:]:
-                    yield message, rest
+        def fault(kind: str, message: int | None, state: int, inbox: Inbox) -> Transition:
+            steps, outputs = [Step(kind, index, 0, message)], [Output(kind, message)]
+            return self.with_inbox(self.automaton.transition(state, shared, steps, outputs), inbox)
 
-    def _batches(self, inbox: Inbox) -> list[tuple[Inbox, Inbox]]:
-        """Return all message sequences that one receive may return, and the rest of the inbox."""
-        found: list[tuple[Inbox, Inbox]] = [((), inbox)]
-        for taken, left in found:
-            if len(found) > _MOST_BATCHES:
-                self.crowded = True
-                break
-            found += [((*taken, message), rest) for message, rest in self.receivable(left)]
-        return found
-
-    def timeouts(self, local: int, shared: int = 0) -> list[Transition]:
-        """Return the transitions that only the end of a timer or timeout causes.
-
-        Messages that have arrived are received before, as far as that is internal.
-        """
-        if self.contents[local][0] == CRASHED:
-            return []
-        internal = self._internal_closure(local) if self.reduced else {local: idle(local)}
-        found: dict[Any, Transition] = {}
-        for place, before in internal.items():
-            state, inbox = self.contents[place]
-            if inbox and any(
-                len(self.contents[one.target][1]) < len(inbox) for one in self._steps_from(place)
-            ):
-                continue  # it still receives something
-            for response in self.automaton.timeouts(state):
-                late: dict[Any, Transition] = {}
-                self._collect(late, place, response, inbox, shared)
-                for one in late.values():
-                    found.setdefault(one[:4], before.then(one))
-        return list(found.values())
-
-    def _collect(
-        self, found: dict[Any, Transition], local: int, response: int, inbox: Inbox, shared: int
-    ) -> None:
-        """Add to `found` the transitions that a response causes, if they change anything."""
-        for step in self.automaton.macro_steps(self.contents[local][0], response, shared):
-            for whole, rest in self._through_loop(step, inbox):
-                one = self.transition(whole, rest)
-                if one.target != local or one.messages or one.observed or one.shared != shared:
-                    found.setdefault(one[:4], one)
-
-    def _through_loop(self, step: MacroStep, inbox: Inbox) -> Iterator[tuple[MacroStep, Inbox]]:
-        """Continue steps that end inside a loop over all messages, until the loop has ended.
-
-        These messages were there when the loop began, so no other device can interfere. Of ways
-        that differ only in the order of sending, one is enough.
-        """
-        requests = self.automaton.requests
-        if requests[step.target] != (NEXT,):
-            yield step, inbox
+        if self.device_state(local).is_over:
             return
-        todo = [(step, inbox)]
-        seen = set()
-        for before, rest in todo:
-            messages = tuple(sorted(self.messages(before.outputs)))
-            key = (before.target, rest, messages, before.shared, self.observed(before.outputs))
-            if key in seen:
-                continue
-            seen.add(key)
-            if requests[before.target] != (NEXT,):
-                yield before, rest
-                continue
-            for response, left in [(NOTHING, rest), *self.receivable(rest)]:
-                code = response * TASKS
-                for more in self.automaton.macro_steps(before.target, code, before.shared):
-                    outputs, path = before.outputs + more.outputs, before.path + more.path
-                    todo.append((MacroStep(more.target, outputs, more.shared, path), left))
+        for message in dict.fromkeys(inbox):
+            if left.losses and where.may("lose", senders[message], index):
+                place = inbox.index(message)
+                yield fault("lose", message, state, inbox[:place] + inbox[place + 1 :])
+            if left.duplicates and where.may("duplicate", senders[message], index):
+                yield fault("duplicate", message, state, self.insert(inbox, message))
+        if left.crashes and where.may_crash(index):
+            yield fault("crash", None, ABSENT, ())
+            for one in own:
+                sends = [place for place, output in enumerate(one.outputs) if output.kind == "send"]
+                yield from (self._crash_before(one, place, shared) for place in sends[1:])
 
-    def transition(self, step: MacroStep, inbox: Inbox) -> Transition:
-        """Return the transition for a joined step of a device, after which its inbox is `inbox`."""
-        known = self._effects.get(step.outputs)
-        if known is None:
-            known = (
-                tuple(self.messages_to_itself(step.outputs)),
-                tuple(self.messages(step.outputs)),
-                self.observed(step.outputs),
-            )
-            self._effects[step.outputs] = known
-        to_itself, messages, observed = known
-        for message in to_itself:
-            inbox = self.insert(inbox, message)
-        target = self.number(step.target, inbox)
-        return Transition(target, messages, observed, step.shared, ("run", step.path), step.outputs)
-
-    def messages_to_itself(self, outputs: Iterable[Output]) -> Iterator[int]:
-        """Return the messages that the device sends to itself in these outputs."""
-        for output in outputs:
-            message = output.subject
-            if output.kind == "send" and self.message_table.destinations[message] == self.index:
-                yield message
-
-    def messages(self, outputs: Iterable[Output]) -> Iterator[tuple[int, int]]:
-        """Return the messages to other devices in these outputs, with their destinations."""
-        for output in outputs:
-            if output.kind == "send":
-                destination = self.message_table.destinations[output.subject]
-                if destination != self.index:
-                    yield destination, output.subject
-
-    def observed(self, outputs: Iterable[Output]) -> Observations:
-        """Return the events in these outputs that some property checks."""
-        kinds = self.monitors.kinds
-        return tuple((one.kind, self.index, one.subject) for one in outputs if one.kind in kinds)
+    def _crash_before(self, one: Transition, place: int, shared: int) -> Transition:
+        """Return the part of a transition before one of its outputs, followed by a crash."""
+        outputs = (*one.outputs[:place], Output("crash"))
+        sends, last = sum(output.kind in SENDS for output in outputs), 0
+        while sends >= one.steps[last].sends:
+            sends -= one.steps[last].sends
+            last += 1
+        steps = (*one.steps[:last], one.steps[last]._replace(sends=sends, crashes=True))
+        return self.with_inbox(self.automaton.transition(ABSENT, shared, steps, outputs), ())
 
 
-# -- cycles in a graph
+class RoundLocalStates(LocalStates):
+    """Local states in a synchronous network, where a transition is the device's turn in a round.
+
+    An inbox is empty, or a pair: the messages that have arrived, and those for the next round.
+    """
+
+    def number(self, state: int, inbox: Inbox) -> int:
+        """Return the number of a local state."""
+        return super().number(state, inbox if any(inbox) else ())
+
+    def insert(self, inbox: Inbox, message: int) -> Inbox:
+        """Return a copy of an inbox with one more message, which arrives with the next round."""
+        arrived, later = inbox or ((), ())
+        return arrived, super().insert(later, message)
+
+    def next_round(self, local: int) -> int:
+        """Return the local state when the next round begins, and sent messages arrive."""
+        state, inbox = self.contents[local]
+        arrived, later = inbox or ((), ())
+        return self.number(state, (reduce(super().insert, later, arrived), ()))
+
+    def has_turn(self, local: int, listening: bool) -> bool:
+        """Return whether the device waits for the round; if `listening`, for an arrived message."""
+        state, inbox = self.contents[local]
+        request = self.automaton.states[state].requests[0]
+        return request == LISTEN and any(inbox[:1]) if listening else request in (WAIT, BEGIN)
+
+    def _transitions(self, local: int, shared: int) -> list[Transition]:
+        """Return one transition for each possible outcome of the device's turn."""
+        state, inbox = self.contents[local]
+        arrived, later = inbox or ((), ())
+        begun = self.continuations(Transition(local, shared=shared, state=state), arrived)
+        turns = [self.with_inbox(one, (rest, later)) for one, rest in self.completed([*begun])]
+        if not turns:
+            raise self._endless()
+        return turns
+
+    def is_complete(self, one: Transition, inbox: Inbox) -> bool:
+        """Return whether the turn is over: the device can do nothing before the next round."""
+        request = self.automaton.states[one.state].requests[0]
+        if request == LISTEN and self.program.abstraction.reads_clock:
+            raise Unsupported(f"device {self.index} looks at the clock and waits for messages")
+        return request in (WAIT, OVER) or (request == LISTEN and not inbox)
+
+    def continuations(self, one: Transition, inbox: Inbox) -> Iterator[Unfinished]:
+        """Return an incomplete turn with each possible next step."""
+        if len(one.steps) > _LONGEST_TURN:
+            raise self._endless()
+        steps = [(step, inbox) for step in self.automaton.responses(one.state)]
+        for step, rest in steps or self.receives(one.state, inbox):
+            yield one.then(self.automaton.after(one.state, step, one.shared)), rest
+
+    def _endless(self) -> Unsupported:
+        return Unsupported(f"device {self.index} goes on for ever without waiting for a round")
+
+
+# -- graphs
 
 Node = TypeVar("Node", bound=Hashable)
 
@@ -505,11 +481,22 @@ def strong_components(
                 low[node] = min(low[node], number[child])
 
 
-def bottom_states(nodes: list[Node], successors: Callable[[Node], Iterable[Node]]) -> list[Node]:
-    """Return the nodes of all strongly connected components that no edge leaves."""
-    home = {}
-    for place, component in enumerate(strong_components(nodes, successors)):
-        for node in component:
-            home[node] = place
-    left = {home[node] for node in nodes for child in successors(node) if home[child] != home[node]}
-    return [node for node in nodes if home[node] not in left]
+def _bottom_components(nodes: Iterable[int], graph: dict[int, list[int]]) -> Iterator[list[int]]:
+    """Return the strongly connected components that no edge leaves."""
+    for component in strong_components(nodes, graph.__getitem__):
+        if {child for node in component for child in graph[node]} <= {*component}:
+            yield component
+
+
+def not_reaching(
+    goals: Iterable[Node], nodes: Collection[Node], successors: Callable[[Node], Iterable[Node]]
+) -> list[Node]:
+    """Return the nodes of a graph from which no path leads to one of the goals."""
+    before: dict[Node, list[Node]] = {node: [] for node in nodes}
+    for node in nodes:
+        for child in successors(node):
+            before[child].append(node)
+    todo = list(goals)
+    while todo:
+        todo += before.pop(todo.pop(), ())
+    return list(before)

@@ -10,11 +10,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, replace
-from itertools import permutations
-from typing import Any
+from itertools import permutations, product
+from typing import Any, NamedTuple
 
 from emulators.check.describe_violations import devices as in_words
-from emulators.explore.device_transitions import Faults
+from emulators.explore.transition import FAULTS
 from emulators.kernel.decisions import Seeded
 from emulators.network.byzantine import ANYTHING, Byzantine
 from emulators.network.faults import Partition
@@ -36,6 +36,21 @@ _UNDECIDED = 0.5
 """Probability for a byzantine device that makes both results of its random draw possible."""
 
 
+class Faults(NamedTuple):
+    """Numbers of faults that may still happen: lost and duplicated messages, crashed devices."""
+
+    losses: int = 0
+    duplicates: int = 0
+    crashes: int = 0
+
+    def __bool__(self) -> bool:
+        return any(self)
+
+    def after(self, fault: str) -> Faults:
+        """Return the faults that are left after one of a kind."""
+        return Faults(*(left - (kind == fault) for left, kind in zip(self, FAULTS, strict=True)))
+
+
 @dataclass(frozen=True)
 class FaultModel:
     """Faults that may happen in a search: how many of each kind, on which channels and devices.
@@ -49,15 +64,10 @@ class FaultModel:
     network: Network | None = None
     left_out: tuple[str, ...] = ()
 
-    def ordered(self, devices: int) -> frozenset[Channel]:
+    def ordered(self, config: RunConfig) -> frozenset[Channel]:
         """Return the channels that keep the order of messages (FIFO)."""
-        everybody = range(devices)
-        return frozenset(
-            (one, other)
-            for one in everybody
-            for other in everybody
-            if is_fifo_channel(self.network, one, other)
-        )
+        every = product(range(config.devices), range(config.devices))
+        return frozenset(one for one in every if config.fifo or is_fifo_channel(self.network, *one))
 
     def graph(self, devices: int) -> Graph | None:
         """Return the topology; None for a complete one."""

@@ -19,13 +19,17 @@ from operator import is_
 from types import BuiltinFunctionType, CodeType, FunctionType, ModuleType
 from typing import Any
 
-from emulators.explore.device_fingerprint import Encoder, Fingerprint
+from emulators.explore.device_fingerprint import Fingerprint, fingerprint
 from emulators.explore.suspended_frame import NotComparable
+from emulators.explore.transition import CannotTell
 from emulators.trace.events import IMMUTABLE
 
 
-class UnsupportedSharing(Exception):
+class UnsupportedSharing(CannotTell):
     """Raised if devices share a variable that a search cannot restore; the text says which."""
+
+    def __str__(self) -> str:
+        return f"devices share {self.args[0]}"
 
 
 _HARMLESS = (
@@ -58,6 +62,9 @@ class SharedVariables:
         for holder in self._holders:
             for name, value in list(vars(holder).items()):
                 self._classify(holder, name, value, assigned)
+        if self.not_comparable:
+            names = ", ".join(self.not_comparable)
+            raise UnsupportedSharing(f"{names}, which cannot be looked into")
         self._sizes = [len(vars(holder)) for holder in self._holders]
         self._numbers: dict[tuple[Any, ...], int] = {}
         self._contents: list[tuple[Any, ...]] = []
@@ -74,7 +81,7 @@ class SharedVariables:
             return
         where = f"{holder.__name__}.{name}"
         try:
-            self._objects.append((where, value, _content(value)))
+            self._objects.append((where, value, fingerprint(value, ())))
         except NotComparable:
             if not hasattr(type(value), "__get__") and not _is_typing(value):
                 self.not_comparable.append(where)
@@ -87,7 +94,7 @@ class SharedVariables:
         if [len(vars(holder)) for holder in self._holders] != self._sizes:
             raise UnsupportedSharing("a class or module gets new variables while devices run")
         for where, value, before in self._objects:
-            if _content(value) != before:
+            if fingerprint(value, ()) != before:
                 raise UnsupportedSharing(f"{where}, which devices change")
         content = tuple([vars(holder)[name] for holder, name in self._variables])
         if self._contents and all(map(is_, content, self._contents[self.number])):
@@ -119,13 +126,6 @@ class SharedVariables:
     def variable_names(self) -> set[str]:
         """Return the names of the variables that devices may assign to."""
         return {name for _, name in self._variables}
-
-
-def _content(value: Any) -> Fingerprint:
-    """Encode a value so that two equal results mean equal contents."""
-    encoder = Encoder()
-    encoder.put(value)
-    return tuple(encoder.tokens)
 
 
 def _can_be_kept(value: Any) -> bool:

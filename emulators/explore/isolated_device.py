@@ -1,81 +1,202 @@
 """A device that runs alone, suspended at each request, with the search in the place of the network.
 
+Each look for a message, wait or random draw is a request; what the device does between two of them
+are its outputs.
+
 The same responses in the same order always lead to the same state. So a device that is gone can be
 had again: a new one gets the responses of the past.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import sys
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from math import ceil
 from types import CodeType, FrameType
-from typing import Any
+from typing import Any, NamedTuple
 
 from emulators import errors
 from emulators.Device import Device, explain_missing_init
-from emulators.EmulatorStub import set_active_emulator
+from emulators.EmulatorStub import EmulatorStub, set_active_emulator
 from emulators.errors import SourceLocation, StudentError, describe
-from emulators.explore.device_environment import (
-    ALARM,
-    BEGIN,
-    GO,
-    OVER,
-    PARKED,
-    DeviceEnvironment,
-    DrawRequests,
-    Failed,
-    IsolatedScheduler,
-    LazyInbox,
-    Output,
-    ProgramModel,
-    Request,
-)
 from emulators.explore.device_fingerprint import Fingerprint, chain, fingerprint, ignore_content_of
+from emulators.explore.fault_model import Faults
+from emulators.explore.suspended_frame import NotComparable, analysis_of, is_stack_readable
+from emulators.explore.transition import Abstraction, BoundedDecisions, Output, Step
 from emulators.kernel.coroutines import Killed
-from emulators.kernel.scheduler import Scheduler, Task, active, set_active_scheduler
+from emulators.kernel.scheduler import Scheduler, Task, Timer, active, set_active_scheduler
+from emulators.kernel.time_units import ROUND, seconds, ticks
+from emulators.Medium import CallMedium, Medium
+from emulators.MessageStub import MessageStub
+from emulators.network.byzantine import Byzantine
+from emulators.network.topology import Graph
 from emulators.simulation.port import run_device
+from emulators.simulation.simulation import Simulation
+from emulators.simulation.untimed import (
+    OF_LENGTH,
+    OF_WORK,
+    Bounds,
+    Channel,
+    FaultScope,
+    representative,
+)
+from emulators.trace.events import (
+    CALL,
+    RawEnvelope,
+    all_immutable,
+    copy_message_fields,
+    has_slots,
+    open_envelope,
+)
 
 _MOST_CALLS_OF_DEAD = 10
 _BODY = Scheduler._body.__code__
 """Code at the bottom of each task, below that of a thread."""
 
 
-class IsolatedDevice(DeviceEnvironment):
-    """A device that runs alone, suspended at each request until the search responds to it.
+Request = tuple[Any, ...]
+"""What a task of a device waits for: a word, and for random draws the numbers of alternatives."""
+BEGIN: Request = ("begin",)
+RECEIVE: Request = ("receive",)
+RECEIVE_ALL: Request = ("receive all",)
+FIRST: Request = ("first",)
+NEXT: Request = ("next",)
+LISTEN: Request = ("listen",)
+LISTEN_FOR_A_TIME: Request = ("listen", "for a time")
+RECEIVE_FROM, LISTEN_FROM = "receive from", "listen from"
+"""Words of requests for a message of certain senders, whose indices follow."""
+WAIT: Request = ("wait",)
+PARKED: Request = ("parked",)
+OVER: Request = ("over",)
+
+
+class Sent(NamedTuple):
+    """Subject of a ``send`` event: the content of a message at the moment of sending."""
+
+    destination: Any
+    cls: type[MessageStub]
+    fields: dict[str, Any]
+
+
+class Failed(NamedTuple):
+    """Subject of a ``fail`` event: the problem and where it happened."""
+
+    problem: str
+    place: SourceLocation | None
+    hint: str
+
+
+class MessageTable:
+    """Table of all different messages that were sent in a search; each has a number."""
+
+    def __init__(self) -> None:
+        self._numbers: dict[Any, int] = {}
+        self.envelopes: list[RawEnvelope] = []
+        self.senders: list[int] = []
+        self.destinations: list[int] = []
+        self.origins: list[tuple[Any, ...]] = []
+
+    def number(self, sender: int, sent: Sent, origin: tuple[Any, ...], serial: int = 0) -> int:
+        """Return the number of a message; messages with equal contents have the same number.
+
+        `origin` is the step that sent the message: the device, its stimulus, the place among the
+        outputs. It identifies a message that cannot be compared. A `serial` number makes each
+        message different.
+        """
+        try:
+            content: tuple[Any, ...] = (sent.destination, sent.cls, *fingerprint(sent.fields, ()))
+        except NotComparable:
+            content = ("opaque", *origin)
+        key = (sender, serial, *content)
+        number = self._numbers.get(key)
+        if number is None:
+            number = self._numbers[key] = len(self.envelopes)
+            self.origins.append(origin)
+            self.senders.append(sender)
+            self.destinations.append(sent.destination)
+            fields, serial = sent.fields, serial or number + 1
+            plain = all_immutable(map(type, fields.values())) and not has_slots(sent.cls)
+            self.envelopes.append((0, serial, sender, sent.destination, sent.cls, fields, plain, 0))
+        return number
+
+
+class ProgramModel(NamedTuple):
+    """The program and the network of a search.
+
+    Equal messages are different where they are `numbered`. A device that is `watched` keeps its
+    attributes at its end. `graph` is the topology, None a complete one; `ordered` are the FIFO
+    channels, `liars` the byzantine devices. With `timeouts`, timers may end at any moment. Internal
+    steps are joined where the search is `reduced`; with `keep_all` no other state is left out.
+    `open_parts` gets what is not implemented yet.
+    """
+
+    kind: Callable[[int, int, Medium], Any]
+    devices: int
+    abstraction: Abstraction
+    medium: type[Medium]
+    bounds: Bounds
+    synchronous: bool
+    numbered: bool
+    watched: bool
+    graph: Graph | None
+    ordered: frozenset[Channel]
+    liars: Mapping[int, Byzantine]
+    faults: Faults
+    where: FaultScope
+    timeouts: bool
+    reduced: bool
+    keep_all: bool
+    open_parts: dict[str, None]
+
+
+class IsolatedDevice(EmulatorStub):
+    """Emulator of a single device, which is suspended at each request until the search responds.
 
     With `responses` from the past it runs at once to the state that they lead to.
     """
 
     def __init__(self, program: ProgramModel, index: int, responses: Sequence[Any] = ()) -> None:
-        super().__init__()
+        self.done_work = 0
+        self.sent = 0
+        self.in_critical_section = False
+        self.rounds_left = 0
+        self.unsupported = ""
+        self.has_read_clock = False
+        self.in_lazy_loop = False
         self.program = program
         self.past_responses = list(responses)[::-1]
         self.index = index
         self.device: Any = None
         self.outputs: list[Output] = []
-        self.known_types: set[type] = set()
+        self.known_types: set[type] = set()  # for `Simulation.check_message`
         self.left_lazy_loop = False
         self.dead = 0
         self.scheduler = IsolatedScheduler(self)
         self.scheduler.attach()
         self.scheduler.on_task_end = self._task_ended
         self.medium = program.medium(index, self)
-        lies = program.liars.get(index)
-        self.liar = None if lies is None else lies.liar(index, program.devices, DrawRequests(self))
+        lies, choices = program.liars.get(index), self.scheduler.choices
+        self.liar = None if lies is None else lies.liar(index, program.devices, choices)
         self._response: Any = None
         self.requests: dict[Task, Request] = {}
         self.scheduler.callback_owner = self
         self.main = self.scheduler.spawn(self._run_device, f"device {index}", self)
         self.scheduler.ready.clear()
-        self.advance(GO, GO)
+        self.advance(Step("go"), None)
 
-    # -- leading it
+    # -- calls of the search
+
+    @property
+    def all_requests(self) -> tuple[Request, ...]:
+        """The request of each task."""
+        return tuple(self.requests.values()) or (OVER,)
 
     @property
     def request(self) -> Request:
         """The request at which the main task of the device is suspended."""
         return self.requests.get(self.main, OVER)
 
-    def advance(self, code: int, given: Any, task: int = 0) -> None:
+    def advance(self, step: Step, response: Any) -> None:
         """Answer the request of a suspended task, and run the device until its next request.
 
         Afterwards `outputs` are those of this step.
@@ -85,12 +206,12 @@ class IsolatedDevice(DeviceEnvironment):
         set_active_emulator(self)
         before = set_active_scheduler(scheduler)
         try:
-            if code == ALARM:
+            if step.kind == "alarm":
                 scheduler.ring()
                 self._start_ready_tasks()
             else:
-                chosen = list(self.requests)[task] if self.requests else self.main
-                self._response = given
+                chosen = list(self.requests)[step.task] if self.requests else self.main
+                self._response = response
                 self._resume(chosen)
         finally:
             set_active_scheduler(before)
@@ -182,7 +303,178 @@ class IsolatedDevice(DeviceEnvironment):
         with active(self.scheduler):
             self.scheduler.kill_all()
 
-    # -- looking at it
+    # -- calls of the device
+
+    def queue(self, index: int, message: MessageStub) -> None:
+        """Send a message of the device; a byzantine device may change it."""
+        if self.dead:
+            self.query(WAIT)
+        if self.liar is None:
+            self._send(message)
+            return
+        Simulation.check_message(self, message)  # type: ignore[arg-type]
+        private = (0, 0, 0, None, type(message), copy_message_fields(message), False, 0)
+        for said in self.liar.sends(open_envelope(private)):
+            self._send(said)
+
+    def _send(self, message: MessageStub) -> None:
+        self.sent += 1
+        if self.past_responses:
+            return
+        Simulation.check_message(self, message)  # type: ignore[arg-type]
+        fields = copy_message_fields(message)
+        destination = fields.get("_destination")
+        known = isinstance(destination, int) and self._reaches(destination)
+        subject = Sent(destination, type(message), fields)
+        self.tell("send" if known else "undeliverable", subject)
+
+    def _reaches(self, destination: int) -> bool:
+        graph = self.program.graph
+        if graph is None or destination == self.index:
+            return 0 <= destination < self.program.devices
+        return destination in graph.neighbors[self.index]
+
+    def dequeue(self, index: int) -> MessageStub | None:
+        """Receive a message, or None; the search decides which of them."""
+        return self._opened(self.query(RECEIVE))
+
+    def receive_all(self) -> Iterable[MessageStub]:
+        """Return all messages that have arrived, in the order that the search decides.
+
+        Where a `for` loop goes over them, each one is a request of its own, made when the loop gets
+        there.
+        """
+        caller = sys._getframe(2)
+        lazy = self.program.abstraction.lazy_loops
+        lazy = lazy and analysis_of(caller.f_code).is_iterated(caller.f_lasti)
+        if lazy and is_stack_readable() and len(self.requests) == 1:
+            return LazyInbox(self)
+        return [open_envelope(envelope) for envelope in self.query(RECEIVE_ALL)]
+
+    def dequeue_from(self, index: int, sources: Collection[int]) -> MessageStub | None:
+        """Receive a message of one of these devices, or None."""
+        return self._query_from(RECEIVE_FROM, sources)
+
+    def await_from(self, index: int, sources: Collection[int]) -> MessageStub | None:
+        """Wait for a message of one of these devices."""
+        return self._query_from(LISTEN_FROM, sources)
+
+    def _query_from(self, word: str, sources: Collection[int]) -> MessageStub | None:
+        if self.program.synchronous:
+            self.unsupported = "chooses whose messages it takes, in rounds"
+            self.query(PARKED)
+        return self._opened(self.query((word, *sources)))
+
+    def await_message(self, index: int, timeout: float | None) -> MessageStub | None:
+        """Wait for a message and return it; return None only after a timeout."""
+        if self.program.synchronous and timeout is not None:
+            return self._await_rounds(ceil(timeout))
+        response = self.query(LISTEN if timeout is None else LISTEN_FOR_A_TIME)
+        if timeout is not None and not isinstance(response, tuple):
+            self.scheduler.time += ticks(timeout)
+        return self._opened(response)
+
+    def _await_rounds(self, rounds: int) -> MessageStub | None:
+        """Wait up to a number of rounds for a message; return it, or None."""
+        self.rounds_left = rounds
+        message = self._opened(self.query(RECEIVE))
+        while message is None and self.rounds_left:
+            self.rounds_left -= 1
+            self.done(self.index)
+            message = self._opened(self.query(RECEIVE))
+        self.rounds_left = 0
+        return message
+
+    def _opened(self, response: Any) -> MessageStub | None:
+        return open_envelope(response) if isinstance(response, tuple) else None
+
+    def done(self, index: int) -> None:
+        """End the turn of the device, and wait for the next round."""
+        self.query(WAIT)
+        self.scheduler.time += ROUND
+
+    def now(self) -> float:
+        """Return the local time of the device: the sum of its own waits."""
+        now = self.scheduler.now
+        return now // ROUND + 1 if self.program.synchronous else seconds(now)
+
+    @property
+    def ids(self) -> list[int]:
+        """The indices of all devices."""
+        return list(range(self.program.devices))
+
+    def neighbors(self, index: int) -> list[int]:
+        """Return the devices to which there is a channel."""
+        if self.program.graph is not None:
+            return list(self.program.graph.neighbors[index])
+        return [other for other in range(self.program.devices) if other != index]
+
+    def set_timer(self, index: int, delay: float, callback: Callable[[], Any]) -> None:
+        """Call `callback` as a task of the device when the timer ends."""
+        scheduler = self.scheduler
+        duration = round(delay * ROUND) if self.program.synchronous else ticks(delay)
+        scheduler.call_at(
+            scheduler.time + duration, lambda: scheduler.spawn(callback, "timer", self)
+        )
+
+    def log(self, index: int, text: str, name: str = "") -> None:
+        """Record a line that the device prints."""
+        self.tell("log", text)
+
+    def ask(self, index: int) -> None:
+        """Record that the device has work to do."""
+        self.tell("ask")
+
+    def note(self, index: int, kind: str, subject: Any) -> None:
+        """Record that an operation of the device, such as a read, begins or ends."""
+        self.tell(kind, subject)
+
+    def report_call(self, name: str, value: Any) -> None:
+        """Record a call between the device and its application."""
+        self.tell(CALL, (name, value))
+
+    @property
+    def ports(self) -> dict[int, IsolatedDevice]:
+        """The ports to the simulation, one for each device; here this object is the only one."""
+        return {self.index: self}
+
+    def todo(self, text: str, file: str, line: int) -> None:
+        """Record that the device reached a part of the exercise that is not implemented yet."""
+        self.program.open_parts[text] = None
+        self.tell("todo", (text, file, line))
+
+    def is_byzantine(self) -> bool:
+        """Return whether the device is byzantine."""
+        return self.liar is not None
+
+    def draw(self, count: int) -> int:
+        """Draw for a worker whether it has work (`count` 2), or how long the work takes (4)."""
+        if count == OF_LENGTH and not self.program.synchronous:
+            return 0  # as long as the schedule makes it
+        if count != OF_WORK:
+            return self.decide(count)
+        drawn = self.program.bounds.work_drawn(self.done_work, self.decide)
+        self.done_work += drawn if self.program.bounds.work is not None else 0
+        return drawn
+
+    def decide(self, count: int) -> int:
+        """Return an integer from 0 to `count` - 1; the search tries all of them."""
+        most = self.program.bounds.most
+        response: int = self.query(("draw", min(count, most), count))
+        return representative(response, count, most)
+
+    def enter(self, index: int) -> None:
+        """Record that the device enters the critical section."""
+        self.tell("enter")
+        self.in_critical_section = True
+
+    def leave(self, index: int) -> None:
+        """Record that the device leaves the critical section."""
+        if self.in_critical_section and not self.dead:
+            self.in_critical_section = False
+            self.tell("leave")
+
+    # -- its state
 
     def fingerprint(self) -> Fingerprint:
         """Return a value that is equal for equal states of the device. Raises `NotComparable`."""
@@ -192,7 +484,7 @@ class IsolatedDevice(DeviceEnvironment):
             *self.request,
             self.done_work,
             self.sent if self.program.numbered else 0,
-            self.scheduler.time if self.program.clocked else 0,
+            self.scheduler.time if self.program.abstraction.reads_clock else 0,
             self.in_critical_section,
             self.rounds_left,
             self.liar,
@@ -225,15 +517,80 @@ class IsolatedDevice(DeviceEnvironment):
         """Whether the device has several tasks, or may get more by a timer."""
         return len(self.requests) > 1 or bool(self.scheduler.alarms)
 
-    @property
-    def busy(self) -> bool:
-        """Whether the device is a worker with work that is not done yet."""
-        return bool(getattr(self.device, "_has_work", False))
-
     def source_line(self) -> SourceLocation | None:
         """Return the line of the student's code at which the device is suspended."""
         coroutine = self.main.coroutine
         return errors.location_of_frame(coroutine.frame()) if coroutine else None
 
 
-ignore_content_of(IsolatedDevice, IsolatedScheduler, DrawRequests, LazyInbox)
+class LazyInbox:
+    """Iterator over the arrived messages; the search chooses each one when the loop asks for it."""
+
+    def __init__(self, isolated: IsolatedDevice) -> None:
+        self._isolated = isolated
+        self._request = FIRST
+
+    def __iter__(self) -> LazyInbox:
+        return self
+
+    def __next__(self) -> MessageStub:
+        response = self._isolated.query(self._request)
+        self._request = NEXT
+        self._isolated.in_lazy_loop = isinstance(response, tuple)
+        if not self._isolated.in_lazy_loop:
+            raise StopIteration
+        return open_envelope(response)
+
+
+class BatchMedium(Medium):
+    """Medium that receives all messages in one step, for programs without receive events."""
+
+    def receive_all(self) -> Any:
+        """Return all messages that have arrived, perhaps none."""
+        emulator: Any = self._emulator
+        return emulator.receive_all()
+
+
+class BatchCallMedium(CallMedium, BatchMedium):
+    """The same as `BatchMedium`, for exercise files that call `id()` as a method."""
+
+
+class IsolatedScheduler(Scheduler):
+    """Scheduler of a single device, in which waits and random draws are requests to the search."""
+
+    def __init__(self, isolated: IsolatedDevice) -> None:
+        self._isolated = isolated
+        self.time = 0
+        self.alarms: list[tuple[int, int, Timer]] = []
+        super().__init__(BoundedDecisions(isolated.decide, isolated.program.bounds.most))
+
+    @property
+    def now(self) -> int:
+        """The local time of the device in ticks. Reading it makes the clock a part of the state."""
+        self._isolated.has_read_clock = True
+        return self.time
+
+    @now.setter
+    def now(self, time: int) -> None:
+        self.time = time
+
+    def pause(self, duration: int) -> None:
+        """Suspend the task for some time; the search decides when it continues."""
+        self._isolated.query(WAIT)
+        self.time += duration
+
+    def call_at(self, time: int, function: Callable[[], Any]) -> Timer:
+        """Set a timer that calls a function at a time."""
+        timer = Timer(function)
+        self.alarms.append((time, self.next_serial(), timer))
+        self.alarms.sort(key=lambda alarm: alarm[:2])
+        return timer
+
+    def ring(self) -> None:
+        """Let the first timer end, which starts its task."""
+        time, _, timer = self.alarms.pop(0)
+        self.time = max(self.time, time)
+        timer.resume()
+
+
+ignore_content_of(IsolatedDevice, IsolatedScheduler, BoundedDecisions, LazyInbox)

@@ -10,67 +10,160 @@ component, the states that make it unfair are removed, and the rest is examined 
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Iterable, Iterator
-from functools import partial
+from collections.abc import Callable, Collection, Iterable, Iterator
 from types import SimpleNamespace
-from typing import Any, NamedTuple
+from typing import Any
 
 from emulators.check.describe_violations import devices, wait
-from emulators.check.property import Property, Violation
+from emulators.check.property import Violation
 from emulators.Device import Device
 from emulators.errors import hidden_errors
-from emulators.explore.device_transitions import (
-    CRASHED,
-    FEW_INTERNAL,
-    State,
-    Transition,
-    strong_components,
-)
-from emulators.explore.global_states import Action, TransitionSystem
+from emulators.explore.device_transitions import FEW_INTERNAL, not_reaching, strong_components
+from emulators.explore.global_states import Edge, TransitionSystem
+from emulators.explore.process_automaton import ABSENT, DeviceState
 from emulators.explore.search_options import CAN_FINISH, GRAPH_CHECKS, LIVELOCK, QUIESCENT_CHECKS
+from emulators.explore.transition import State, Transition
 from emulators.trace.events import CALL
 
-# -- quiescent states
 
+class Judge:
+    """Decides which property a global state violates, and describes the violation.
 
-def actions_to_quiescence(ways: Iterable[Transition]) -> list[Action]:
-    """Return the last actions of the devices, after which nothing can happen any more."""
-    return [Action(device, one.label) for device, one in enumerate(ways) if one.label[1]]
-
-
-def quiescent_violation(
-    system: TransitionSystem, name: str, state: State
-) -> tuple[Violation, list[Action]]:
-    """Return the violation of ``deadlock`` or ``termination`` in a final state, and last
-    actions.
+    `ends` counts the ends of runs. `doubt` says in words why a state could not be judged.
     """
-    guilty = system.waiting(state) if name == "deadlock" else system.unfinished(state)
-    ways = [
-        guilty.get(device) or transitions[-1]
-        for device, transitions in enumerate(system.to_quiescence(state))
-    ]
-    if name == "deadlock":
-        whom = "each other" if len(guilty) > 1 else "a message that never comes"
-        reason = f"{devices(guilty)} {wait(guilty)} for {whom}"
-    else:
-        ends = "ends" if len(guilty) == 1 else "end"
-        reason = f"{devices(guilty)} never {ends}, and nothing can happen any more"
-    hint = "look at who should have sent or released what the others wait for"
-    if system.is_silent:
-        reason += ": no message was sent at all"
-        hint = "did you forget self.medium.send(...)?"
-    hint = hidden_errors(type(one.inspect(0).device) for one in system.automata) or hint
-    return Violation(name, QUIESCENT_CHECKS[name], reason, (), hint), actions_to_quiescence(ways)
 
+    def __init__(self, system: TransitionSystem, quiescent_checks: Collection[str]) -> None:
+        self.system = system
+        self._checks = [name for name in QUIESCENT_CHECKS if name in quiescent_checks]
+        self.ends, self.doubt = 0, ""
 
-def incompletable_violation(system: TransitionSystem, state: State) -> Violation:
-    """Return the violation of ``can_finish`` in a state without a way to complete all work."""
-    every = range(system.devices)
-    busy = [device for device in every if system.wants_to_work(device, state[device])]
-    lasting = busy or [one for one in every if not system.is_over(one, state[one])]
-    what = "be let in" if busy else "come to an end"
-    reason = f"{devices(lasting)} can never {what} any more, whatever happens"
-    return Violation(CAN_FINISH, GRAPH_CHECKS[CAN_FINISH], reason)
+    def __call__(self, state: State, quiescent: bool) -> str:
+        """Return the name of the property that a state violates, or an empty text."""
+        system = self.system
+        if state[-2] in system.monitors.violations:
+            return system.monitors.violations[state[-2]].property
+        if not quiescent:
+            return ""
+        ways = self._last_transitions(state)
+        counting = [one.index for one in system.local_states if state[one.index] in one.cut_off]
+        self.ends += not counting
+        name = next((name for name in self._checks if self._stuck(name, state)), "")
+        if not name and (violation := self._final_violation(state, ways)):
+            name = violation.property
+        if name and counting:
+            system.program.abstraction.require(follows_counts=True)
+            # As in a run, a long silence while a worker waits to enter is a deadlock.
+            if name != "deadlock" or not any(one.busy for one in self.device_states(state)):
+                self._cannot_tell(name, counting)
+                return ""
+        return name
+
+    def _cannot_tell(self, name: str, counting: list[int]) -> None:
+        found = "there is a deadlock" if name == "deadlock" else f"{name} is violated"
+        self.doubt = self.doubt or (
+            f"the search could not follow a loop of {devices(counting)} to its end; if it never "
+            f"ends, {found}. Let the loop count less far, or not at all"
+        )
+
+    def device_states(self, state: State) -> list[DeviceState]:
+        """Return the state of each device in a global state."""
+        return [one.device_state(state[one.index]) for one in self.system.local_states]
+
+    def _last_transitions(self, state: State) -> dict[int, Transition]:
+        """Return for each device a path to where it remains when nothing else can happen."""
+        every = enumerate(self.system.local_states)
+        return {device: one.to_quiescence(state[device])[-1] for device, one in every}
+
+    @property
+    def _is_silent(self) -> bool:
+        """Whether no device has sent a message so far, in any schedule."""
+        return self.system.devices > 1 and not self.system.message_table.envelopes
+
+    @property
+    def has_workers(self) -> bool:
+        """Whether any device has had work for a critical section, in any schedule."""
+        return any(one.is_worker for one in self.system.automata)
+
+    def _stuck(self, name: str, state: State) -> dict[int, Transition]:
+        """Return the devices that violate ``deadlock`` or ``termination``, with their last paths.
+
+        A device that looks for messages again and again may be a server, and so is in no deadlock,
+        unless no message was sent at all.
+        """
+        found: dict[int, Transition] = {}
+        must_end = name == "termination" or self._is_silent
+        for device, states in enumerate(self.system.local_states):
+            for one in states.to_quiescence(state[device]):
+                last = states.device_state(one.target)
+                if (must_end and not last.is_over) or (name == "deadlock" and last.is_waiting):
+                    found.setdefault(device, one)
+        return found
+
+    def _final_violation(self, state: State, ways: dict[int, Transition]) -> Violation | None:
+        """Return the violation of a property that is checked at the end of a run, or None."""
+        if not self.system.monitors.judges_end:
+            return None
+        run: Any = _FinalRun(self.system, ways)
+        properties = self.system.monitors.properties(state[-2])
+        for one in properties:
+            one.end(run)
+        return next((one.violation for one in properties if one.violation is not None), None)
+
+    def _wanting_to_work(self, state: State) -> list[int]:
+        """Return the devices that have work to do now, or may still get some."""
+        return [
+            automaton.index
+            for automaton, one in zip(self.system.automata, self.device_states(state), strict=True)
+            if not one.is_over and (one.busy or one.worked < automaton.most_worked)
+        ]
+
+    def _is_complete(self, state: State) -> bool:
+        """Return whether all work is done; without any work, whether all devices have ended."""
+        if self.has_workers:
+            return not self._wanting_to_work(state)
+        return not self.system.expand(state)[0] and not self._stuck("termination", state)
+
+    def first_incompletable(self, states: Collection[int]) -> int | None:
+        """Return the first of all states that violates ``can_finish``, or None."""
+        system = self.system
+        complete = [one for one in states if self._is_complete(system.unpack(one))]
+        stuck = not_reaching(complete, states, system.table.successors)
+        if stuck and (counting := [one.index for one in system.local_states if one.cut_off]):
+            system.program.abstraction.require(follows_counts=True)
+            self._cannot_tell(CAN_FINISH, counting)
+            return None
+        return stuck[0] if stuck else None
+
+    def describe(self, name: str, state: State) -> tuple[Violation | None, list[Transition]]:
+        """Return the violation in a state, and the internal transitions that complete its run.
+
+        It is None for a property of events, which the run itself describes better.
+        """
+        if name == CAN_FINISH:
+            busy = self._wanting_to_work(state)
+            lasting = [at for at, one in enumerate(self.device_states(state)) if not one.is_over]
+            what = "be let in" if busy else "come to an end"
+            reason = f"{devices(busy or lasting)} can never {what} any more, whatever happens"
+            return Violation(name, GRAPH_CHECKS[name], reason), []
+        if state[-2] in self.system.monitors.violations:
+            return None, []
+        ways = self._last_transitions(state)
+        if name not in self._checks:
+            return self._final_violation(state, ways), [*ways.values()]
+        guilty = self._stuck(name, state)
+        if name == "deadlock":
+            whom = "each other" if len(guilty) > 1 else "a message that never comes"
+            reason = f"{devices(guilty)} {wait(guilty)} for {whom}"
+        else:
+            ends = "ends" if len(guilty) == 1 else "end"
+            reason = f"{devices(guilty)} never {ends}, and nothing can happen any more"
+        hint = "look at who should have sent or released what the others wait for"
+        if self._is_silent:
+            reason += ": no message was sent at all"
+            hint = "did you forget self.medium.send(...)?"
+        hint = hidden_errors(type(one.inspect(0).device) for one in self.system.automata) or hint
+        violation = Violation(name, QUIESCENT_CHECKS[name], reason, (), hint)
+        return violation, [*(ways | guilty).values()]
 
 
 _LATE = 10**15
@@ -80,19 +173,13 @@ _LATE = 10**15
 class _FinalRun:
     """Stands for a finished simulation, for properties that are checked at the end of a run."""
 
-    def __init__(
-        self, system: TransitionSystem, ways: list[Transition], isolated: list[Any]
-    ) -> None:
-        self.devices: list[Device] = [one.device for one in isolated if one.device is not None]
+    def __init__(self, system: TransitionSystem, ways: dict[int, Transition]) -> None:
+        states = {at: system.local_states[at].contents[one.target][0] for at, one in ways.items()}
+        alive = [system.automata[at].inspect(one) for at, one in states.items() if one != ABSENT]
+        self.devices: list[Device] = [one.device for one in alive if one.device is not None]
         self.ids = list(range(system.devices))
-        self.standing = {
-            one.index: one.source_line()
-            for one in isolated
-            if not system.is_over(one.index, ways[one.index].target)
-        }
-        self.deadlocked = any(
-            system.is_waiting(device, one.target) for device, one in enumerate(ways)
-        )
+        self.standing = {one.index: one.source_line() for one in alive if one.requests}
+        self.deadlocked = any(one.states[states[one.index]].is_waiting for one in system.automata)
         self.standstill = False
         self.scheduler = SimpleNamespace(now=_LATE)
         self.failures: list[Any] = []
@@ -103,185 +190,100 @@ class _FinalRun:
         return []
 
 
-def final_violation(system: TransitionSystem, state: State) -> Violation | None:
-    """Return the violation in a final state of a property that is checked at the end of a run."""
-    ways = [transitions[-1] for transitions in system.to_quiescence(state)]
-    properties = system.monitors.properties(state[-2])
-    isolated = []
-    for device, way in enumerate(ways):
-        own, _ = system.local_states[device].contents[way.target]
-        if own != CRASHED:
-            isolated.append(system.automata[device].inspect(own))
-    run: Any = _FinalRun(system, ways, isolated)
-    for one in properties:
-        if judges_end(one):
-            one.end(run)
-    return next((one.violation for one in properties if one.violation is not None), None)
-
-
-def judges_end(one: Property) -> bool:
-    """Return whether a property is checked at the end of a run, not only during it."""
-    return type(one).end is not Property.end
-
-
 # -- livelocks
 
 _PROGRESS = frozenset({"enter", "leave", "end", "respond", "cut", CALL})
 """Kinds of events that are progress of a device."""
 
 
-class _Edge(NamedTuple):
-    """Edge of the state graph: action, next state, messages received, whether it is progress."""
-
-    action: Action
-    after: State
-    received: frozenset[int]
-    progress: bool
-
-
-class Livelock(NamedTuple):
-    """A path to a cycle of states without progress, and once around this cycle."""
-
-    initial: State
-    actions: list[Action]
-    start: int
-    cycle: frozenset[State]
-
-
-class LivelockSearch:
-    """Searches the graph of all states for a fair cycle without progress: a livelock."""
-
-    def __init__(self, system: TransitionSystem, look: Callable[[int], object]) -> None:
-        self.system = system
-        first = [*system.constructions] or [*system.initial()]  # each is returned only once
-        self._before: dict[State, tuple[State, Action] | None] = dict.fromkeys(first)
-        self._edges: dict[State, list[_Edge]] = {}
-        todo = deque(self._before)
-        while todo:
-            state = todo.popleft()
-            look(len(self._before))
-            self._edges[state] = edges = []
-            for action, after, outputs in system.steps_of_devices(state):
-                received = frozenset(one.subject for one in outputs if one.kind == "receive")
-                progress = any(one.kind in _PROGRESS for one in outputs)
-                edges.append(_Edge(action, after, received, progress))
-            for action, after in system.successors(state):
-                if after not in self._before:
-                    self._before[after] = (state, action)
-                    todo.append(after)
-
-    def first(self) -> Livelock | None:
-        """Return the first livelock that is found, or None."""
-        todo: list[set[State]] = [set(self._edges)]
-        while todo:
-            part = todo.pop()
-            for found in strong_components(sorted(part), partial(self._successors_in, part)):
-                cycle = set(found)
-                if not any(self._edges_in(cycle, state) for state in cycle):
-                    continue
-                unfair = self._unfair_states(cycle)
-                if unfair:
-                    todo.append(cycle - unfair)
-                elif self.waiting(cycle):
-                    return self._livelock(cycle)
-        return None
-
-    def _successors_in(self, part: set[State], state: State) -> list[State]:
-        return [one.after for one in self._edges_in(part, state)]
-
-    def _edges_in(self, part: set[State], state: State) -> list[_Edge]:
-        """Return the edges without progress from a state to others of a set of states."""
-        return [one for one in self._edges[state] if one.after in part and not one.progress]
-
-    def _unfair_states(self, cycle: set[State]) -> set[State]:
-        """Return the states with an action that is possible but never happens in the cycle."""
-        inside = [one for state in cycle for one in self._edges_in(cycle, state)]
-        moving = {one.action.device for one in inside}
-        received = {(one.action.device, message) for one in inside for message in one.received}
-        return {
-            state
-            for state in cycle
-            for one in self._edges[state]
-            if one.action.device not in moving
-            or any((one.action.device, message) not in received for message in one.received)
-        }
-
-    def waiting(self, cycle: Iterable[State]) -> list[int]:
-        """Return the devices that wait in all states of a cycle: to enter, or to end."""
-        system = self.system
-        workers = any(any(one.busy) for one in system.automata)
-
-        def wants(device: int, state: State) -> bool:
-            if workers:
-                return system.is_busy(device, state[device])
-            return not system.is_over(device, state[device])
-
-        every = range(system.devices)
-        return [device for device in every if all(wants(device, state) for state in cycle)]
-
-    def _livelock(self, cycle: set[State]) -> Livelock:
-        """Return a path to a cycle, and a way around it on which all its devices act."""
-        start = state = next(one for one in self._before if one in cycle)
-        actions: list[Action] = []
-        before = self._before[state]
-        while before is not None:
-            state, action = before
-            actions.append(action)
-            before = self._before[state]
-        actions.reverse()
-        length, here = len(actions), start
-        moving = {one.action.device for at in cycle for one in self._edges_in(cycle, at)}
-        for device in sorted(moving):
-            here = self._follow(actions, here, cycle, partial(_is_of, device))
-        if here != start:
-            self._follow(actions, here, cycle, lambda one: one.after == start)
-        return Livelock(state, actions, length, frozenset(cycle))
-
-    def _follow(
-        self,
-        actions: list[Action],
-        start: State,
-        cycle: set[State],
-        wanted: Callable[[_Edge], bool],
-    ) -> State:
-        """Append a shortest path to a wanted edge of the cycle; return the state after it."""
-        came: dict[State, tuple[State, _Edge] | None] = {start: None}
-        todo = deque(came)
-        while todo:
-            state = todo.popleft()
-            for edge in self._edges_in(cycle, state):
-                if wanted(edge):
-                    way, before = [edge.action], came[state]
-                    while before is not None:
-                        way.append(before[1].action)
-                        before = came[before[0]]
-                    actions += reversed(way)
-                    return edge.after
-                if edge.after not in came:
-                    came[edge.after] = (state, edge)
-                    todo.append(edge.after)
-        return start
-
-
-def _is_of(device: int, edge: _Edge) -> bool:
-    return edge.action.device == device
+StateGraph = dict[State, list[Edge]]
 
 
 def find_livelock(
-    system: TransitionSystem, look: Callable[[int], object]
-) -> tuple[Livelock, Violation] | None:
-    """Search for a livelock; return it with its description, or None."""
-    search = LivelockSearch(system, look)
-    found = search.first()
-    if found is None:
-        return None
-    around = found.actions[found.start :]
-    waiting, moving = search.waiting(found.cycle), {action.device for action in around}
-    reason = (
-        f"{devices(waiting)} {wait(waiting)} for ever, while {devices(moving)} may do the last "
-        f"{len(around)} moves of this run again and again"
-    )
-    return found, Violation(LIVELOCK, GRAPH_CHECKS[LIVELOCK], reason)
+    judge: Judge, look: Callable[[int], object]
+) -> tuple[list[Transition], Violation] | None:
+    """Return a path to a livelock and once around it, with its description; or None."""
+    system = judge.system
+    graph: StateGraph = {}
+    todo = list(system.constructions)
+    for state in todo:
+        if state not in graph:
+            graph[state] = system.edges(state)
+            todo += [after for _, after in graph[state]]
+            look(len(graph))
+    for cycle in _fair_cycles(graph):
+        waiting = [
+            device
+            for device, states in enumerate(zip(*map(judge.device_states, cycle), strict=True))
+            if all(one.busy if judge.has_workers else not one.is_over for one in states)
+        ]
+        if waiting:
+            start = next(state for state in graph if state in cycle)
+            around = _way_around(cycle, start)
+            reason = (
+                f"{devices(waiting)} {wait(waiting)} for ever, while "
+                f"{devices({one.device for one in around})} may do the last {len(around)} moves "
+                "of this run again and again"
+            )
+            path = next(way for at, way in _paths(graph, system.constructions) if at == start)
+            return path + around, Violation(LIVELOCK, GRAPH_CHECKS[LIVELOCK], reason)
+    return None
+
+
+def _fair_cycles(graph: StateGraph) -> Iterator[StateGraph]:
+    """Return the strongly connected parts without progress in which a fair schedule can remain."""
+
+    def edges_in(part: Collection[State], state: State) -> list[Edge]:
+        return [
+            (one, after)
+            for one, after in graph[state]
+            if after in part and not one.fault and _PROGRESS.isdisjoint(dict(one.outputs))
+        ]
+
+    def served(edges: Iterable[Edge]) -> set[tuple[int, Any]]:
+        """Return the devices that move, and the messages that they receive."""
+        steps = [step for one, _ in edges if not one.fault for step in one.steps]
+        return {(step.device, what) for step in steps for what in (None, step.message)}
+
+    todo = [set(graph)]
+    while todo:
+        part = todo.pop()
+        successors = {state: [after for _, after in edges_in(part, state)] for state in part}
+        for found in map(set[State], strong_components(sorted(part), successors.__getitem__)):
+            cycle = {state: edges_in(found, state) for state in found}
+            if inside := served(edge for edges in cycle.values() for edge in edges):
+                fair = {state for state in found if served(graph[state]) <= inside}
+                if fair == found:
+                    yield cycle
+                else:
+                    todo.append(fair)
+
+
+def _way_around(cycle: StateGraph, start: State) -> list[Transition]:
+    """Return a way from a state of a cycle back to it, on which all devices of the cycle act."""
+    reached: dict[State, list[Transition]] = {start: []}
+    for device in sorted({one.device for edges in cycle.values() for one, _ in edges}):
+        reached = next(
+            {after: [*way, one]}
+            for state, way in _paths(cycle, reached)
+            for one, after in cycle[state]
+            if one.device == device
+        )
+    return next(way for state, way in _paths(cycle, reached) if state == start)
+
+
+def _paths(
+    graph: StateGraph, starts: dict[State, list[Transition]]
+) -> Iterator[tuple[State, list[Transition]]]:
+    """Continue some paths breadth first; return each state with a shortest path to it."""
+    seen, todo = set(starts), deque(starts.items())
+    while todo:
+        state, way = todo.popleft()
+        yield state, way
+        for one, after in graph[state]:
+            if after not in seen:
+                seen.add(after)
+                todo.append((after, [*way, one]))
 
 
 # -- bounds of a search
@@ -300,21 +302,22 @@ def incomparable_devices(system: TransitionSystem) -> Iterator[str]:
 def bounds_of_devices(system: TransitionSystem) -> Iterator[str]:
     """Return in words which behaviour of the devices was left out of the search."""
     most = system.program.bounds.most
-    if any(one.truncated for one in system.automata):
+    states = (state for one in system.automata for state in one.states.values())
+    if any(one[0] == "draw" and one[2] > most for state in states for one in state.requests):
         yield (
             f"of draws with more than {most} alternatives only {most} were taken, "
             "the first ones and the last"
         )
-    if system.program.clocked and not system.program.synchronous:
+    if system.program.abstraction.reads_clock and not system.program.synchronous:
         yield "clocks show what the waits of a device add up to, 0.1 s each"
-    for index, states in enumerate(system.local_states):
+    for index, local in enumerate(system.local_states):
         reason = system.automata[index].not_comparable
-        if states.unbounded and reason:
+        if local.cut_off and reason:
             yield f"device {index} has a hidden part ({reason}), so the search is not complete"
-        elif states.unbounded:
+        elif local.cut_off:
             yield (
-                f"device {index} has a counter that grows without limit; only {FEW_INTERNAL} "
-                "internal steps in a row were explored"
+                f"device {index} counts further than a search can follow; only {FEW_INTERNAL} "
+                "internal steps in a row were explored in every order"
             )
-        if states.crowded:
+        if local.crowded:
             yield f"device {index} has many messages at once, not taken in all orders"

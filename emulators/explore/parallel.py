@@ -23,11 +23,11 @@ from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
-from emulators.explore.global_states import TransitionSystem
-from emulators.explore.search_strategies import Judge, Limits, Progress, Search, SearchStopped
+from emulators.explore.search_strategies import Search
+from emulators.explore.transition import SearchStopped
 from emulators.explore.transition_cache import (
+    INBOX,
     MASK,
-    RECEIVE,
     Entry,
     Layout,
     TransitionTable,
@@ -60,9 +60,7 @@ def owners(workers: int) -> list[int]:
 
 
 class _WorkerProcess:
-    """Connection to a worker process; raises `SearchStopped` when that has ended. Orders and
-    replies raise `SearchStopped` when it has ended.
-    """
+    """Connection to a worker process; raises `SearchStopped` when that has ended."""
 
     def __init__(self, process: subprocess.Popen[bytes]) -> None:
         self.process = process
@@ -110,24 +108,13 @@ def _started(index: int, workers: int, layout: Layout) -> Iterator[_WorkerProces
 class ParallelSearch(Search):
     """Breadth-first search in which several processes share the states."""
 
-    def __init__(
-        self,
-        system: TransitionSystem,
-        judge: Judge,
-        limits: Limits,
-        progress: Progress,
-        jobs: int,
-    ) -> None:
-        super().__init__(system, judge, limits, progress)
-        self.codec = system.codec
-        self.jobs, self.owners = jobs, owners(jobs)
-        self.workers: list[_WorkerProcess] = []
-
     def search(self) -> None:
         """Visit all states, up to the first that violates a property."""
+        self.jobs, self.owners = self.options.jobs, owners(self.options.jobs)
+        self.workers: list[_WorkerProcess] = []
         with ExitStack() as stack:
             for index in range(self.jobs):
-                worker = _started(index, self.jobs, self.codec.layout)
+                worker = _started(index, self.jobs, self.system.table.layout)
                 self.workers.append(stack.enter_context(worker))
             found = self._distribute_initial_states()
             if found is None:
@@ -153,7 +140,7 @@ class ParallelSearch(Search):
     def _visit_levels(self) -> int | None:
         """Visit the states by distance; return the first that violates a property."""
         while True:
-            if self.limits.depth is not None and self.result.depth >= self.limits.depth:
+            if self.options.depth is not None and self.result.depth >= self.options.depth:
                 raise SearchStopped("depth")
             self._expand()
             quiescent, parcels = zip(*self._all([(EXCHANGE,)] * self.jobs), strict=True)
@@ -169,12 +156,12 @@ class ParallelSearch(Search):
         """Let all workers visit their states, and compute transitions that they lack."""
         entries: list[tuple[Entry, Value]] = []
         while True:
-            order = (EXPAND, entries, sorted(self.codec.violating))
+            order = (EXPAND, entries, sorted(self.system.monitors.violations))
             missing, left, transitions, states = zip(*self._all([order] * self.jobs), strict=True)
             self.result.transitions, self.result.states = sum(transitions), sum(states)
             self.check_limits(self.result.states, sum(left), at_once=True)
             wanted = dict.fromkeys(tuple(entry) for part in missing for entry in part)
-            entries = [(entry, self.codec.compute(entry)) for entry in wanted]
+            entries = [(entry, self.system.compute(entry)) for entry in wanted]
             if not entries and not any(left):
                 return
 
@@ -188,7 +175,7 @@ class ParallelSearch(Search):
     def _first_violation(self, states: list[int], quiescent: bool) -> int | None:
         """Return the first state that violates a property, which is put into the result."""
         return next(
-            (one for one in states if self.violates(self.codec.unpack(one), quiescent)), None
+            (one for one in states if self.violates(self.system.unpack(one), quiescent)), None
         )
 
     def _all(self, orders: Sequence[tuple[Any, ...]]) -> list[Any]:
@@ -200,7 +187,7 @@ class ParallelSearch(Search):
     def _keep_path(self, number: int) -> None:
         """Write the path to a state into the result of the search."""
         while number >= 0:
-            self.result.path.append(self.codec.unpack(number))
+            self.result.path.append(self.system.unpack(number))
             worker = self.workers[self.owners[number & PART]]
             worker.send((PARENT, number))
             number = worker.reply()
@@ -222,7 +209,7 @@ class _IncompleteTable(TransitionTable):
         """Note that an entry is missing, so that the main process computes it."""
         self.missing[entry] = None
         self.is_missing = True
-        return 0 if entry[0] >= RECEIVE else ((), (), ())
+        return 0 if entry[0] >= INBOX else ((), (), ())
 
 
 class Worker:

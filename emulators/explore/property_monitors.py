@@ -14,9 +14,10 @@ from typing import Any
 from emulators.check.property import Property, Violation, frozen
 from emulators.Device import Device
 from emulators.errors import Failure, Unresponsive, UsageError, describe, safe_str
-from emulators.explore.device_environment import Failed, MessageTable
 from emulators.explore.device_fingerprint import Encoder
+from emulators.explore.isolated_device import Failed, MessageTable
 from emulators.explore.suspended_frame import NotComparable
+from emulators.explore.transition import Observations
 from emulators.runs.condition_expressions import MISSING, Evaluation, Expression, attribute
 from emulators.trace.events import CALL, KINDS, RawEvent
 from emulators.usage_error import closest_match
@@ -146,29 +147,15 @@ def _value_of(device: Device, name: str) -> Any:
         return MISSING
 
 
-class ConditionChecker:
-    """Checks conditions over the devices during a run, each time when all devices wait."""
-
-    def __init__(self, conditions: Sequence[Condition]) -> None:
-        self._conditions = conditions
-        self.violations: dict[str, Violation] = {}
-
-    def check(self, devices: Devices) -> None:
-        """Evaluate all conditions; keep the first violation of each."""
-        for one in self._conditions:
-            if one.name not in self.violations and one.is_triggered(devices):
-                self.violations[one.name] = one.violation(devices)
-
-
 class ObservedStates:
     """Numbers the attribute values that conditions read; equal values have equal numbers.
 
-    `example` returns a device with the values of a number, which must not be changed.
+    `inspect` returns a device in a state of its automaton, which must not be changed.
     """
 
     def __init__(self, conditions: list[Condition], devices: int) -> None:
         self.conditions = conditions
-        self.example: Callable[[int, int], Device]
+        self.inspect: Callable[[int, int], Device]
         self.states: list[list[int]] = [[] for _ in range(devices)]
         """For each device and number, a state of the device with these values."""
         self._numbers: list[dict[Any, int]] = [{} for _ in range(devices)]
@@ -213,24 +200,22 @@ class ObservedStates:
 
     def devices(self, observed: Mapping[int, int]) -> dict[int, Device]:
         """Return devices that have the attribute values these numbers stand for."""
-        return {index: self.example(index, number) for index, number in sorted(observed.items())}
+        return {one: self.inspect(one, self.states[one][observed[one]]) for one in sorted(observed)}
 
 
 class ConditionMonitor(Property):
-    """Base class of monitors that check conditions whenever an attribute value has changed.
+    """Monitor of all conditions; judges when an attribute has changed, or when a round begins.
 
-    It judges at each change of that state, and in rounds at the beginning of each.
+    An invariant or a goal that is triggered is a violation. The search does not continue from
+    states that are `pruned`; `stage` counts the stages that were reached, one after the other.
     """
 
-    def __init__(
-        self, observed_states: ObservedStates, places: Sequence[int], in_rounds: bool = False
-    ) -> None:
+    def __init__(self, observed_states: ObservedStates, in_rounds: bool) -> None:
         super().__init__()
         self.observed: dict[int, int] = {}
         self.crashed: set[int] = set()
-        self._observed_states = observed_states
-        self._places = tuple(places)
-        self._in_rounds = in_rounds
+        self.pruned, self.stage = False, 0
+        self._states, self._in_rounds = observed_states, in_rounds
 
     def on_observe(self, event: RawEvent) -> None:
         """Note the new attribute values of a device, and check the conditions."""
@@ -250,82 +235,16 @@ class ConditionMonitor(Property):
         self._judge_if_complete()
 
     def _judge_if_complete(self) -> None:
-        if len(self.observed) + len(self.crashed) == self.number_of_devices:
-            self.judge()
-
-    def judge(self) -> None:
-        """Check the conditions on the present attribute values of all devices."""
-        raise NotImplementedError
-
-    def is_triggered(self, place: int) -> bool:
-        """Return whether the condition with this index is triggered now."""
-        return self._observed_states.is_triggered(place, self.observed)
-
-
-class InvariantMonitor(ConditionMonitor):
-    """Monitor of one invariant or goal: reports a violation when its condition is triggered."""
-
-    def __init__(
-        self, observed_states: ObservedStates, place: int, in_rounds: bool = False
-    ) -> None:
-        super().__init__(observed_states, (place,), in_rounds)
-        self.name = observed_states.conditions[place].name
-
-    def judge(self) -> None:
-        """Check the condition, and keep the first violation."""
-        place = self._places[0]
-        if self.violation is None and self.is_triggered(place):
-            condition = self._observed_states.conditions[place]
-            self.violation = condition.violation(self._observed_states.devices(self.observed))
-
-
-class PruneMonitor(ConditionMonitor):
-    """Monitor that marks states from which the search does not continue."""
-
-    name = "pruned"
-
-    def __init__(
-        self, observed_states: ObservedStates, places: Sequence[int], in_rounds: bool = False
-    ) -> None:
-        super().__init__(observed_states, places, in_rounds)
-        self.pruned = False
-
-    def judge(self) -> None:
-        """Mark this state and all after it if a condition of ``--prune`` is true."""
-        self.pruned = self.pruned or any(self.is_triggered(place) for place in self._places)
-
-
-class StageMonitor(ConditionMonitor):
-    """Monitor that counts how many conditions of ``--stage`` became true, one after the other."""
-
-    name = "staged"
-
-    def __init__(
-        self, observed_states: ObservedStates, places: Sequence[int], in_rounds: bool = False
-    ) -> None:
-        super().__init__(observed_states, places, in_rounds)
-        self.reached = 0
-
-    def judge(self) -> None:
-        """Count the next stages if their conditions are true now."""
-        while self.reached < len(self._places) and self.is_triggered(self._places[self.reached]):
-            self.reached += 1
-
-
-def condition_monitors(observed: ObservedStates, in_rounds: bool) -> list[ConditionMonitor]:
-    """Return one monitor for each invariant and goal, one for all prunes and one for all stages."""
-    places: dict[str, list[int]] = {"": [], "goal": [], "prune": [], "stage": []}
-    for place, condition in enumerate(observed.conditions):
-        places[condition.role].append(place)
-    violating = (*places[""], *places["goal"])
-    monitors: list[ConditionMonitor] = [
-        InvariantMonitor(observed, place, in_rounds) for place in violating
-    ]
-    if places["prune"]:
-        monitors.append(PruneMonitor(observed, places["prune"], in_rounds))
-    if places["stage"]:
-        monitors.append(StageMonitor(observed, places["stage"], in_rounds))
-    return monitors
+        if len(self.observed) + len(self.crashed) < self.number_of_devices:
+            return
+        stages = [one for one in self._states.conditions if one.role == "stage"]
+        for place, one in enumerate(self._states.conditions):
+            is_due = one not in stages or stages.index(one) == self.stage
+            if is_due and self._states.is_triggered(place, self.observed):
+                self.stage += one.role == "stage"
+                self.pruned |= one.role == "prune"
+                if one.role in ("", "goal") and self.violation is None:
+                    self.violation = one.violation(self._states.devices(self.observed))
 
 
 def bounds_by_conditions(conditions: Sequence[Condition], stage: int) -> Iterator[str]:
@@ -381,28 +300,24 @@ class NoFailure(Property):
         self.on_leave(event)
 
 
-Observations = tuple[tuple[str, int, Any], ...]
-"""Events that monitors see: kind, device, and subject (a number, if it is a message)."""
-
-
-def observed_kinds(properties: Sequence[Property]) -> frozenset[str]:
-    """Return the kinds of events, such as ``send``, that any of the properties handles."""
-    return frozenset(
-        kind for kind in (*KINDS, CALL, OBSERVE) if any(one.hears(kind) for one in properties)
-    )
-
-
 class PropertyMonitors:
     """Numbers all combined states of the property monitors in a search; 0 is the initial one."""
 
     def __init__(
-        self, properties: Sequence[Property], devices: int, message_table: MessageTable
+        self, chosen: list[Property], conditions: list[Condition], devices: int, in_rounds: bool
     ) -> None:
-        self.kinds = observed_kinds(properties)
-        self._message_table = message_table
+        self.message_table = MessageTable()
+        self.observed_states = ObservedStates(conditions, devices)
+        of_conditions = [ConditionMonitor(self.observed_states, in_rounds)] if conditions else []
+        properties = [*chosen, *of_conditions, NoFailure()]
+        self.kinds = {
+            kind for kind in (*KINDS, CALL, OBSERVE) if any(one.hears(kind) for one in properties)
+        }
+        """The kinds of events, such as ``send``, that any of the properties handles."""
+        self.judges_end = any(type(one).end is not Property.end for one in chosen)
         self._numbers: dict[Hashable, int] = {}
         self._properties: list[list[Property]] = []
-        self.violations: list[Violation | None] = []
+        self.violations: dict[int, Violation] = {}
         self.pruned: set[int] = set()
         self.stages: list[int] = []
         self.successors: dict[tuple[int, Observations], int] = {}
@@ -432,7 +347,7 @@ class PropertyMonitors:
         if isinstance(subject, Failed):
             return Failure(device, "", subject.problem, subject.place, hint=subject.hint)
         if kind in ("send", "receive", "undeliverable", "lose", "duplicate"):
-            return self._message_table.envelopes[subject]
+            return self.message_table.envelopes[subject]
         return subject
 
     def _number(self, properties: list[Property]) -> int:
@@ -446,10 +361,13 @@ class PropertyMonitors:
         if number is None:
             number = self._numbers[key] = len(self._properties)
             self._properties.append(properties)
-            self.violations.append(violation)
-            if any(getattr(one, "pruned", False) for one in properties):
-                self.pruned.add(number)
-            self.stages.append(max((getattr(one, "reached", 0) for one in properties), default=0))
+            if violation is not None:
+                self.violations[number] = violation
+            for one in properties:
+                if isinstance(one, ConditionMonitor):
+                    self.stages.append(one.stage)
+                    if one.pruned:
+                        self.pruned.add(number)
         return number
 
     def properties(self, number: int) -> list[Property]:

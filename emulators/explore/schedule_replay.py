@@ -1,515 +1,318 @@
-"""Replays a schedule: runs the program again, in the order that a search has found.
+"""Ordinary runs in which a policy takes the decisions: it replays a schedule, or draws one.
 
-A search names messages by numbers that mean something in its own tables only. `schedule_of`
-translates its path into steps that any run can follow. The replay is the proof: nothing is reported
-that has not happened once more in an ordinary run.
+The replay is the proof: nothing is reported that has not happened once more in an ordinary run.
 """
 
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Collection, Sequence
-from dataclasses import dataclass, field, replace
+from collections import Counter, deque
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import replace
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any
 
 from emulators.check.describe_violations import describe_event
 from emulators.check.property import Violation
 from emulators.errors import SourceLocation, UsageError, location_of_method
 from emulators.explore.answer import Counterexample, Line
-from emulators.explore.device_environment import ALARM, DRAWN, GO, SEVERAL, TASKS, Output
-from emulators.explore.device_transitions import CRASHED, State
-from emulators.explore.global_states import Action, TransitionSystem
-from emulators.explore.property_monitors import Condition, ConditionChecker, NoFailure
-from emulators.explore.round_system import RoundChoice, RoundSchedule
-from emulators.explore.schedule_notation import (
-    BEGIN,
-    EndOfSchedule,
-    ScheduleMismatch,
-    SchedulePolicy,
-    ScheduleRecorder,
-    ScheduleReplayer,
-    Step,
-    Steps,
-)
-from emulators.kernel.decisions import Decision, Recording
+from emulators.explore.property_monitors import Devices, NoFailure
+from emulators.explore.schedule_notation import START, Position, Schedule, step_text
+from emulators.explore.search_options import RunChecks
+from emulators.explore.transition import BoundedDecisions, Step
+from emulators.kernel.decisions import Recording, ReplayDiverged
 from emulators.network.scenario import byzantine_devices
 from emulators.runs.run import RunConfig, prepared
 from emulators.runs.stepper import without_output
-from emulators.simulation.simulation import Simulation
-from emulators.simulation.untimed import (
-    OF_WORK,
-    Bounds,
-    ScheduleOptions,
-    UntimedEmulator,
-    representative,
-)
+from emulators.simulation.untimed import OF_WORK, EnabledAction, ScheduleOptions, representative
 from emulators.stdlib.loader import Program
 from emulators.trace.events import MESSAGE_KINDS, Observer, RawEvent
 
-# -- from a path of the search to a schedule
+ROUNDS = 200
+"""Rounds of a run without a given length."""
 
 
-class _PathTranslator:
-    """Translates the actions of a search into the steps of a schedule for an ordinary run.
+class EndOfSchedule(ReplayDiverged):
+    """Raised to end a run; a text says which step of its schedule is not possible."""
 
-    A message in transit is a pair: its number in the search, and its serial number in the run.
+
+class Policy:
+    """Base class of scheduling policies: takes the decisions of one run, and records its `steps`.
+
+    The run ends when `is_over` says so.
     """
 
-    def __init__(self, system: TransitionSystem) -> None:
-        self.steps: list[Step] = [BEGIN]
-        self._system = system
-        self._serial = 0
-        self._states = [0] * system.devices
-        self._shared = 0
-        self._crashes_left = system.options.faults.crashes
+    def __init__(self, config: RunConfig) -> None:
+        self.bounds = (config.plan or ScheduleOptions()).bounds
+        self.in_rounds = config.type == "sync"
+        self.steps = [START]
+        self.emulator: Any = None
+        self.is_over: Callable[[], object] = lambda: False
         self._sends = 0
-        """Messages since the last step, before each of which the device could have crashed."""
-        self._crash_after: int | None = None
-        self._in_transit: list[list[tuple[int, int]]] = [[] for _ in range(system.devices)]
+        self._work: list[int] = []
 
-    def build(self, device: int, responses: tuple[int, ...]) -> None:
-        """Number the messages that a device sends while it is constructed."""
-        step = self._system.automata[device].construct(self._shared)
-        self._states[device], self._shared = step.target, step.shared
-        self._send(device, step.outputs, built=False)
-        self._run(device, responses, built=False)
+    def move(self, menu: Sequence[EnabledAction], count: int) -> int:
+        """Return the index in `menu` of the next action; `len(menu)` means no fault."""
+        raise NotImplementedError
 
-    def act(self, action: Action) -> None:
-        """Append the steps of the schedule that stand for one action of the search."""
-        device, (kind, *details) = action
-        if kind == "run":
-            self._run(device, details[0])
-        elif kind == "crash":
-            self._crash(device, *details)
-        else:
-            message = details[0]
-            self._add_message_step(kind, device, 0, message)
-            if kind == "lose":
-                self._take(device, message)
-            else:
-                self._serial += 1
-                self._in_transit[device].append((message, self._serial))
+    def crashes(self, sends: int) -> bool:
+        """Return whether a device crashes now, after `sends` messages of its present step."""
+        raise NotImplementedError
 
-    def _run(self, device: int, responses: Sequence[int], built: bool = True) -> None:
-        for response in responses:
-            self._add_steps(device, response)
-            step = self._system.automata[device].step(self._states[device], response, self._shared)
-            self._states[device], self._shared = step.target, step.shared
-            if not self._send(device, step.outputs, built):
-                return
+    def draw(self, count: int) -> int:
+        """Return an integer from 0 to `count` - 1, for a random draw of the program."""
+        raise NotImplementedError
 
-    def _add_steps(self, device: int, response: int) -> None:
-        code, task = divmod(response, TASKS)
-        for message in self._system.message_table.received(code):
-            self._add_message_step("message", device, task, message)
-            self._take(device, message)
-        if SEVERAL < code <= DRAWN:
-            last = self.steps[-1]
-            self.steps[-1] = last._replace(draws=(*last.draws, DRAWN - code))
-        elif code < 0:
-            self._add(Step({GO: "go", ALARM: "alarm"}.get(code, "nothing"), device, task))
+    def choose_in_round(self, count: int) -> int:
+        """Return the result of a draw, or a place in an inbox: in rounds the two look alike."""
+        self.steps.append(START)
+        return self._recorded_draw(count)
 
-    def _add(self, step: Step) -> None:
-        self.steps.append(step)
-        self._sends = 0
+    def below(self, count: int) -> int:
+        """Take the next decision of the run, and record it."""
+        if self.in_rounds:
+            return self._work.pop() if self._work else self.choose_in_round(count)
+        deciding = self.emulator.decision_kind if self.emulator is not None else ""
+        if deciding == "move":
+            if self.is_over():
+                raise EndOfSchedule
+            menu = self.emulator.enabled
+            chosen, self._sends = self.move(menu, count), 0
+            if chosen < len(menu):
+                self.steps.append(self._step_of(menu[chosen]))
+            return chosen
+        if deciding == "crash":
+            crashes = self.crashes(self._sends)
+            if crashes:
+                self.steps[-1] = self.steps[-1]._replace(sends=self._sends, crashes=True)
+            self._sends += 1
+            return int(crashes)
+        return self._recorded_draw(count)
 
-    def _add_message_step(self, kind: str, device: int, task: int, message: int) -> None:
-        senders, waiting = self._system.message_table.senders, self._in_transit[device]
-        serial = next(number for other, number in waiting if other == message)
-        sender = senders[message]
-        before = sum(senders[other] == sender and number < serial for other, number in waiting)
-        self._add(Step(kind, device, task, sender, before))
+    def _recorded_draw(self, count: int) -> int:
+        drawn = self.draw(min(count, self.bounds.most))
+        self.steps[-1] = self.steps[-1]._replace(draws=(*self.steps[-1].draws, drawn))
+        return representative(drawn, count, self.bounds.most)
 
-    def _take(self, device: int, message: int) -> None:
-        waiting = self._in_transit[device]
-        waiting.pop([number for number, _ in waiting].index(message))
+    def limit_work(self) -> None:
+        """Give workers in rounds as much work as the bounds say, as an untimed run does itself."""
+        draw: Callable[[int], int] = self.emulator.draw
+        worked: Counter[int] = Counter()
 
-    def _send(self, device: int, outputs: Sequence[Output], built: bool = True) -> bool:
-        """Number the messages that a device sends; return False if it crashes before one."""
-        may_crash = self._crashes_left and built and self._system.options.where.may_crash(device)
-        for output in outputs:
-            if output.kind not in ("send", "undeliverable"):
-                continue
-            if may_crash:
-                if self._crash_after == 0 and output.kind == "send":
-                    self.steps[-1] = self.steps[-1]._replace(sends=self._sends)
-                    return False
-                self._sends += 1
-            self._serial += 1
-            if output.kind == "send":
-                if self._crash_after is not None:
-                    self._crash_after -= 1
-                destination = self._system.message_table.destinations[output.subject]
-                self._in_transit[destination].append((output.subject, self._serial))
-        return True
+        def limited(count: int) -> int:
+            if count == OF_WORK:  # it remains a decision of the run, so that a recording has it
+                task = self.emulator.scheduler.task()
+                index = task.owner.index if task is not None else -1
+                self._work = [self.bounds.work_drawn(worked[index], self.choose_in_round)]
+                worked[index] += self._work[0]
+            return draw(count)
 
-    def _crash(self, device: int, responses: tuple[int, ...], sends: int) -> None:
-        if responses:
-            self._crash_after = sends
-            self._run(device, responses)
-            self._crash_after = None
-        else:
-            self._add(Step("crash", device))
-        self._crashes_left -= 1
-        self._states[device] = CRASHED
+        self.emulator.draw = limited
+
+    def _step_of(self, action: EnabledAction) -> Step:
+        """Return the step that describes a possible action of the run."""
+        kind, device, task, serial = action
+        if serial is None:
+            return Step(kind, device, task)
+        inbox = self.emulator.ports[device].inbox
+        sender, name = next((one[2], one[4].__name__) for one in inbox if one[1] == serial)
+        earlier = [one[4].__name__ for one in inbox if one[2] == sender and one[1] < serial]
+        return Step(kind, device, task, Position(sender, len(earlier), name, earlier.count(name)))
+
+    def action_of(self, step: Step) -> EnabledAction:
+        """Return the action that a step describes; without a subject if its message is missing."""
+        serial = None
+        if step.message is not None and step.device in self.emulator.ports:
+            sender, before, name, alike = step.message
+            inbox = self.emulator.ports[step.device].inbox
+            found = [one[1] for one in inbox if one[2] == sender and name in ("", one[4].__name__)]
+            serial = next(iter(sorted(found)[alike if name else before :]), None)
+        return EnabledAction(step.kind, step.device, step.task, serial)
 
 
-def schedule_of(system: TransitionSystem, initial: State, actions: Sequence[Action]) -> Steps:
-    """Return the schedule for a run that follows a path of the search."""
-    translator = _PathTranslator(system)
-    for device, responses in enumerate(system.constructions[initial]):
-        translator.build(device, responses)
-    for action in actions:
-        translator.act(action)
-    return tuple(translator.steps)
+class Replayer(Policy):
+    """Policy that repeats the steps of a schedule, with or without rounds.
 
-
-# -- runs
-
-
-class RunChecks(NamedTuple):
-    """What to check during a run: names of properties, and conditions over the devices."""
-
-    checks: tuple[str, ...] = ()
-    conditions: tuple[Condition, ...] = ()
-
-
-@dataclass
-class RunResult:
-    """The result of a run that followed a schedule or a random policy.
-
-    `steps` are the schedule that happened, `events` the number of messages sent or received.
-    `ended`: the devices came to an end, or wait for ever.
-    `mismatch` says where the program departed from the schedule. `lines` and `decisions` are there
-    only if the run was recorded.
+    A step that is not possible is left out, or ends the run when `strict`. Draws that the schedule
+    does not have take their first alternative.
     """
 
-    violations: list[Violation]
-    steps: Steps
-    events: int
-    lines: list[Line] = field(default_factory=list)
-    decisions: tuple[Decision, ...] = ()
-    mismatch: str = ""
-    rounds: int = 0
-    ended: bool = False
+    def __init__(self, config: RunConfig, steps: Sequence[Step], strict: bool = False) -> None:
+        super().__init__(config)
+        self._strict = strict
+        self._left = deque(steps)
+        self._next_step()
 
-    def violation(self, name: str = "") -> Violation | None:
-        """Return the violation of the named property, or the first violation, or None."""
-        return next((one for one in self.violations if name in ("", one.property)), None)
+    def _next_step(self) -> Step:
+        self._step = self._left.popleft()
+        self._draws = iter(self._step.draws)
+        return self._step
 
-    def counterexample(self, config: RunConfig, violation: Violation) -> Counterexample:
-        """Return this run as a counterexample for a violation."""
-        example = Counterexample(violation, self.steps, config, self.lines, self.events)
-        example.decisions, example.rounds = self.decisions, self.rounds
-        return example
+    def _skip(self, step: Step) -> None:
+        if self._strict:
+            raise EndOfSchedule(f"its step {len(self.steps)}, {step_text(step)!r}, is not possible")
+
+    def move(self, menu: Sequence[EnabledAction], count: int) -> int:
+        """Return the index in `menu` of the next step of the schedule that is possible."""
+        while self._left:
+            action = self.action_of(self._next_step())
+            if action in menu:
+                return menu.index(action)
+            self._skip(self._step)
+        self._step, self._draws = START, iter(())
+        return self.at_end(menu)
+
+    def at_end(self, menu: Sequence[EnabledAction]) -> int:
+        """End the run after the last step; subclasses choose further actions here."""
+        raise EndOfSchedule
+
+    def choose_in_round(self, count: int) -> int:
+        """Return the draw of the next step, or the place of its message in the inbox."""
+        while self._left and (step := self._next_step()).kind != "draw":
+            serial = self.action_of(step).subject if self.emulator is not None else None
+            inbox = [] if serial is None else self.emulator.ports[step.device].inbox
+            if step.kind == "message" and len(inbox) == count:
+                self.steps.append(step)
+                return [one[1] for one in inbox].index(serial)
+            self._skip(step)
+        return super().choose_in_round(count)
+
+    def crashes(self, sends: int) -> bool:
+        """Return whether the present step says that the device crashes after `sends` messages."""
+        return self._step.crashes and sends == self._step.sends
+
+    def draw(self, count: int) -> int:
+        """Return the next draw of the present step, or 0."""
+        return min(next(self._draws, 0), count - 1)
 
 
 _NOT_OF_CODE = frozenset({"end", "crash", "restart", "fail", "lose", "duplicate", "corrupt"})
 """Kinds of events that are not caused by a line of the student's code."""
 
 
-class EventRecorder(Observer):
-    """Observer that records every event with the line of the student's code that caused it.
+class ScheduledRun(Observer):
+    """One run under a policy, and the observer of its events and violations.
 
-    What `liars` send is marked: it may be another message than their program says.
+    It lasts for `length` moves or rounds; without a length, to the first violation. Properties of
+    the end of a run are judged where nothing can happen any more, or after that length. `events`
+    counts the messages sent or received. `ended`: the devices came to an end, or wait for ever.
+    `mismatch` says where the program departed from the schedule. Only a run with `record` can be a
+    counterexample. `program` keeps the loaded code for the next run.
     """
 
-    def __init__(self, liars: Collection[int] = ()) -> None:
-        self.events: list[RawEvent] = []
-        self.places: list[SourceLocation | None] = []
-        self._liars = liars
+    def __init__(
+        self,
+        config: RunConfig,
+        checks: RunChecks,
+        policy: Policy,
+        length: int | None = None,
+        record: bool = False,
+        program: Program | None = None,
+    ) -> None:
+        self.config, self.checks, self._policy, self._record = config, checks, policy, record
+        self.events, self._rounds = 0, 0
+        self.mismatch, self.ended = "", False
+        self._trace: list[tuple[RawEvent, SourceLocation | None]] = []
+        self._triggered: dict[str, Violation] = {}
+        source = BoundedDecisions(policy.below, policy.bounds.most)
+        self._decisions = Recording(source)
+        with (
+            without_output(),
+            prepared(
+                replace(_of_length(config, length), checks=checks.checks),
+                quiet=True,
+                observers=[self],
+                properties=[NoFailure()],
+                choices=lambda seed: self._decisions if record else source,
+                program=program,
+            ) as run,
+        ):
+            emulator = policy.emulator = run.emulator
+            no_failure, *others = (one.judge for one in emulator.properties)
+            self._judges = [*others, no_failure]
+            if policy.in_rounds:
+                policy.limit_work()
+            else:
+                policy.emulator.on_quiescent = self._check_conditions
+            if length is None:
+                policy.is_over = self._found
+            try:
+                run.go_as_part()
+                self.ended = not emulator.stopped_by
+                if policy.in_rounds and emulator.stopped_by in ("", "rounds"):
+                    self._check_conditions({one._id: one for one in emulator.devices})
+            except EndOfSchedule as end:
+                self.mismatch = str(end)
+        is_cut = length is None and emulator.stopped_by  # by a limit: no end that could be judged
+        self.violations = [] if is_cut else self._found()
+        self.schedule = Schedule(policy.steps, max(1, self._rounds) if policy.in_rounds else 0)
 
     def on_event(self, event: RawEvent) -> None:
-        """Record an event."""
-        self.events.append(event)
-        of_code = event[2] is not None and event[0] not in _NOT_OF_CODE
-        self.places.append(location_of_method(sys._getframe(1)) if of_code else None)
+        """Count an event, and record it with the line of the student's code that caused it."""
+        self.events += event[0] in MESSAGE_KINDS
+        if self._record:
+            of_code = event[2] is not None and event[0] not in _NOT_OF_CODE
+            self._trace.append((event, location_of_method(sys._getframe(1)) if of_code else None))
 
-    def lines(self) -> list[Line]:
-        """Return the events as lines of a counterexample."""
-        found: list[Line] = []
-        number = 0
-        for event, place in zip(self.events, self.places, strict=True):
+    def on_round(self, event: RawEvent) -> None:
+        """Check the conditions when a round begins; count the rounds up to the first violation."""
+        self._check_conditions({one._id: one for one in self._policy.emulator.devices})
+        self._rounds += not self._found()
+        if self._policy.is_over():
+            raise EndOfSchedule
+
+    def _check_conditions(self, devices: Devices) -> None:
+        for one in self.checks.conditions:
+            if one.name not in self._triggered and one.is_triggered(devices):
+                self._triggered[one.name] = one.violation(devices)
+
+    def _found(self) -> list[Violation]:
+        found = [one.violation for one in self._judges if one.violation is not None]
+        return [*found, *self._triggered.values()]
+
+    def violation(self, name: str) -> Violation | None:
+        """Return the violation of the named property, or None."""
+        return next((one for one in self.violations if one.property == name), None)
+
+    def counterexample(self, violation: Violation) -> Counterexample:
+        """Return this run as a counterexample; what byzantine devices send is marked in it."""
+        liars = byzantine_devices(self.config.network, self.config.devices)
+        found, number = [], 0
+        for event, place in self._trace:
             if event[0] == "round":
                 number = event[3]
             elif event[0] not in ("end", "fail"):
                 text = describe_event(event)
-                if event[0] == "send" and event[2] in self._liars:
+                if event[0] == "send" and event[2] in liars:
                     text = text.replace(" sends ", " (byzantine) sends ", 1)
                 found.append(Line(text, place, number))
-        return found
+        decisions = tuple(self._decisions.taken)
+        return Counterexample(violation, self.schedule, self.config, found, self.events, decisions)
 
 
-class _MessageCounter(Observer):
-    """Observer that counts the messages sent and received in a run."""
-
-    def __init__(self) -> None:
-        self.count = 0
-
-    def on_event(self, event: RawEvent) -> None:
-        """Count an event."""
-        self.count += event[0] in MESSAGE_KINDS
+def _of_length(config: RunConfig, length: int | None) -> RunConfig:
+    """Return the configuration of a run with a number of moves, or of rounds."""
+    if config.type == "sync":
+        return replace(config, plan=None, max_rounds=length or ROUNDS, seed=config.seed or 0)
+    plan = (config.plan or ScheduleOptions())._replace(moves=length)
+    return replace(config, plan=plan, type="stepping", synchronous=False, seed=config.seed or 0)
 
 
-def run_schedule(
-    config: RunConfig,
-    policy: SchedulePolicy,
-    checks: RunChecks,
-    *,
-    moves: int | None = None,
-    record: bool = False,
-    program: Program | None = None,
-) -> RunResult:
-    """Run a program asynchronously; `policy` chooses each next action, `checks` are evaluated.
-
-    The run stops after `moves` steps; without a number, at the first violation. Properties of the
-    end of a run are judged where nothing can happen any more, or after `moves`. With `record` the
-    result has the events and decisions. `program` keeps the loaded code for the next run.
-    """
-    plan = (config.plan or ScheduleOptions())._replace(moves=moves)
-    config = replace(config, plan=plan, type="stepping", synchronous=False, seed=config.seed or 0)
-    liars = byzantine_devices(config.network, config.devices)
-    counter, events, no_failure = _MessageCounter(), EventRecorder(liars), NoFailure()
-    conditions, steps = ConditionChecker(checks.conditions), ScheduleRecorder(policy)
-    decisions = Recording(steps)
-    mismatch, ended = "", False
-    with (
-        without_output(),
-        prepared(
-            replace(config, checks=checks.checks),
-            quiet=True,
-            observers=[counter, events] if record else [counter],
-            properties=[no_failure],
-            choices=lambda seed: decisions if record else steps,
-            program=program,
-        ) as run,
-    ):
-        emulator = run.emulator
-        assert isinstance(emulator, UntimedEmulator)
-        judges = [*(one.judge for one in emulator.properties[1:]), no_failure]
-
-        def violations() -> list[Violation]:
-            found = [one.violation for one in judges if one.violation is not None]
-            return [*found, *conditions.violations.values()]
-
-        steps.emulator, emulator.on_quiescent = emulator, conditions.check
-        if moves is None:
-            steps.enough = lambda: bool(violations())
-        try:
-            run.go_as_part()
-            ended = not emulator.stopped_by
-        except EndOfSchedule:
-            pass
-        except ScheduleMismatch as error:
-            mismatch = str(error)
-    cut = moves is None and emulator.stopped_by  # stopped by a limit: no end that could be judged
-    return RunResult(
-        [] if cut else violations(),
-        tuple(steps.steps),
-        counter.count,
-        events.lines(),
-        tuple(decisions.taken),
-        mismatch,
-        ended=ended,
-    )
+def replay_schedule(config: RunConfig, checks: RunChecks, schedule: Schedule) -> ScheduledRun:
+    """Run a program with exactly this schedule, and record the events."""
+    replayer = Replayer(config, schedule.steps, strict=True)
+    return ScheduledRun(config, checks, replayer, schedule.length, record=True)
 
 
-def replay_schedule(
-    config: RunConfig, schedule: Steps | RoundSchedule, checks: RunChecks
-) -> RunResult:
-    """Run a program with the schedule that a search found, and record the events."""
-    bounds = (config.plan or ScheduleOptions()).bounds
-    if isinstance(schedule, RoundSchedule):
-        rounds = RoundReplayer(schedule.choices, bounds)
-        result, done = run_rounds(config, rounds, checks, schedule.rounds), rounds.done
-    else:
-        steps, moves = ScheduleReplayer(schedule, bounds, strict=True), len(schedule) - 1
-        result, done = run_schedule(config, steps, checks, moves=moves, record=True), steps.done
-    if not result.mismatch and not done:
-        result.mismatch = "the run ends before the schedule does"
-    return result
-
-
-def save_recording(example: Counterexample, config: RunConfig, path: Path) -> None:
+def save_recording(example: Counterexample, checks: Iterable[str], path: Path) -> None:
     """Write a counterexample as a recording that ``--replay`` and the window can open.
 
     Where that is not possible, it has no recording, and `unsaved` says why.
     """
-    if config.type == "sync":
-        config = _round_config(config, example.rounds)
-    else:
-        plan = (config.plan or ScheduleOptions())._replace(moves=example.moves)
-        seed = config.seed or 0
-        config = replace(config, plan=plan, type="stepping", synchronous=False, seed=seed)
+    config = replace(_of_length(example.config, example.followed.length), checks=tuple(checks))
     example.config, example.recording = replace(config, decisions=example.decisions), path
     try:
         with without_output(), prepared(example.config, quiet=True, record=path) as run:
             run.save()
     except UsageError as error:
         example.recording, example.unsaved = None, f"{path}: {error}"
-
-
-# -- runs in rounds
-
-
-class _RoundObserver(Observer):
-    """Observer that checks conditions at the start of each round, when all devices wait.
-
-    `rounds` counts the rounds up to the first violation.
-    """
-
-    def __init__(self, conditions: ConditionChecker) -> None:
-        self._conditions = conditions
-        self.emulator: Simulation | None = None
-        self.rounds = 0
-        self.found: list[Violation] = []
-
-    def on_round(self, event: RawEvent) -> None:
-        """Check the conditions, unless something is violated already."""
-        if not self.found:
-            self.check()
-            self.found = self.violations()
-            self.rounds += not self.found
-
-    def check(self) -> None:
-        """Check the conditions on all devices that were constructed without an error."""
-        assert self.emulator is not None
-        self._conditions.check({device._id: device for device in self.emulator.devices})
-
-    def violations(self) -> list[Violation]:
-        """Return the violations so far; a failure of a device comes after those of properties."""
-        assert self.emulator is not None
-        no_failure, *others = (one.judge.violation for one in self.emulator.properties)
-        found = [one for one in (*others, no_failure) if one is not None]
-        return [*found, *self._conditions.violations.values()]
-
-
-def _round_config(config: RunConfig, rounds: int) -> RunConfig:
-    """Return the configuration of an ordinary synchronous run with a number of rounds."""
-    return replace(config, plan=None, max_rounds=rounds, seed=config.seed or 0)
-
-
-def run_rounds(
-    config: RunConfig,
-    decisions: RoundReplayer,
-    checks: RunChecks,
-    rounds: int,
-    program: Program | None = None,
-    to_the_end: bool = True,
-) -> RunResult:
-    """Run a synchronous program for some rounds with given decisions, and record the events.
-
-    Properties of the end of a run are judged where no device goes on, and otherwise only with
-    `to_the_end`.
-    """
-    recording = Recording(decisions)
-    events = EventRecorder(byzantine_devices(config.network, config.devices))
-    conditions = ConditionChecker(checks.conditions)
-    observer = _RoundObserver(conditions)
-    with (
-        without_output(),
-        prepared(
-            replace(_round_config(config, rounds), checks=checks.checks),
-            quiet=True,
-            observers=[events, observer],
-            properties=[NoFailure()],
-            choices=lambda seed: recording,
-            program=program,
-        ) as run,
-    ):
-        emulator = observer.emulator = run.emulator
-        decisions.attach(emulator)
-        try:
-            run.go_as_part()
-        except ScheduleMismatch as error:
-            return RunResult([], (), 0, events.lines(), mismatch=str(error))
-        if emulator.all_terminated or emulator.deadlocked:
-            observer.check()
-    return RunResult(
-        observer.violations() if to_the_end or not emulator.stopped_by else observer.found,
-        (),
-        sum(event[0] in MESSAGE_KINDS for event in events.events),
-        events.lines(),
-        tuple(recording.taken),
-        rounds=observer.rounds,
-        ended=not emulator.stopped_by,
-    )
-
-
-class RoundReplayer:
-    """Random source of a synchronous run: returns the recorded choices, and after them always 0.
-
-    Raises `ScheduleMismatch` where a choice is not possible.
-    """
-
-    def __init__(self, choices: Sequence[RoundChoice], bounds: Bounds) -> None:
-        self._choices = list(choices)[::-1]
-        self._bounds = bounds
-        self._worked: dict[int, int] = {}
-        self._work: int | None = None
-        self.emulator: Simulation | None = None
-
-    @property
-    def done(self) -> bool:
-        """Whether all recorded choices were used."""
-        return not self._choices
-
-    def attach(self, emulator: Simulation) -> None:
-        """Take control of the random draws of a simulation, and limit the work of its devices."""
-        self.emulator = emulator
-        draw = emulator.draw
-
-        def drawn(count: int) -> int:
-            return draw(count) if count != OF_WORK else self._draw_work(draw)
-
-        emulator.draw = drawn  # type: ignore[method-assign]
-
-    def _draw_work(self, draw: Callable[[int], int]) -> int:
-        """Draw whether a device gets more work: 1 or 0; none above the limit of the search."""
-        assert self.emulator is not None
-        task = self.emulator.scheduler.task()
-        index = task.owner.index if task is not None else -1
-        had, most = self._worked.get(index, 0), self._bounds.work
-        exhausted = most is not None and had >= most
-        self._work = 0 if exhausted else 1 if self._bounds.eager else None
-        drawn = draw(OF_WORK)
-        if not exhausted:
-            self._worked[index] = had + drawn
-        return drawn
-
-    def below(self, count: int) -> int:
-        """Return an integer below `count`: the next recorded choice, or 0."""
-        if self._work is not None:
-            work, self._work = self._work, None
-            return work
-        if self._choices and self._choices[-1].kind == "message":
-            return self._place_in_inbox(self._choices.pop(), count)
-        return representative(self._next_draw(), count, self._bounds.most)
-
-    def _place_in_inbox(self, choice: RoundChoice, count: int) -> int:
-        assert self.emulator is not None
-        inbox = [envelope[1] for envelope in self.emulator.ports[choice.device].inbox]
-        if choice.value not in inbox or count != len(inbox):
-            raise ScheduleMismatch(f"the run has other messages where the schedule has {choice}")
-        return inbox.index(choice.value)
-
-    def _next_draw(self) -> int:
-        if not self._choices:
-            return 0
-        choice = self._choices.pop()
-        if choice.kind != "draw":
-            raise ScheduleMismatch(f"the run draws where the schedule has {choice}")
-        return choice.value
-
-    def random(self) -> float:
-        """Return one of a few numbers between 0.0 and 1.0."""
-        return self._next_draw() / self._bounds.most
-
-    def bits(self, count: int) -> int:
-        """Return random bits."""
-        return representative(self._next_draw(), 1 << count, self._bounds.most)
-
-    def between(self, low: int, high: int) -> Callable[[], int]:
-        """Return a function that draws a duration: always the shortest."""
-        return lambda: low

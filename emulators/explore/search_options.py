@@ -6,19 +6,14 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
 from types import ModuleType
-from typing import Any
+from typing import Any, NamedTuple
 
 from emulators.check.deadlock_and_termination import Deadlock, Termination
 from emulators.check.property import Property
-from emulators.course.property_registry import (
-    PropertyFactory,
-    choose_properties,
-    make_properties,
-)
+from emulators.course.property_registry import PropertyFactory, choose_properties, make_properties
 from emulators.errors import UsageError
-from emulators.explore.device_transitions import Faults
+from emulators.explore.fault_model import Faults
 from emulators.explore.property_monitors import Condition, Predicate, is_condition
-from emulators.explore.schedule_replay import RunChecks
 from emulators.runs.run import RunConfig
 from emulators.simulation.untimed import Bounds
 
@@ -39,6 +34,13 @@ MOST_SYMMETRIC = 5
 """All their orders are tried for every new state."""
 TIMED = frozenset({"everyone_enters"})
 """Properties that measure time, which a search does not have."""
+
+
+class RunChecks(NamedTuple):
+    """What to check during a run: names of properties, and conditions over the devices."""
+
+    checks: tuple[str, ...] = ()
+    conditions: tuple[Condition, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -86,6 +88,8 @@ class SearchOptions:
         if self.config.type not in ("sync", "async"):
             kind = self.config.type
             raise UsageError(f"--type {kind}: a search explores sync and async networks")
+        if self.graph_checks and self.strategy not in ("auto", "bfs"):
+            raise UsageError(f"--check {self.graph_checks[0]} needs all states: --strategy bfs")
         if self.in_rounds and LIVELOCK in self.checks:
             raise UsageError(f"--check {LIVELOCK} is for async networks")
         if self.in_rounds and (self.faults or self.timeouts):
@@ -97,8 +101,8 @@ class SearchOptions:
     def _refuse_guides(self) -> None:
         if self.strategy not in ("auto", "bfs"):
             raise UsageError(f"--prune and --stage need --strategy bfs, not {self.strategy}")
-        if any(name in GRAPH_CHECKS for name in self.checks):
-            lasting = next(name for name in self.checks if name in GRAPH_CHECKS)
+        if self.graph_checks:
+            lasting = self.graph_checks[0]
             raise UsageError(f"--check {lasting} needs all states: without --prune and --stage")
 
     def _refuse_symmetric(self) -> None:
@@ -107,7 +111,7 @@ class SearchOptions:
             raise UsageError(f"--symmetric takes 2 to {most} different devices, as in 1,2,3")
         if not all(0 <= one <= last for one in self.symmetric):
             raise UsageError(f"--symmetric: there are devices 0 to {last}")
-        lasting = any(name in GRAPH_CHECKS for name in self.checks)
+        lasting = self.graph_checks
         if self.in_rounds or self.strategy not in ("auto", "bfs") or self.jobs > 1 or lasting:
             raise UsageError(
                 "--symmetric is for breadth-first searches of async networks in one process, "
@@ -124,7 +128,7 @@ class SearchOptions:
     def _refuse_jobs(self) -> None:
         if self.in_rounds or self.strategy not in ("auto", "bfs"):
             raise UsageError(f"--jobs {self.jobs}: only breadth-first searches of async networks")
-        if any(name in GRAPH_CHECKS for name in self.checks) or self.prunes or self.stages:
+        if self.graph_checks or self.prunes or self.stages:
             raise UsageError(
                 f"--jobs {self.jobs}: not with --check {CAN_FINISH}, --prune or --stage"
             )
@@ -135,12 +139,16 @@ class SearchOptions:
         return self.config.type == "sync"
 
     @property
+    def graph_checks(self) -> list[str]:
+        """Names of the chosen properties that need the graph of all states."""
+        return [name for name in self.checks if name in GRAPH_CHECKS]
+
+    @property
     def names(self) -> list[str]:
         """Names of all properties to check; raises `UsageError` for an unknown one."""
         names = [offer.kind.name for offer, _ in self._offers()]
-        lasting = [name for name in self.checks if name in GRAPH_CHECKS]
         conditions = [one.name for one in self.conditions()]
-        return [*(name for name in names if name not in TIMED), *lasting, *conditions]
+        return [*(name for name in names if name not in TIMED), *self.graph_checks, *conditions]
 
     @property
     def names_at_end(self) -> list[str]:

@@ -15,33 +15,15 @@ import random
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
-from typing import Protocol
 
-from emulators.explore.device_transitions import OutOfTime, State
-from emulators.explore.global_states import Action, TransitionSystem
+from emulators.explore.liveness import Judge
+from emulators.explore.search_options import CAN_FINISH, SearchOptions
 from emulators.explore.symmetry import SymmetryReduction
+from emulators.explore.transition import SearchStopped, State
 from emulators.explore.transition_cache import MASK, pack
 
-Judge = Callable[[State, bool], str]
-"""Returns the name of the property that a state violates, or nothing; receives whether it is
-quiescent.
-"""
-
-
-class Progress(Protocol):
-    """Type of the function that is called now and then with the progress of a search."""
-
-    def __call__(self, states: int, depth: int, frontier: int) -> None:
-        """Display the number of states, the depth and the size of the frontier."""
-
-
-@dataclass
-class Limits:
-    """Limits of a search: length of a path, number of states, and seconds."""
-
-    depth: int | None = None
-    states: int | None = None
-    seconds: float | None = None
+Progress = Callable[[int, int, int], object]
+"""Receives now and then the number of states, the depth and the size of the frontier."""
 
 
 @dataclass
@@ -73,17 +55,13 @@ states there may be ten times as many.
 """
 
 
-class SearchStopped(Exception):
-    """Raised when a search reaches one of its limits; the text says which."""
-
-
 class Search:
     """Base class of all search strategies: checks limits and collects the result."""
 
-    def __init__(
-        self, system: TransitionSystem, judge: Judge, limits: Limits, progress: Progress
-    ) -> None:
-        self.system, self.judge, self.limits = system, judge, limits
+    symmetry: SymmetryReduction | None = None
+
+    def __init__(self, judge: Judge, options: SearchOptions, progress: Progress) -> None:
+        self.system, self.judge, self.options = judge.system, judge, options
         self.result = SearchResult()
         self._progress = progress
         self._began = time.monotonic()
@@ -93,19 +71,19 @@ class Search:
 
     def run(self) -> SearchResult:
         """Run the search to its end, the first violation or a limit, and return the result."""
-        if self.limits.seconds is not None:
+        if self.options.seconds is not None:
             for one in self.system.local_states:
-                one.deadline = self._began + self.limits.seconds
+                one.deadline = self._began + self.options.seconds
         try:
             self.search()
-        except OutOfTime:
-            self.result.ended = "time"
         except SearchStopped as stopped:
             self.result.ended = str(stopped)
         except KeyboardInterrupt:
             self.result.ended = "interrupted"
         except MemoryError:
             self.result.ended = "memory"
+        for one in self.system.local_states:  # a counterexample is shortened afterwards
+            one.deadline = float("inf")
         return self.result
 
     def search(self) -> None:
@@ -120,7 +98,7 @@ class Search:
     def _states_of_next_check(self, states: int) -> int:
         """Return the number of states at which `check_limits` has to look at the limits again."""
         later = states + _STATES_BETWEEN
-        return min(later, max(states + 1, self.limits.states or later))
+        return min(later, max(states + 1, self.options.states or later))
 
     def check_limits(self, steps: int, frontier: int, at_once: bool = False) -> None:
         """Raise `SearchStopped` if a limit is reached; look only now and then, or `at_once`."""
@@ -130,7 +108,7 @@ class Search:
             return
         self._next_states = self._states_of_next_check(steps)
         self._next_time = time.monotonic() + _SECONDS_BETWEEN
-        limits, states = self.limits, self.result.states
+        limits, states = self.options, self.result.states
         self._progress(states, self.result.depth, frontier)
         if limits.seconds is not None and time.monotonic() - self._began > limits.seconds:
             raise SearchStopped("time")
@@ -156,27 +134,14 @@ def memory_is_short() -> bool:
 class BreadthFirst(Search):
     """Breadth-first search, on states as integers.
 
-    With the name of a property in `inevitable`, a state from which no complete one can be reached
-    violates it; this is checked when all states are known. With a `symmetry`, one state is visited
-    for all that are equal to it.
+    With symmetric devices, one state is visited for all that differ only in their order.
     """
-
-    def __init__(
-        self,
-        system: TransitionSystem,
-        judge: Judge,
-        limits: Limits,
-        progress: Progress,
-        inevitable: str = "",
-        symmetry: SymmetryReduction | None = None,
-    ) -> None:
-        super().__init__(system, judge, limits, progress)
-        self.inevitable, self.symmetry = inevitable, symmetry
-        self.codec, self.table = system.codec, system.table
-        self.parents: dict[int, int] = {}
 
     def search(self) -> None:
         """Visit all states, those at one distance before those at the next."""
+        if self.options.symmetric and self.system.program.abstraction.symmetric:
+            self.symmetry = SymmetryReduction(self.system, self.options.symmetric)
+        self.parents: dict[int, int] = {}
         frontier: list[int] = []
         for state in self.system.initial():
             number = pack(state)
@@ -186,17 +151,17 @@ class BreadthFirst(Search):
                 return self._keep_path(number)
         frontier = self._without_pruned(frontier)
         while frontier:
-            if self.limits.depth is not None and self.result.depth >= self.limits.depth:
+            if self.options.depth is not None and self.result.depth >= self.options.depth:
                 raise SearchStopped("depth")
             found, frontier = self._next_level(frontier)
             if found is not None:
                 return self._keep_path(found)
             self.result.depth += bool(frontier)
             frontier = self._without_pruned(frontier)
-        if self.inevitable:
-            stuck = self._first_without_completion()
+        if CAN_FINISH in self.options.checks:
+            stuck = self.judge.first_incompletable(self.parents)
             if stuck is not None:
-                self.result.violated = self.inevitable
+                self.result.violated = CAN_FINISH
                 self._keep_path(stuck)
         return None
 
@@ -204,7 +169,7 @@ class BreadthFirst(Search):
         """Remove the states from which the search does not continue: pruned, or behind in
         stages.
         """
-        shift, monitors = self.table.monitor_shift, self.system.monitors
+        shift, monitors = self.system.table.monitor_shift, self.system.monitors
         if monitors.pruned:
             frontier = [one for one in frontier if one >> shift & MASK not in monitors.pruned]
         if not any(monitors.stages):
@@ -218,13 +183,13 @@ class BreadthFirst(Search):
 
     def _next_level(self, frontier: list[int]) -> tuple[int | None, list[int]]:
         """Return the first state with a violation or None, and the states of the next level."""
-        parents, result, table = self.parents, self.result, self.table
-        shift, violating = table.monitor_shift, self.codec.violating
+        parents, result, table = self.parents, self.result, self.system.table
+        shift, violating = table.monitor_shift, self.system.monitors.violations
         representative = self.symmetry and self.symmetry.representative
         following: list[int] = []
         for state in frontier:
             successors = table.successors(state)
-            if table.quiescent and self.violates(self.codec.unpack(state), True):
+            if table.quiescent and self.violates(self.system.unpack(state), True):
                 return state, following
             result.transitions += len(successors)
             for new in successors:
@@ -234,37 +199,18 @@ class BreadthFirst(Search):
                     parents[new] = state
                     following.append(new)
                     if violating and new >> shift & MASK in violating:
-                        self.violates(self.codec.unpack(new), False)
+                        self.violates(self.system.unpack(new), False)
                         return new, following
             result.states = len(parents)
             self.check_limits(result.states, len(following))
         return None, following
-
-    def _first_without_completion(self) -> int | None:
-        """Return the first state from which the devices can never complete their work, or None.
-
-        All states have to be known. The transitions are followed backwards from the complete ones.
-        """
-        before: dict[int, list[int]] = {state: [] for state in self.parents}
-        todo = []
-        for state in self.parents:
-            for after in self.table.successors(state):
-                before[after].append(state)
-            if self.system.is_complete(self.codec.unpack(state)):
-                todo.append(state)
-        good = set(todo)
-        while todo:
-            fresh = [state for state in before[todo.pop()] if state not in good]
-            good.update(fresh)
-            todo += fresh
-        return next((state for state in self.parents if state not in good), None)
 
     def _keep_path(self, number: int) -> None:
         """Write the path to a state into the result of the search."""
         self.result.states = len(self.parents)
         path: list[State] = []
         while number >= 0:
-            path.append(self.codec.unpack(number))
+            path.append(self.system.unpack(number))
             number = self.parents[number]
         path.reverse()
         self.result.path = self.symmetry.real_path(path) if self.symmetry else path
@@ -286,7 +232,7 @@ class DepthFirst(Search):
 
     def _is_new(self, state: State, depth: int) -> bool:
         known = self.best.get(state)
-        new = known is None or (self.limits.depth is not None and depth < known)
+        new = known is None or (self.options.depth is not None and depth < known)
         if new:
             self.best[state] = depth
             self.result.states = len(self.best)
@@ -307,7 +253,7 @@ class DepthFirst(Search):
                 self.result.depth = max(self.result.depth, len(stack))
                 if self._push(stack, new):
                     return True
-                if self.limits.depth is not None and len(stack) > self.limits.depth:
+                if self.options.depth is not None and len(stack) > self.options.depth:
                     self.result.ended = "depth"
                     stack.pop()
                 self.check_limits(len(self.best), len(stack))
@@ -315,8 +261,9 @@ class DepthFirst(Search):
 
     def _push(self, stack: list[tuple[State, Iterator[State]]], state: State) -> bool:
         """Push a state on the stack of the search; return whether it violates a property."""
-        stack.append((state, iter(self.system.expand(state))))
-        if self.violates(state, self.system.quiescent):
+        successors, quiescent = self.system.expand(state)
+        stack.append((state, iter(successors)))
+        if self.violates(state, quiescent):
             self.result.path = [one for one, _ in stack]
             return True
         return False
@@ -330,21 +277,11 @@ _MOST_COUNTED = 2_000_000
 class RandomWalks(Search):
     """Random walks from the initial states; each transition is equally likely."""
 
-    def __init__(
-        self,
-        system: TransitionSystem,
-        judge: Judge,
-        limits: Limits,
-        progress: Progress,
-        seed: int = 0,
-    ) -> None:
-        super().__init__(system, judge, limits, progress)
-        self.random = random.Random(seed)
-        self._seen: set[State] = set()
-        self._steps = 0
-
     def search(self) -> None:
         """Repeat random walks until a property is violated or a limit is reached."""
+        self.random = random.Random(self.options.config.seed or 0)
+        self._seen: set[State] = set()
+        self._steps = 0
         initial = list(self.system.initial())
         while True:
             self.result.walks += 1
@@ -356,8 +293,8 @@ class RandomWalks(Search):
         """Follow one random path from a state; return whether it violates a property."""
         path = [state]
         while True:
-            successors = self.system.expand(state)
-            if self.violates(state, self.system.quiescent):
+            successors, quiescent = self.system.expand(state)
+            if self.violates(state, quiescent):
                 self.result.path = path
                 return True
             if len(self._seen) < _MOST_COUNTED:
@@ -366,7 +303,7 @@ class RandomWalks(Search):
             self.result.depth = max(self.result.depth, len(path) - 1)
             self._steps += 1
             self.check_limits(self._steps, self.result.walks)
-            if not successors or len(path) > (self.limits.depth or _LONGEST_WALK):
+            if not successors or len(path) > (self.options.depth or _LONGEST_WALK):
                 return False
             state = self.choose(state, successors, len(path))
             self.result.transitions += 1
@@ -398,8 +335,8 @@ class PriorityWalks(RandomWalks):
     def choose(self, state: State, successors: list[State], step: int) -> State:
         """Return the successor that the device with the highest priority causes."""
         by_device: dict[int, list[State]] = {}
-        for action, after in self.system.successors(state):
-            by_device.setdefault(action.device, []).append(after)
+        for one, after in self.system.edges(state):
+            by_device.setdefault(one.device, []).append(after)
         if step in self.drops:
             first = next(device for device in self.order if device in by_device)
             self.order.remove(first)
@@ -408,11 +345,3 @@ class PriorityWalks(RandomWalks):
         return self.random.choice(
             by_device[next(device for device in self.order if device in by_device)]
         )
-
-
-def actions_along(system: TransitionSystem, path: list[State]) -> list[Action]:
-    """Return the actions that lead from each state of a path to the next."""
-    return [
-        next(action for action, new in system.successors(path[place]) if new == after)
-        for place, after in enumerate(path[1:])
-    ]

@@ -8,214 +8,154 @@ reads as a few paragraphs.
 
 from __future__ import annotations
 
-import time
-from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass, replace
-from itertools import islice
-from typing import Generic, TypeVar
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from functools import lru_cache
+from itertools import islice, pairwise
+from typing import TypeVar
 
 from emulators.explore.answer import UNVIOLATED, VIOLATED, Answer, Counterexample
-from emulators.explore.device_transitions import State
-from emulators.explore.global_states import Action, TransitionSystem
-from emulators.explore.schedule_notation import ScheduleReplayer, Step, Steps, option_of
-from emulators.explore.schedule_replay import RunChecks, RunResult, run_schedule
+from emulators.explore.liveness import Judge
+from emulators.explore.schedule_notation import Schedule
+from emulators.explore.schedule_replay import Replayer, ScheduledRun, replay_schedule
+from emulators.explore.search_options import CAN_FINISH, RunChecks
+from emulators.explore.transition import FAULTS, State, Step, Transition
 from emulators.runs.run import RunConfig
-from emulators.simulation.untimed import (
-    Bounds,
-    EnabledAction,
-    ScheduleOptions,
-    UntimedEmulator,
-)
+from emulators.simulation.untimed import EnabledAction
 from emulators.stdlib.loader import Program
 
-Judge = Callable[[State, bool], str]
-Item = TypeVar("Item", bound=Action | Step)
+Item = TypeVar("Item", bound=Transition | Step)
+Trial = tuple[tuple[int, ...], Sequence[Item]]
+"""The size of a counterexample, and its items; the first one stands for the construction."""
+
+MOST_RUNS, _MOST_IN_ROUNDS = 600, 100
+"""Runs of the program for one minimization, without rounds and with them."""
+_MOST_FOLLOWED = 500_000
+"""Transitions that are followed in the tables for one minimization."""
 
 
-class _Minimizer(ABC, Generic[Item]):
-    """Searches for a shorter schedule that still violates the same property."""
+def minimize(
+    first: Trial[Item],
+    replay: Callable[[list[Item]], Trial[Item] | None],
+    changes: Iterable[Callable[[list[Item]], Iterator[list[Item]]]],
+    most: int,
+) -> list[Item]:
+    """Return the smallest counterexample that at most `most` trials find.
 
-    first = 0
-    """The place of the first step that may be left out or moved."""
-
-    @property
-    @abstractmethod
-    def best(self) -> Sequence[Item]:
-        """The shortest schedule so far."""
-
-    @abstractmethod
-    def attempt(self, items: Sequence[Item], shorter: bool = True) -> bool:
-        """Try a schedule, and keep it if it violates the same property and is not longer."""
-
-    @abstractmethod
-    def exhausted(self) -> bool:
-        """Return whether no more sequences may be tried."""
-
-    def drop_chunks(self, size: int) -> bool:
-        """Remove `size` steps in a row wherever the violation remains; return whether any were."""
-        before, start = len(self.best), self.first
-        while start < len(self.best) and not self.exhausted():
-            if not self.attempt([*self.best[:start], *self.best[start + size :]]):
-                start += size
-        return len(self.best) < before
-
-    def group_by_device(self) -> None:
-        """Group the steps of each device together, where the violation remains."""
-        for place in range(self.first + 1, len(self.best)):
-            steps = self.best
-            device, before = steps[place].device, range(place - 1, self.first - 1, -1)
-            last = next((i for i in before if steps[i].device == device), place)
-            if last < place - 1 and not self.exhausted():
-                moved = [steps[place], *steps[last + 1 : place]]
-                self.attempt([*steps[: last + 1], *moved, *steps[place + 1 :]], shorter=False)
+    Each of the `changes` proposes variants of a list that always holds the best one so far.
+    `replay` returns what really happens in a variant, or None if the violation does not.
+    """
+    size, best = first[0], list(first[1])
+    for variant in islice((one for change in changes for one in change(best)), most):
+        found = replay(variant)
+        if found is not None and found[0] <= size:
+            size, best[:] = found
+    return best
 
 
-# -- in the tables of a search
+def _with_fewer(best: list[Item]) -> Iterator[list[Item]]:
+    """Leave out the last items of each device, then ever smaller chunks, as long as that helps."""
+    before = len(best) + 1
+    while len(best) < before:
+        before = len(best)
+        for device in sorted({one.device for one in best[1:]}):
+            size = sum(one.device == device for one in best)
+            while size:
+                own = [place for place, one in enumerate(best) if one.device == device]
+                length, dropped = len(best), {*own[-size:]}
+                if size <= len(own):
+                    yield [one for place, one in enumerate(best) if place not in dropped]
+                if len(best) == length:
+                    size //= 2
+        size = max(1, before // 4)
+        while size:
+            start = 1
+            while start < (length := len(best)):
+                yield best[:start] + best[start + size :]
+                if len(best) == length:
+                    start += size
+            size //= 2
 
 
-@dataclass
-class Execution:
-    """A path through the states of a search, and the property that its last state violates."""
-
-    actions: list[Action]
-    states: list[State]
-    violated: str = ""
+def _with_first_alternatives(best: list[Step]) -> Iterator[list[Step]]:
+    """Replace the results of the random draws of a step by 0."""
+    for place, step in enumerate(best):
+        if any(step.draws):
+            yield [*best[:place], step._replace(draws=()), *best[place + 1 :]]
 
 
-class ExecutionMinimizer(_Minimizer[Action]):
-    """Shortens a path through the states of a search, within a time limit."""
+def _grouped_by_device(best: list[Item]) -> Iterator[list[Item]]:
+    """Move an item right behind the previous one of its device."""
+    for place, one in enumerate(best):
+        last = next((at for at in range(place - 1, 0, -1) if best[at].device == one.device), place)
+        if last < place - 1:
+            yield [*best[: last + 1], one, *best[last + 1 : place], *best[place + 1 :]]
 
-    def __init__(
-        self, system: TransitionSystem, judge: Judge, execution: Execution, seconds: float = 10.0
-    ) -> None:
-        self.execution = execution
-        self._system, self._judge = system, judge
-        self._until = time.monotonic() + seconds
 
-    @property
-    def best(self) -> Sequence[Action]:
-        """The actions of the shortest path so far."""
-        return self.execution.actions
+def short_path(
+    judge: Judge, name: str, states: list[State], is_shortest: bool
+) -> tuple[list[Transition], State]:
+    """Return a short path for states that lead to a violation, and the state at its end."""
+    system, start, last = judge.system, Transition(-1), states[-1]
+    edges, followed = lru_cache(4096)(system.edges), 0
 
-    def exhausted(self) -> bool:
-        """Return whether the time limit is reached."""
-        return time.monotonic() > self._until
-
-    def minimize(self) -> None:
-        """Remove actions that the violation does not need, then group the rest by device."""
-        size = len(self.best) // 2
-        while size >= 1 and not self.exhausted():
-            if not self.drop_chunks(size):
-                size //= 2
-        self.group_by_device()
-
-    def attempt(self, items: Sequence[Action], shorter: bool = True) -> bool:
-        """Follow these actions; keep the path if the violation remains and it is not longer."""
-        found, known = self._follow(items), self.execution
-        difference = len(found.actions) - len(known.actions)
-        better = difference < 0 if shorter else difference == 0
-        if found.violated == known.violated and better:
-            self.execution = found
-            return True
-        return False
-
-    def _follow(self, wanted: Sequence[Action]) -> Execution:
-        """Return the path that these actions take, up to the first violation.
-
-        An action that leads to a violation at once is preferred to the wanted one.
-        """
-        system, found = self._system, Execution([], [self.execution.states[0]])
-        violations = system.monitors.violations
-        for action in (*wanted, None):
-            successors = system.successors(found.states[-1])
-            bad = [(taken, new) for taken, new in successors if violations[new[-2]] is not None]
-            chosen = next(iter(bad or [one for one in successors if one[0] == action]), None)
-            if chosen is not None:
-                found.actions.append(chosen[0])
-                found.states.append(chosen[1])
+    def follow(wanted: list[Transition]) -> tuple[list[Transition], State]:
+        """Take the transitions that are possible; prefer one that violates a property at once."""
+        path, state = [start], states[0]
+        for transition in (*wanted[1:], start):
+            bad = [edge for edge in edges(state) if edge[1][-2] in system.monitors.violations]
+            if chosen := bad or [one for one in edges(state) if one[0].steps == transition.steps]:
+                path.append(chosen[0][0])
+                state = chosen[0][1]
             if bad:
                 break
-        system.expand(found.states[-1])
-        found.violated = self._judge(found.states[-1], system.quiescent)
-        return found
+        return path, state
+
+    def replay(wanted: list[Transition]) -> Trial[Transition] | None:
+        nonlocal followed
+        followed += len(wanted)
+        if followed > _MOST_FOLLOWED:
+            return None
+        path, state = follow(wanted)
+        return ((len(path),), path) if judge(state, system.expand(state)[1]) == name else None
+
+    path = [start]
+    path += [next(one for one, to in edges(old) if to == new) for old, new in pairwise(states)]
+    if name != CAN_FINISH:
+        changes = [_grouped_by_device] if is_shortest else [_with_fewer, _grouped_by_device]
+        shorter = minimize(((len(path),), path), replay, changes, 10 * MOST_RUNS)
+        if shorter != path:
+            path, last = follow(shorter)
+    return system.constructions[states[0]] + path[1:], last
 
 
-# -- by running the program
+def short_run(run: ScheduledRun) -> ScheduledRun:
+    """Return a short recorded run that violates the same property as a random one."""
+    config, checks, name, program = run.config, run.checks, run.violations[0].property, Program()
 
-MOST_RUNS = 600
-"""Runs for one minimization, at most."""
+    def trial(one: ScheduledRun) -> Trial[Step]:
+        return (one.events, one.schedule.length), one.schedule.steps
 
+    def replay(steps: list[Step]) -> Trial[Step] | None:
+        one = ScheduledRun(config, checks, Replayer(config, steps), program=program)
+        return trial(one) if one.violation(name) else None
 
-class _RunMinimizer(_Minimizer[Step]):
-    """Shortens the schedule of a run by running the program again and again."""
-
-    first = 1  # behind the construction of the devices
-
-    def __init__(self, config: RunConfig, checks: RunChecks, run: RunResult) -> None:
-        self.run = run
-        self._runs = 0
-        self._program = Program()
-        self._config, self._checks = config, checks
-        self._violated = run.violations[0].property
-
-    @property
-    def best(self) -> Sequence[Step]:
-        """The shortest schedule so far."""
-        return self.run.steps
-
-    def exhausted(self) -> bool:
-        """Return whether the limit for the number of runs is reached."""
-        return self._runs >= MOST_RUNS
-
-    def attempt(self, items: Sequence[Step], shorter: bool = True) -> bool:
-        """Run a schedule; keep it if the run violates the same property and is not longer."""
-        if self.exhausted():
-            return False
-        self._runs += 1
-        replayer = ScheduleReplayer(items, (self._config.plan or ScheduleOptions()).bounds)
-        run = run_schedule(self._config, replayer, self._checks, program=self._program)
-        if run.violation(self._violated) is None:
-            return False
-        before, after = ((one.events, len(one.steps)) for one in (self.run, run))
-        better = after < before if shorter else after == before and run.steps != self.run.steps
-        if better:
-            self.run = run
-        return better
-
-    def drop_last_steps(self) -> None:
-        """Remove as many of the last steps of each device as the violation does not need."""
-        for device in sorted({step.device for step in self.best[1:]}):
-            size = sum(step.device == device for step in self.best)
-            while size >= 1:
-                own = [place for place, step in enumerate(self.best) if step.device == device]
-                dropped = {*own[-size:]}
-                rest = [step for place, step in enumerate(self.best) if place not in dropped]
-                if size > len(own) or not self.attempt(rest):
-                    size //= 2
-
-    def take_first_alternatives(self) -> None:
-        """Replace the results of random draws by 0 where the violation remains."""
-        for place, step in enumerate(self.best):
-            if any(step.draws) and place < len(self.best):
-                steps = list(self.best)
-                steps[place] = steps[place]._replace(draws=tuple(0 for _ in step.draws))
-                self.attempt(steps, shorter=False)
+    steps = run.schedule.steps
+    with suppress(KeyboardInterrupt):  # a longer run shows it as well
+        if run.schedule.rounds:  # no device can miss its turn
+            steps = minimize(trial(run), replay, [_with_first_alternatives], _MOST_IN_ROUNDS)
+        else:
+            changes = (_with_fewer, _with_first_alternatives, _grouped_by_device)
+            steps = minimize(trial(run), replay, changes, MOST_RUNS)
+    length = None if run.schedule.rounds else len(steps) - 1
+    return ScheduledRun(config, checks, Replayer(config, steps), length, record=True)
 
 
-def minimize_run(config: RunConfig, checks: RunChecks, run: RunResult) -> RunResult:
-    """Return the shortest run found by removing steps that still violates the same property."""
-    minimizer, before = _RunMinimizer(config, checks, run), None
-    while minimizer.best != before and not minimizer.exhausted():
-        before = minimizer.best
-        minimizer.drop_last_steps()
-        size = max(1, len(before) // 4)
-        while size >= 1:
-            minimizer.drop_chunks(size)
-            size //= 2
-    minimizer.take_first_alternatives()
-    minimizer.group_by_device()
-    return minimizer.run
+def shortest(name: str, *examples: Counterexample | None) -> Counterexample:
+    """Return the first counterexample for a property that has the fewest messages."""
+    found = [one for one in examples if one is not None and one.violation.property == name]
+    return min(found, key=lambda one: one.events)
 
 
 # -- one schedule, and the delay that would have prevented its violation
@@ -226,31 +166,24 @@ _MOST_TRIES = 40
 _MOST_DELAYED = 12
 _LONGEST_DELAY = 100
 """Moves for which a message is held back, at most."""
-_FAULTS = ("lose", "duplicate", "crash")
 
 
-class _FairReplayer(ScheduleReplayer):
+class _FairReplayer(Replayer):
     """Replays a schedule, then lets the devices take turns and delivers the oldest messages first.
 
     The message of the step `held` is delivered only after another one to its device, or late.
     """
 
-    def __init__(
-        self,
-        steps: Sequence[Step],
-        bounds: Bounds,
-        strict: bool = False,
-        held: Step | None = None,
-    ) -> None:
-        super().__init__(steps, bounds, strict)
+    def __init__(self, config: RunConfig, steps: Sequence[Step], held: Step | None = None) -> None:
+        super().__init__(config, steps)
         self._last = -1
         self._held = held
         self._delay_left = _LONGEST_DELAY
 
-    def at_end(self, emulator: UntimedEmulator, menu: Sequence[EnabledAction]) -> int:
+    def at_end(self, menu: Sequence[EnabledAction]) -> int:
         """Choose the action of the next device in turn, and return its index in `menu`."""
-        possible = [one for one in menu if one.kind not in _FAULTS]
-        held = option_of(self._held, menu, emulator) if self._held is not None else None
+        possible = [one for one in menu if one.kind not in FAULTS]
+        held = self.action_of(self._held) if self._held is not None else None
         possible = [one for one in possible if one != held] or possible
         self._delay_left -= 1
         if not possible:
@@ -266,28 +199,21 @@ class _FairReplayer(ScheduleReplayer):
         return menu.index(chosen)
 
 
-def answer_for_schedule(config: RunConfig, checks: RunChecks, steps: Steps) -> Answer:
+def answer_for_schedule(config: RunConfig, checks: RunChecks, schedule: Schedule) -> Answer:
     """Run one schedule, and a fair continuation of it; return whether a property is violated."""
-    bounds, moves = (config.plan or ScheduleOptions()).bounds, len(steps) - 1
-    replayer = ScheduleReplayer(steps, bounds, strict=True)
-    run = run_schedule(config, replayer, checks, moves=moves, record=True)
-    if not run.mismatch and not run.violations:
-        replayer, moves = _FairReplayer(steps, bounds, strict=True), moves + AFTERWARDS
-        run = run_schedule(config, replayer, checks, moves=moves, record=True)
-    answer = answer_for_run(config, run)
-    if answer.counterexample is not None:
-        answer.counterexample = replace(answer.counterexample, steps=steps)
-    return answer
-
-
-def answer_for_run(config: RunConfig, run: RunResult) -> Answer:
-    """Return the answer for one run: whether it violates a property."""
+    run = replay_schedule(config, checks, schedule)
     if run.mismatch:
         reason = f"this schedule does not fit the program any more: {run.mismatch}"
         return Answer(UNVIOLATED, [reason])
+    if not schedule.rounds:
+        replayer, moves = _FairReplayer(config, schedule.steps), schedule.length + AFTERWARDS
+        longer = ScheduledRun(config, checks, replayer, moves, record=True)
+        if not (run.violations and longer.violations):  # the end of a schedule is no end of a run
+            run = longer
     if not run.violations:
         return Answer(UNVIOLATED, ["this one schedule violates nothing"])
-    return Answer(VIOLATED, counterexample=run.counterexample(config, run.violations[0]))
+    example = replace(run.counterexample(run.violations[0]), followed=schedule)
+    return Answer(VIOLATED, counterexample=example)
 
 
 def preventing_delay(example: Counterexample, checks: RunChecks) -> str:
@@ -298,23 +224,23 @@ def preventing_delay(example: Counterexample, checks: RunChecks) -> str:
     """
     program = Program()
     config = replace(example.config, decisions=())
-    bounds = (config.plan or ScheduleOptions()).bounds
+    original = example.followed.steps
     received = (one.text.partition(" receives ")[2] for one in example.lines)
-    places = (place for place, step in enumerate(example.steps) if step.kind == "message")
+    places = (place for place, step in enumerate(original) if step.kind == "message")
     messages = dict(zip(places, filter(None, received), strict=False))
-    for place, behind, steps in islice(_with_a_delay(example.steps), _MOST_TRIES):
-        held = example.steps[place] if behind < 0 else None
-        replayer, moves = _FairReplayer(steps, bounds, held=held), len(steps) + AFTERWARDS
-        run = run_schedule(config, replayer, checks, moves=moves, program=program)
+    for place, behind, steps in islice(_with_a_delay(original), _MOST_TRIES):
+        held = original[place] if behind < 0 else None
+        replayer, moves = _FairReplayer(config, steps, held), len(steps) + AFTERWARDS
+        run = ScheduledRun(config, checks, replayer, moves, program=program)
         if not run.violations and place in messages:
-            device = example.steps[place].device
+            device = original[place].device
             if behind in messages:
                 return f"if device {device} receives {messages[behind]} first"
             return f"if device {device} receives {messages[place]} later"
     return ""
 
 
-def _with_a_delay(steps: Steps) -> Iterator[tuple[int, int, Steps]]:
+def _with_a_delay(steps: Sequence[Step]) -> Iterator[tuple[int, int, Sequence[Step]]]:
     """Return schedules with one message delayed: its index, the index it moves behind, the
     steps.
     """

@@ -15,11 +15,17 @@ from functools import reduce
 from itertools import pairwise, permutations
 from typing import Any
 
-from emulators.explore.device_environment import SEVERAL, TASKS, Output
-from emulators.explore.device_transitions import CRASHED, Inbox, State
+from emulators.explore.device_transitions import Inbox
 from emulators.explore.global_states import TransitionSystem
-from emulators.explore.process_automaton import RestartSearch, Unsupported
-from emulators.explore.property_monitors import Observations
+from emulators.explore.process_automaton import ABSENT, Stimulus
+from emulators.explore.transition import (
+    Observations,
+    Output,
+    RestartSearch,
+    State,
+    Transition,
+    Unsupported,
+)
 from emulators.explore.transition_cache import FIELD, MASK, pack
 from emulators.simulation.untimed import ANYWHERE
 from emulators.trace.events import MESSAGE_KINDS
@@ -30,7 +36,7 @@ class DevicePermutation:
 
     def __init__(self, system: TransitionSystem, places: Sequence[int]) -> None:
         self.system, self.places = system, tuple(places)
-        self._device_states: list[dict[int, int]] = [{CRASHED: CRASHED} for _ in places]
+        self._device_states: list[dict[int, int]] = [{ABSENT: ABSENT} for _ in places]
         self._messages: dict[int, int] = {}
         self._local_states: list[dict[int, int]] = [{} for _ in places]
         self._monitors = {0: 0}
@@ -41,43 +47,35 @@ class DevicePermutation:
         todo = []
         while state not in known:
             todo.append(state)
-            state = automaton.parents[state][0]
+            state = automaton.states[state].origin[0]
         for after in reversed(todo):
-            before, (response, _) = automaton.parents[after]
-            known[after] = self.step(device, before, response)[0]
+            known[after] = self.transition(device, automaton.states[after].origin).state
         return known[todo[0]] if todo else known[state]
 
-    def step(self, device: int, state: int, response: int) -> tuple[int, tuple[Output, ...]]:
-        """Return the state and outputs of the permuted device after the corresponding step."""
-        automaton = self.system.automata[self.places[device]]
-        if state < 0:  # its construction
-            step = automaton.construct()
-        else:
-            step = automaton.step(self.device_state(device, state), self.response(response))
-        return step.target, step.outputs
-
-    def response(self, response: int) -> int:
-        """Return a response with its message replaced by the permuted one."""
-        code, task = divmod(response, TASKS)
-        if code >= 0:
-            code = self.message(code)
-        elif code <= SEVERAL:
-            table = self.system.message_table
-            code = table.batch(tuple(map(self.message, table.received(code))))
-        return code * TASKS + task
+    def transition(self, device: int, stimulus: Stimulus) -> Transition:
+        """Return the transition of the permuted device for the corresponding stimulus."""
+        state, step, _ = stimulus
+        state = self.device_state(device, state)
+        if step.kind == "message":
+            step = step._replace(message=self.message(step.message))
+        elif step.kind == "batch":
+            step = step._replace(message=tuple(map(self.message, step.message)))
+        if state != ABSENT:
+            step = step._replace(device=self.places[device])
+        return self.system.automata[self.places[device]].after(state, step)
 
     def message(self, message: int) -> int:
         """Return the message that corresponds to this one after the permutation."""
         known = self._messages.get(message)
         if known is None:
             table = self.system.message_table
-            device, state, (response, _), place = table.origins[message]
-            before = self.system.automata[device].outputs(state, response)[: place + 1]
+            device, stimulus, place = table.origins[message]
+            before = self.system.automata[device].known[stimulus].outputs[: place + 1]
             destination = table.destinations[message]
             number = len(self._messages_to(destination, before)) - 1
             if destination in range(len(self.places)):
                 destination = self.places[destination]
-            there = self._messages_to(destination, self.step(device, state, response)[1])
+            there = self._messages_to(destination, self.transition(device, stimulus).outputs)
             known = there[number] if number < len(there) else message
             self._messages[message] = known
         return known
@@ -136,9 +134,9 @@ class SymmetryReduction:
 
     def __init__(self, system: TransitionSystem, symmetric: Sequence[int]) -> None:
         self.system, self.symmetric = system, sorted(symmetric)
-        program, options = system.program, system.options
-        uneven = program.graph is not None or program.liars or options.where != ANYWHERE
-        if uneven or len(options.ordered) not in (0, program.devices**2):
+        program = system.program
+        uneven = program.graph is not None or program.liars or program.where != ANYWHERE
+        if uneven or len(program.ordered) not in (0, program.devices**2):
             raise Unsupported("symmetric devices in a network that treats them differently")
         orders = list(permutations(self.symmetric))[1:]
         self._permutations = [self._permutation(order) for order in orders]
@@ -161,10 +159,10 @@ class SymmetryReduction:
         """
         real = [path[0]]
         for wanted in map(pack, path[1:]):
-            after = self.system.expand(real[-1])
+            after, _ = self.system.expand(real[-1])
             found = next((one for one in after if self.representative(pack(one)) == wanted), None)
             if found is None:
-                raise RestartSearch(symmetric=False)
+                raise RestartSearch(self.system.program.abstraction._replace(symmetric=False))
             real.append(found)
         return real
 
@@ -189,7 +187,7 @@ class SymmetryReduction:
         return ""
 
     def _known_steps(self) -> int:
-        devices = sum(len(one.known()) for one in self.system.automata)
+        devices = sum(len(one.known) for one in self.system.automata)
         return devices + len(self.system.monitors.successors)
 
 
@@ -199,10 +197,10 @@ def _differences(permutation: DevicePermutation) -> Iterator[str]:
     one, other = (device for device, place in enumerate(places) if device != place)
     for automaton in system.automata:
         device = automaton.index
-        for state, response, step in automaton.known():
-            target, outputs = permutation.step(device, state, response)
-            same = target == permutation.device_state(device, step.target)
-            if not same or not _are_alike(system, permutation.outputs(step.outputs), outputs):
+        for stimulus, own in list(automaton.known.items()):
+            its = permutation.transition(device, stimulus)
+            same = its.state == permutation.device_state(device, own.state)
+            if not same or not _are_alike(system, permutation.outputs(own.outputs), its.outputs):
                 yield (
                     f"devices {one} and {other} are not symmetric: with the two exchanged, device "
                     f"{places[device]} does not do what device {device} does"

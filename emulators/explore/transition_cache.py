@@ -16,7 +16,7 @@ FIELD = 26
 """Bits of a field. Fields that are spread evenly over the 61 bits of a hash seldom collide."""
 MASK = (1 << FIELD) - 1
 
-OWN, LATE, FAULT, LATE_FAULT, RECEIVE, MONITOR = range(6)
+OWN, LATE, FAULT, LATE_FAULT, INBOX, MONITOR = range(6)
 """Kinds of entries: transitions of a device; those that only time brings about; faults beside the
 first or the second kind; a local state with more messages; the monitors after some events.
 """
@@ -72,7 +72,7 @@ class TransitionTable:
         devices = layout.devices
         self._places = tuple(place * FIELD for place in range(devices))
         self.monitor_shift, self._context_shift = devices * FIELD, (devices + 1) * FIELD
-        self._rows: list[dict[int, list[dict[int, _Row]]]] = [{} for _ in range(RECEIVE)]
+        self._rows: list[dict[int, list[dict[int, _Row]]]] = [{} for _ in range(INBOX)]
         self._receiving: dict[tuple[int, int], _Differences] = {}
         self._monitoring: dict[int, _Differences] = {}
         self.quiescent = False
@@ -147,13 +147,13 @@ class TransitionTable:
                 try:
                     found.append(state + difference + receiving[fields[to]])
                 except KeyError:
-                    more = self.learn((RECEIVE, to, fields[to], number))
+                    more = self.learn((INBOX, to, fields[to], number))
                     found.append(state + difference + more)
             for difference, sent, events, monitoring in general:
                 new = state + difference
                 for to, number, receiving in sent:
                     more = receiving.get(fields[to])
-                    entry = (RECEIVE, to, fields[to], number)
+                    entry = (INBOX, to, fields[to], number)
                     new += self.learn(entry) if more is None else more
                 if events:
                     before = state >> self.monitor_shift & MASK

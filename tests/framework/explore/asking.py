@@ -7,8 +7,8 @@ from textwrap import indent
 from typing import Any
 
 from emulators.explore.answer import Answer
-from emulators.explore.device_transitions import Faults
 from emulators.explore.explorer import explore
+from emulators.explore.fault_model import Faults
 from emulators.network.scenario import Network
 from emulators.runs.run import EXERCISES, RunConfig
 from emulators.simulation.untimed import Bounds

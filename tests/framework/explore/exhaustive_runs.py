@@ -10,9 +10,8 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from emulators.explore.device_transitions import Faults
 from emulators.explore.explorer import explore
-from emulators.explore.fault_model import fault_model_of
+from emulators.explore.fault_model import Faults, fault_model_of
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Scheduler
 from emulators.network.scenario import Network

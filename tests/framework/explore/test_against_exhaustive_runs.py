@@ -4,8 +4,7 @@ import random
 
 import pytest
 
-from emulators.explore.device_transitions import Faults
-from emulators.explore.fault_model import fault_model_of
+from emulators.explore.fault_model import Faults, fault_model_of
 from emulators.network.byzantine import Liar
 from emulators.network.scenario import Network
 from tests.framework.explore.exhaustive_runs import (

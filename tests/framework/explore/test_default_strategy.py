@@ -11,7 +11,7 @@ from tests.framework.explore.programs import mutant
 @pytest.fixture
 def early(monkeypatch):
     """Let walks begin soon."""
-    monkeypatch.setattr(turns, "FIRST", 20)
+    monkeypatch.setattr(turns, "FIRST_STATES", 20)
     monkeypatch.setattr(turns, "SHORTER", 20)
 
 
