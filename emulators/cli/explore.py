@@ -38,6 +38,7 @@ from emulators.runs.run import RunConfig, check, prepared
 from emulators.runs.stepper import without_output
 from emulators.simulation.untimed import Bounds
 from emulators.start.file_locations import PROGRAM, command
+from emulators.trace.events import Observer, RawEvent
 from emulators.usage_error import UsageError, closest_match
 
 _OF_A_RUN = (
@@ -199,6 +200,16 @@ def _explore(
     return status(answer)
 
 
+class _LastSend(Observer):
+    """Observer that keeps the time of the last message of a run."""
+
+    time = 0
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note the time."""
+        self.time = event[1]
+
+
 def _judged_by_a_run(question: SearchOptions, answer: Answer) -> Answer:
     """Judge what only the end of a run shows in an ordinary run, too, unless all ends were seen.
 
@@ -212,10 +223,19 @@ def _judged_by_a_run(question: SearchOptions, answer: Answer) -> Answer:
     if not is_open or not question.names_at_end or has_liars or answer.interrupted:
         return answer
     config = replace(config, checks=question.run_checks.checks, seed=config.seed or 0)
-    with without_output(), prepared(config, quiet=True, record=question.save) as made:
-        found = made.go().violations
-    if made.emulator.stopped_by and (answer.counts or (answer.ends and not answer.ended)):
-        found = [one for one in found if one.property != "termination"]  # only the run is too short
+    sent = _LastSend()
+    with (
+        without_output(),
+        prepared(config, quiet=True, record=question.save, observers=[sent]) as made,
+    ):
+        result = made.go()
+    found = result.violations
+    # The limit of a run says nothing about devices that count in silence, or were seen to end.
+    is_silent = 2 * sent.time < made.emulator.scheduler.now and not made.emulator.standstill
+    can_end = answer.ends and not answer.ended
+    if found and result.ended.startswith("limit") and (is_silent or can_end):
+        found = [one for one in found if one.property != "termination"]
+        answer = replace(answer, unjudged=[])
     if not found:
         return answer
     example = Counterexample(found[0], Schedule(()), config, recording=question.save)

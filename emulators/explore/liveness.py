@@ -53,7 +53,8 @@ class Judge:
         if name and counting:
             system.program.abstraction.require(follows_counts=True)
             # As in a run, a long silence while a worker waits to enter is a deadlock.
-            if name != "deadlock" or not any(one.busy for one in self.device_states(state)):
+            last = tuple(one.target for one in (ways | self._stuck(name, state)).values())
+            if name != "deadlock" or not any(one.busy for one in self.device_states(last)):
                 self._cannot_tell(name, counting)
                 return ""
         return name

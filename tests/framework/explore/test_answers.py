@@ -147,6 +147,23 @@ for delay in (3, 1, 2):
     self.medium.set_timer(delay, lambda delay=delay: self.rang.append(delay))
 while len(self.rang) < 3:
     self.medium.wait_for_next_round()
+### PATIENT
+if self.index:
+    self.medium.wait_for_message()
+    return
+for _ in range(1500):
+    self.medium.receive()
+    self.medium.wait_for_next_round()
+self.medium.send(Note(0, 1))
+### COUNTING_WORKER
+class Program(WorkerDevice):
+    def run(self):
+        self.tries = 0
+        while self.index and self.has_work and self.medium.receive() is None:
+            self.tries += 1
+### TO_ITSELF
+self.medium.send(Note(self.index, self.index, random.randrange(2)))
+assert self.medium.wait_for_message().text == 0
 ### CHOOSES
 if self.index:
     self.medium.send(Note(self.index, 0, self.index))
@@ -259,6 +276,8 @@ TIMERS --check 'device[0].rang in ([], [1], [1, 2], [1, 2, 3])' --strategy bfs -
 RACE --type sync -> VIOLATED
 RACE --type sync --strategy bfs -> UNKNOWN
     ^device 0 starts a thread or sets a timer, in rounds: that is not explored$
+TO_ITSELF --type sync -> VIOLATED
+BOTH_ENTER --type sync --strategy bfs -> VIOLATED
 CHOOSES --devices 3 --strategy bfs -> HOLDS
 CHOOSES --devices 3 --type sync --strategy bfs -> UNKNOWN
     ^device 0 chooses whose messages it takes, in rounds
@@ -333,6 +352,22 @@ def test_every_strategy_finds_the_same_deadlock_again(kind, strategy, tmp_path):
     for answer in (one, again):
         del answer["seconds"]
     assert one == again
+
+
+@pytest.mark.parametrize(
+    ("line", "verdict", "words"),
+    [
+        ("PATIENT", "BOUNDED", "device 0 counts further than a search can follow"),
+        ("PATIENT --check termination,can_finish", "BOUNDED", "device 0 counts"),
+        ("PATIENT --check termination --type sync --states 50", "UNKNOWN", "no run came"),
+        ("PATIENT --edit 1500 10**9 --check termination", "UNKNOWN", "a loop of device 0"),
+        ("PATIENT --edit self.medium.send ''", "VIOLATED", "device 1 waits for a message"),
+        ("COUNTING_WORKER", "VIOLATED", "device 1 waits for a message"),
+    ],
+)
+def test_a_loop_that_counts_far_is_not_taken_for_endless(line, verdict, words, tmp_path):
+    answer = searched(f"{line} --strategy bfs --budget 1000", tmp_path)
+    assert (answer["verdict"], words in told(answer)) == (getattr(verdicts, verdict), True)
 
 
 REFUSED = """

@@ -70,6 +70,16 @@ def test_a_schedule_is_followed_in_the_changed_file(tmp_path, edit, said):
     assert re.search(said, explored(tmp_path, ORDER.replace(*edit), "--schedule", schedule))
 
 
+def test_the_end_of_a_schedule_is_not_taken_for_the_end_of_the_run(tmp_path):
+    said = explored(tmp_path, ORDER, "--check", "termination", "--schedule", "1")
+    assert "this one schedule violates nothing" in said
+
+
+@pytest.mark.parametrize("more", [("7<0",), ("rounds 2: 7<0", "--type", "sync")])
+def test_a_step_of_a_device_that_does_not_exist_does_not_fit(tmp_path, more):
+    assert "its step 1, '7<0', is not possible" in explored(tmp_path, ORDER, "--schedule", *more)
+
+
 SPEAKER = """
 class Program(Device):
     def __init__(self, index, number_of_devices, medium):
@@ -173,6 +183,7 @@ def test_a_run_that_was_found_once_happens_again_and_opens_in_steps(path):
 
 
 FOLLOWED = """
+Maekawa --devices 2 --entries 1 --type sync --check 'device[0].grants < 2'
 Maekawa --devices 2 --entries 1
 RicartAgrawala --devices 2 --losses 1 --entries 1
 TokenRing --duplicates 1 --check mutual_exclusion
