@@ -135,7 +135,7 @@ class LocalStates:
 
     # -- transitions without reduction
 
-    def _direct(self, local: int, shared: int = 0) -> list[Transition]:
+    def _direct(self, local: int, shared: int) -> list[Transition]:
         """Return the next transitions of a device, internal ones too."""
         state, inbox = self.contents[local]
         late = self.automaton.timeouts(state) if self.program.timeouts else []
@@ -238,7 +238,7 @@ class LocalStates:
         while self._counted < COUNTED or len(path.steps) < _ALWAYS_COUNTED:
             self._check_time(len(seen))
             executed = self.automaton.executed
-            onward = self.direct(path.target)
+            onward = self.direct(path.target, 0)
             self._counted += self.automaton.executed - executed
             if visible := [one for one in onward if one.messages or one.observed]:
                 return [path.then(one) for one in visible]
@@ -266,7 +266,7 @@ class LocalStates:
         internal = self._internal_closure(local)
         lively = set()
         for place, before in internal.items():
-            for one in self.direct(place):
+            for one in self.direct(place, 0):
                 if one.messages or one.observed:
                     lively.add(place)
                     if one[:4] not in found:
@@ -312,7 +312,7 @@ class LocalStates:
         most = FEW_INTERNAL if abstraction.counts else MOST_INTERNAL
         found, todo = {local: Transition(local)}, [local]
         for place in todo:
-            for one in self.direct(place):
+            for one in self.direct(place, 0):
                 if not one.messages and not one.observed and one.target not in found:
                     found[one.target] = found[place].then(one)
                     todo.append(one.target)
@@ -327,7 +327,7 @@ class LocalStates:
     def _graph(self, places: Collection[int]) -> dict[int, list[int]]:
         """Return for each of some local states its successors among them."""
         return {
-            place: [one.target for one in self.direct(place) if one.target in places]
+            place: [one.target for one in self.direct(place, 0) if one.target in places]
             for place in places
         }
 
@@ -386,6 +386,10 @@ class RoundLocalStates(LocalStates):
     An inbox is empty, or a pair: the messages that have arrived, and those for the next round.
     """
 
+    def __init__(self, automaton: ProcessAutomaton) -> None:
+        super().__init__(automaton)
+        self.next_round, self.has_turn = cache(self._next_round), cache(self._has_turn)
+
     def number(self, state: int, inbox: Inbox) -> int:
         """Return the number of a local state."""
         return super().number(state, inbox if any(inbox) else ())
@@ -395,13 +399,13 @@ class RoundLocalStates(LocalStates):
         arrived, later = inbox or ((), ())
         return arrived, super().insert(later, message)
 
-    def next_round(self, local: int) -> int:
+    def _next_round(self, local: int) -> int:
         """Return the local state when the next round begins, and sent messages arrive."""
         state, inbox = self.contents[local]
         arrived, later = inbox or ((), ())
         return self.number(state, (reduce(super().insert, later, arrived), ()))
 
-    def has_turn(self, local: int, listening: bool) -> bool:
+    def _has_turn(self, local: int, listening: bool) -> bool:
         """Return whether the device waits for the round; if `listening`, for an arrived message."""
         state, inbox = self.contents[local]
         request = self.automaton.states[state].requests[0]

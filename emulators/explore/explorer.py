@@ -184,7 +184,8 @@ class Explorer:
                 with contextlib.closing(system), without_output(), watchdog.Watchdog(self):
                     judge = Judge(system, self._quiescent_checks)
                     search = strategy(judge, options, self._progress)
-                    result = search.run()
+                    with watchdog.rare_garbage_collection():
+                        result = search.run()
                     answer = self._violation(search) or Answer(*self._verdict(search))
             except RestartSearch as restart:
                 self._abstraction = restart.abstraction

@@ -7,7 +7,7 @@ table lacks, by running the devices.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from functools import reduce
+from functools import lru_cache, reduce
 from itertools import product
 from typing import Any
 
@@ -45,6 +45,8 @@ from emulators.explore.transition_cache import (
 
 Edge = tuple[Transition, State]
 """A transition, and the global state after it."""
+_RECENT = 4096
+"""States whose edges are kept: walks and minimization come to the same ones again and again."""
 
 
 class TransitionSystem:
@@ -73,6 +75,7 @@ class TransitionSystem:
         self._events: Numbering[Observations] = Numbering(())
         layout = Layout(self.devices, not program.timeouts, bool(program.faults))
         self.table = TransitionTable(layout, self.compute)
+        self.edges = lru_cache(_RECENT)(self._edges)
         self.constructions: dict[State, list[Transition]] = {}
         """For each initial state so far, the transitions that lead there."""
 
@@ -102,7 +105,7 @@ class TransitionSystem:
             for one in self.automata[index].constructions(shared):
                 yield from ([one, *more] for more in self._constructions(index + 1, one.shared))
 
-    def edges(self, state: State) -> list[Edge]:
+    def _edges(self, state: State) -> list[Edge]:
         """Return the transitions that change a state, each with the state after it."""
 
         def of_all(kind: int) -> list[Transition]:
@@ -209,7 +212,7 @@ class RoundBasedSystem(TransitionSystem):
                     raise Unsupported(f"device {one.device} has a hook {name}")
             yield begun
 
-    def edges(self, state: State) -> list[Edge]:
+    def _edges(self, state: State) -> list[Edge]:
         """Return the possible turns; the last one of a round ends with a step ``round``."""
         return [
             (one if after[self.devices] else one._replace(steps=(*one.steps, _ROUND)), after)

@@ -11,7 +11,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from functools import lru_cache
 from itertools import islice, pairwise
 from typing import TypeVar
 
@@ -98,7 +97,7 @@ def short_path(
 ) -> tuple[list[Transition], State]:
     """Return a short path for states that lead to a violation, and the state at its end."""
     system, start, last = judge.system, Transition(-1), states[-1]
-    edges, followed = lru_cache(4096)(system.edges), 0
+    edges, followed = system.edges, 0
 
     def follow(wanted: list[Transition]) -> tuple[list[Transition], State]:
         """Take the transitions that are possible; prefer one that violates a property at once."""

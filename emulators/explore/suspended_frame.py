@@ -69,7 +69,8 @@ class CodeAnalysis:
         self.code = code
         self.instructions = list(dis.get_instructions(code))
         self._offsets = [one.offset for one in self.instructions]
-        self._known_calls: dict[int, tuple[str, int]] = {}
+        self._call = cache(self._analyse_call)
+        self.is_iterated = cache(self._is_iterated)
 
     def at(self, offset: int) -> int:
         """Return the index of the instruction at a byte offset of the code."""
@@ -189,7 +190,7 @@ class CodeAnalysis:
             if handler.depth >= 0:
                 yield handler.target, handler.depth
 
-    def is_iterated(self, offset: int) -> bool:
+    def _is_iterated(self, offset: int) -> bool:
         """Return whether a ``for`` loop iterates directly over the result of this call."""
         after = [one.opname for one in self.instructions[self.at(offset) + 1 :][:2]]
         return after == ["GET_ITER", "FOR_ITER"]
@@ -237,14 +238,8 @@ class CodeAnalysis:
         if name != called or name in _CALL_BACK:
             raise NotComparable(f"{called} called by {name}")
 
-    def _call(self, number: int) -> tuple[str, int]:
-        """Return the name of the function that is called, and the stack depth below the call."""
-        known = self._known_calls.get(number)
-        if known is None:
-            known = self._known_calls[number] = self._analyse_call(number)
-        return known
-
     def _analyse_call(self, number: int) -> tuple[str, int]:
+        """Return the name of the function that is called, and the stack depth below the call."""
         one, depth = self.instructions[number], self._depths[number]
         if depth is None:
             raise NotComparable(f"the stack at {one.opname}")
@@ -299,15 +294,8 @@ def _accesses(one: Any) -> _Accesses | None:
     return (first | last, _NONE) if name.startswith("LOAD_FAST") else None
 
 
-_shapes: dict[CodeType, CodeAnalysis] = {}
-
-
-def analysis_of(code: CodeType) -> CodeAnalysis:
-    """Return the analysis of a code object from a cache."""
-    known = _shapes.get(code)
-    if known is None:
-        known = _shapes[code] = CodeAnalysis(code)
-    return known
+analysis_of = cache(CodeAnalysis)
+"""Returns the analysis of a code object, which is made once."""
 
 
 # -- the value stack in memory
@@ -344,9 +332,10 @@ def _slots(code: CodeType) -> int:
 
 def _base(frame: FrameType) -> int:
     """Return the memory address of the lowest value on the stack of a frame."""
-    if version() not in _LOCALS:
+    offset = _LOCALS.get(version())
+    if offset is None:
         return _word(id(frame) + _VALUE_STACK_3_10)
-    return _word(id(frame) + _FRAME) + _LOCALS[version()] + _slots(frame.f_code) * _WORD
+    return _word(id(frame) + _FRAME) + offset + _slots(frame.f_code) * _WORD
 
 
 def _words(frame: FrameType, count: int) -> list[int]:

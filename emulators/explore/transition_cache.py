@@ -9,6 +9,7 @@ one.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Iterable
 from typing import Any, NamedTuple
 
@@ -72,9 +73,11 @@ class TransitionTable:
         devices = layout.devices
         self._places = tuple(place * FIELD for place in range(devices))
         self.monitor_shift, self._context_shift = devices * FIELD, (devices + 1) * FIELD
-        self._rows: list[dict[int, list[dict[int, _Row]]]] = [{} for _ in range(INBOX)]
-        self._receiving: dict[tuple[int, int], _Differences] = {}
-        self._monitoring: dict[int, _Differences] = {}
+        self._rows: list[dict[int, list[dict[int, _Row]]]] = [
+            defaultdict(lambda: [{} for _ in range(devices)]) for _ in range(INBOX)
+        ]
+        self._receiving: dict[tuple[int, int], _Differences] = defaultdict(dict)
+        self._monitoring: dict[int, _Differences] = defaultdict(dict)
         self.quiescent = False
         self._stays = False
 
@@ -86,34 +89,24 @@ class TransitionTable:
         """Convert an entry to the form used in the search, add it to the table and return it."""
         kind, field, content, more = entry
         if isinstance(value, int):
-            differences = self._monitor(more) if kind == MONITOR else self._receive(field, more)
+            differences = (
+                self._monitoring[more] if kind == MONITOR else self._receiving[field, more]
+            )
             differences[content] = value
             return value
         plain, with_message, general = [], [], []
         for difference, messages, events in value:
             if events or len(messages) > 1 or not difference:
-                sent = tuple((to, number, self._receive(to, number)) for to, number in messages)
-                general.append((difference, sent, events, self._monitor(events)))
+                sent = tuple((to, number, self._receiving[to, number]) for to, number in messages)
+                general.append((difference, sent, events, self._monitoring[events]))
             elif messages:
                 to, number = messages[0]
-                with_message.append((difference, to, number, self._receive(to, number)))
+                with_message.append((difference, to, number, self._receiving[to, number]))
             else:
                 plain.append(difference)
         row = tuple(plain), tuple(with_message), tuple(general)
-        self._rows_of(kind, more)[field][content] = row
+        self._rows[kind][more][field][content] = row
         return row
-
-    def _receive(self, field: int, messages: int) -> _Differences:
-        return self._receiving.setdefault((field, messages), {})
-
-    def _monitor(self, events: int) -> _Differences:
-        return self._monitoring.setdefault(events, {})
-
-    def _rows_of(self, kind: int, context: int) -> list[dict[int, _Row]]:
-        rows = self._rows[kind]
-        if context not in rows:
-            rows[context] = [{} for _ in range(self.layout.devices)]
-        return rows[context]
 
     def successors(self, state: int) -> list[int]:
         """Return the successors of a state; one may occur several times.
@@ -135,14 +128,14 @@ class TransitionTable:
     def _along(self, kind: int, state: int, fields: list[int], context: int) -> list[int]:
         """Return the states that the transitions of one kind lead to."""
         found: list[int] = []
-        for field, rows in enumerate(self._rows_of(kind, context)):
+        for field, rows in enumerate(self._rows[kind][context]):
             content = fields[field]
             row = rows.get(content)
             if row is None:
                 row = self.learn((kind, field, content, context))
             plain, with_message, general = row
-            if plain:
-                found += map(state.__add__, plain)
+            for difference in plain:
+                found.append(state + difference)  # noqa: PERF401 (faster for so few)
             for difference, to, number, receiving in with_message:
                 try:
                     found.append(state + difference + receiving[fields[to]])
@@ -153,8 +146,7 @@ class TransitionTable:
                 new = state + difference
                 for to, number, receiving in sent:
                     more = receiving.get(fields[to])
-                    entry = (INBOX, to, fields[to], number)
-                    new += self.learn(entry) if more is None else more
+                    new += self.learn((INBOX, to, fields[to], number)) if more is None else more
                 if events:
                     before = state >> self.monitor_shift & MASK
                     more = monitoring.get(before)
