@@ -177,6 +177,7 @@ def _explore(
     if steps is None:
         with contextlib.closing(_Bar(not options.json)) as bar:
             answer = _judged_by_a_run(question, Explorer(question, bar).answer())
+        answer.excuse_open_parts()
     else:
         answer = explorer.follow(steps)
     example = answer.counterexample
@@ -218,7 +219,7 @@ def _judged_by_a_run(question: SearchOptions, answer: Answer) -> Answer:
     config = question.config
     is_open = bool(answer.unjudged) or answer.verdict in (BOUNDED, UNVIOLATED)
     if answer.counts:  # the search has gone further than a run does
-        is_open = answer.verdict == UNKNOWN
+        is_open = answer.verdict == UNKNOWN and not answer.todos
     has_liars = byzantine_devices(config.network, config.devices)
     if not is_open or not question.names_at_end or has_liars or answer.interrupted:
         return answer

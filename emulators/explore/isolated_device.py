@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from functools import cached_property
 from math import ceil
 from types import CodeType, FrameType
 from typing import Any, NamedTuple
@@ -517,8 +518,9 @@ class IsolatedDevice(EmulatorStub):
         """Whether the device has several tasks, or may get more by a timer."""
         return len(self.requests) > 1 or bool(self.scheduler.alarms)
 
+    @cached_property
     def source_line(self) -> SourceLocation | None:
-        """Return the line of the student's code at which the device is suspended."""
+        """The line of the student's code at which a device stands that will not be continued."""
         coroutine = self.main.coroutine
         return errors.location_of_frame(coroutine.frame()) if coroutine else None
 

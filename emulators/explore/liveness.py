@@ -179,7 +179,7 @@ class _FinalRun:
         alive = [system.automata[at].inspect(one) for at, one in states.items() if one != ABSENT]
         self.devices: list[Device] = [one.device for one in alive if one.device is not None]
         self.ids = list(range(system.devices))
-        self.standing = {one.index: one.source_line() for one in alive if one.requests}
+        self.standing = {one.index: one.source_line for one in alive if one.requests}
         self.deadlocked = any(one.states[states[one.index]].is_waiting for one in system.automata)
         self.standstill = False
         self.scheduler = SimpleNamespace(now=_LATE)

@@ -367,7 +367,7 @@ class ProcessAutomaton:
         return isolated
 
     def _raise_nondeterministic(self, isolated: IsolatedDevice, how: str) -> None:
-        place = isolated.source_line()
+        place = isolated.source_line
         where = f", at {place}" if place is not None else ""
         isolated.stop()
         raise Nondeterministic(
