@@ -177,7 +177,6 @@ def _explore(
     if steps is None:
         with contextlib.closing(_Bar(not options.json)) as bar:
             answer = _judged_by_a_run(question, Explorer(question, bar).answer())
-        answer.excuse_open_parts()
     else:
         answer = explorer.follow(steps)
     example = answer.counterexample

@@ -111,15 +111,6 @@ class Answer:
             )
             self.because[0] = f"{what}: there are too many schedules, and time or memory was short"
 
-    def excuse_open_parts(self) -> None:
-        """Withdraw a run that only gets stuck after it has reached a part that is not written."""
-        example = self.counterexample
-        if example is None or example.violation.property not in _OF_WAITING:
-            return
-        if any(todo in line.text for todo in self.todos for line in example.lines):
-            self.verdict, self.counterexample = UNVIOLATED, None
-            self.admit_what_was_not_searched()
-
     def admit_what_was_not_judged(self, at_end: list[str]) -> None:
         """Change the verdict to `unknown` if no run came to its end, where the properties `at_end`
         are judged.
@@ -206,7 +197,6 @@ def _found(verdict: str, example: Counterexample) -> Iterator[str]:
         yield from commands(example.recording, example.config.exercises)
 
 
-_OF_WAITING = ("deadlock", "termination", "can_finish", "livelock")
 _OF_DEVICES = ("no_failure", "termination", "can_finish", "livelock")
 """Properties whose violations begin with the devices that are concerned."""
 

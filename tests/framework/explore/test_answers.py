@@ -259,8 +259,6 @@ OVERTAKES --network 'link = [{from = 1, to = 0, fifo = true}]' -> HOLDS
 OVERTAKES --network 'link = [{from = 0, to = 1, fifo = true}]' -> VIOLATED
 Bank --devices 4 --lecture 13 --states 2000 --strategy bfs -> UNKNOWN
     ^not implemented yet: BankNode.receive_money
-PAXOS --lecture 6 -> UNKNOWN
-    ^not implemented yet: Proposer
 TELLS --devices 3 -> HOLDS
 TELLS --devices 3 --byzantine 0 -> VIOLATED
     devices 1 and 2 wait for each other$
