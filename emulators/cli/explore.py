@@ -182,7 +182,8 @@ def _explore(
     example = answer.counterexample
     again = example is not None and example.violation.property not in GRAPH_CHECKS
     if example is not None and again and not question.in_rounds:
-        example.change = preventing_delay(example, question.random_run_checks)
+        prevention = preventing_delay(example, question.random_run_checks)
+        example.change = "" if prevention is None else prevention.change
     if example is not None:  # for the page of the run
         known = properties_of(question.config.lecture, question.config.algorithm)
         own.checks = [name for name in known if name == example.violation.property]

@@ -90,7 +90,8 @@ def _run_in_window(options: argparse.Namespace) -> int | None:
         print(f"No window, stepping in the terminal: {error}", file=sys.stderr)
         return None
     config = _config(options)
-    run_summary.announce(config, None)
+    if not options.replay:
+        run_summary.announce(config, None)
     if options.record:
         print("--record: in the window, Save writes the run to a file", file=sys.stderr)
     if options.remote:

@@ -186,6 +186,27 @@ class Replayer(Policy):
         return min(next(self._draws, 0), count - 1)
 
 
+class RecordedPolicy(Policy):
+    """Policy that takes the decisions of a recording, to learn the steps of its schedule."""
+
+    def __init__(self, config: RunConfig) -> None:
+        super().__init__(config)
+        self._left = iter(config.decisions)
+
+    def move(self, menu: Sequence[EnabledAction], count: int) -> int:
+        """Return the recorded index in `menu`."""
+        return self.draw(count)
+
+    def crashes(self, sends: int) -> bool:
+        """Return whether the device crashed here."""
+        return bool(self.draw(2))
+
+    def draw(self, count: int) -> int:
+        """Return which of `count` alternatives the next recorded decision stands for."""
+        decision = next(self._left, 0)
+        return min(round(decision * count) if isinstance(decision, float) else decision, count - 1)
+
+
 _NOT_OF_CODE = frozenset({"end", "crash", "restart", "fail", "lose", "duplicate", "corrupt"})
 """Kinds of events that are not caused by a line of the student's code."""
 
@@ -269,6 +290,11 @@ class ScheduledRun(Observer):
     def _found(self) -> list[Violation]:
         found = [one.violation for one in self._judges if one.violation is not None]
         return [*found, *self._triggered.values()]
+
+    def repetition(self) -> RunConfig:
+        """Return the configuration with which a run that was recorded happens again."""
+        config = _of_length(self.config, self.schedule.length)
+        return replace(config, decisions=tuple(self._decisions.taken))
 
     def violation(self, name: str) -> Violation | None:
         """Return the violation of the named property, or None."""

@@ -12,12 +12,17 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from itertools import islice, pairwise
-from typing import TypeVar
+from typing import NamedTuple, TypeVar
 
 from emulators.explore.answer import UNVIOLATED, VIOLATED, Answer, Counterexample
 from emulators.explore.liveness import Judge
 from emulators.explore.schedule_notation import Schedule
-from emulators.explore.schedule_replay import Replayer, ScheduledRun, replay_schedule
+from emulators.explore.schedule_replay import (
+    RecordedPolicy,
+    Replayer,
+    ScheduledRun,
+    replay_schedule,
+)
 from emulators.explore.search_options import CAN_FINISH, RunChecks
 from emulators.explore.transition import FAULTS, State, Step, Transition
 from emulators.runs.run import RunConfig
@@ -215,8 +220,24 @@ def answer_for_schedule(config: RunConfig, checks: RunChecks, schedule: Schedule
     return Answer(VIOLATED, counterexample=example)
 
 
-def preventing_delay(example: Counterexample, checks: RunChecks) -> str:
-    """Find a message whose later arrival prevents the violation; return a text that names it.
+class Prevention(NamedTuple):
+    """A run without a violation, and in words how it differs from the counterexample."""
+
+    change: str
+    config: RunConfig
+
+
+def prevention_of_saved(config: RunConfig, checks: tuple[str, ...]) -> Prevention | None:
+    """Return `preventing_delay` for a counterexample that was read from its recording."""
+    assert config.plan is not None
+    policy, judged = RecordedPolicy(config), RunChecks(checks)
+    run = ScheduledRun(replace(config, decisions=()), judged, policy, config.plan.moves)
+    example = answer_for_schedule(run.config, judged, run.schedule).counterexample
+    return None if example is None else preventing_delay(example, judged)
+
+
+def preventing_delay(example: Counterexample, checks: RunChecks) -> Prevention | None:
+    """Find a message whose later arrival prevents the violation.
 
     The program is run with one message delayed: each of the last messages is delivered behind each
     later message to the same device, and behind all of them.
@@ -230,13 +251,12 @@ def preventing_delay(example: Counterexample, checks: RunChecks) -> str:
     for place, behind, steps in islice(_with_a_delay(original), _MOST_TRIES):
         held = original[place] if behind < 0 else None
         replayer, moves = _FairReplayer(config, steps, held), len(steps) + AFTERWARDS
-        run = ScheduledRun(config, checks, replayer, moves, program=program)
+        run = ScheduledRun(config, checks, replayer, moves, record=True, program=program)
         if not run.violations and place in messages:
-            device = original[place].device
-            if behind in messages:
-                return f"if device {device} receives {messages[behind]} first"
-            return f"if device {device} receives {messages[place]} later"
-    return ""
+            how = f"{messages[behind]} first" if behind in messages else f"{messages[place]} later"
+            change = f"if device {original[place].device} receives {how}"
+            return Prevention(change, run.repetition())
+    return None
 
 
 def _with_a_delay(steps: Sequence[Step]) -> Iterator[tuple[int, int, Sequence[Step]]]:

@@ -160,13 +160,13 @@ class HistoryView(QWidget):
             self.session.request("compare", *numbers)
 
     def _on_compared(
-        self, found: tuple[int, int, tuple[EventRow, ...], tuple[EventRow, ...]]
+        self, found: tuple[str, str, tuple[EventRow, ...], tuple[EventRow, ...]]
     ) -> None:
         one, other, left, right = found
         theme = self.session.theme
         mark = QColor(theme.lit)
         self.pairs.clear()
-        self.pairs.setHeaderLabels([f"Branch {one}", f"Branch {other}"])
+        self.pairs.setHeaderLabels([one, other])
         first = None
         for pair in align_events(left, right):
             item = QTreeWidgetItem(self.pairs, list(map(_words, pair)))

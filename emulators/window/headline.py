@@ -263,7 +263,7 @@ class Header(QWidget):
         broken = [light for light in snapshot.lights if not light.holds]
         holding = [light for light in snapshot.lights if light.holds]
         texts = [_link(light, theme.bad) for light in broken]
-        if broken and config.plan is None:
+        if broken:
             texts.append(f"<a style='color:{theme.text}' href='{_AVOID}'>a run without it (W)</a>")
         mark, ink = ("✓", theme.good) if snapshot.ended else ("○", theme.muted)  # not decided yet
         names = [f"{mark} {escape(one.title)}" for one in holding]

@@ -43,12 +43,12 @@ from emulators.runs.run import (
     read_recording,
     save_recording,
 )
-from emulators.runs.stepper import Branch, Stepper
+from emulators.runs.stepper import Branch, Stepper, without_output
 from emulators.start.file_locations import ORIGINALS
 from emulators.todo import is_open
 from emulators.trace.events import Event
 from emulators.window.event_index import EventRows
-from emulators.window.snapshot import STEPS
+from emulators.window.snapshot import STEPS, EventRow
 from emulators.window.snapshot_maker import SnapshotMaker, result_so_far
 from emulators.window.student_code import CapturedOutput
 from emulators.window.widgets import signal
@@ -62,6 +62,7 @@ _AT_ONCE = frozenset(
     }
 )
 """Requests that do not depend on where the run just goes to."""
+_UNAVOIDABLE = "none found: it also happens if any one of the last messages comes later"
 _MOST_TRIED = 12
 _MARGIN = 20
 """Steps that a run without a violation goes on after the place where it was."""
@@ -446,10 +447,13 @@ class RunThread(QObject):
         for number in (one, other):
             there = self._branch(number)
             self._travel(there, there.steps)
-            with self.output.capture(), self.stepper.emulator.watchdog:
-                found.append(EventRows(self._maker.student_calls).update(self.stepper.trace)[1])
+            found.append(self._rows_of(self.stepper))
         self._travel(branch, position)
-        self._report("compared", (one, other, *found))
+        self._report("compared", (f"Branch {one}", f"Branch {other}", *found))
+
+    def _rows_of(self, stepper: Stepper) -> tuple[EventRow, ...]:
+        with self.output.capture(), stepper.emulator.watchdog:
+            return EventRows(self._maker.student_calls).update(stepper.trace)[1]
 
     def avoid(self) -> None:
         """Look for a message that only has to come later for a violation not to happen.
@@ -458,11 +462,12 @@ class RunThread(QObject):
         """
         self._rebuild_if_closed()
         branch, end = self.stepper.branch, self.stepper.position
-        if self.config.plan is not None:  # there is no time in it by which to delay a message
-            raise UsageError("this run has a fixed order; `explore` prints which other order helps")
         broken = self._broken()
         if not broken:
             raise UsageError("no property is violated here")
+        if self.config.plan is not None:
+            self._avoid_by_schedule(broken)
+            return
         steps = [event for event in self.stepper.trace if event.kind in STEPS]
         received = [(at, one.envelope) for at, one in enumerate(steps) if one.kind == "receive"]
         for before, envelope in received[: -_MOST_TRIED - 1 : -1]:
@@ -481,7 +486,22 @@ class RunThread(QObject):
             self.compare(branch.number, other)
             return
         self._travel(branch, end)
-        raise UsageError("none found: it also happens if any one of the last messages comes later")
+        raise UsageError(_UNAVOIDABLE)
+
+    def _avoid_by_schedule(self, broken: set[str]) -> None:
+        """Let the model checker do that: its runs have no time by which to delay a message."""
+        from emulators.explore.shorten_counterexample import prevention_of_saved
+
+        if self.stepper.branch.actions:
+            raise UsageError("go to the end of the branch that `explore` has saved first")
+        found = prevention_of_saved(self.config, tuple(sorted(broken)))
+        if found is None:
+            raise UsageError(_UNAVOIDABLE)
+        with without_output(), contextlib.closing(in_steps(found.config)[1]) as other:
+            other.go_to(self.stepper.position + _MARGIN)
+            rows = self._rows_of(self.stepper), self._rows_of(other)
+        self._report("noted", f"This does not happen {found.change}: the lower picture")
+        self._report("compared", ("This run", "Another order", *rows))
 
     def _broken(self) -> set[str]:
         """Return the properties that are violated so far; a deadlock is one."""

@@ -67,7 +67,7 @@ class SpaceTimeView(QAbstractScrollArea):
         self._pressed: QPointF | None = None
         self._panned = False
         self.picture: SpaceTimePicture | None = None
-        self._compared: list[tuple[int, EventIndex]] = []
+        self._compared: list[tuple[str, EventIndex]] = []
         self._compared_at = (0, 0)
         describe_widget(self, "Space-time diagram", _ABOUT)
         self.setWhatsThis(
@@ -271,17 +271,17 @@ class SpaceTimeView(QAbstractScrollArea):
         """Whether two branches are shown in place of the run."""
         return bool(self._compared)
 
-    def compare(self, found: tuple[int, int, Sequence[EventRow], Sequence[EventRow]]) -> None:
+    def compare(self, found: tuple[str, str, Sequence[EventRow], Sequence[EventRow]]) -> None:
         """Show two branches, one over the other, until the run moves on."""
         one, other, left, right = found
         snapshot = self._session.snapshot
         assert snapshot is not None
         self._compared_at = snapshot.branch, snapshot.position
         self._compared = []
-        for number, rows in ((one, left), (other, right)):
+        for name, rows in ((one, left), (other, right)):
             history = EventIndex(len(snapshot.devices))
             history.extend(rows)
-            self._compared.append((number, history))
+            self._compared.append((name, history))
         self._repaint()
 
     def _paint_branches(self, painter: QPainter) -> None:
@@ -297,13 +297,13 @@ class SpaceTimeView(QAbstractScrollArea):
         lane = (view.height - view.header - title) / max(1, len(one.lanes))
         left = max(0.0, (same - _BEFORE) * column)
         view = replace(view, height=view.height - title, lane=lane, column=column, left=left, top=0)
-        for number, history in self._compared:
+        for name, history in self._compared:
             first = history.rows[same].words if same < len(history) else "ends here"
             painter.fillRect(QRectF(0, 0, view.width, title), color(theme.line))
             painter.setPen(color(theme.text))
             painter.setFont(sized(font, font.pixelSize(), bold=True))
             text = elided(
-                f"Branch {number}: {first}",
+                f"{name}: {first}",
                 view.width - 20,
                 painter.fontMetrics().horizontalAdvance,
             )

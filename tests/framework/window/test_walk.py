@@ -6,8 +6,8 @@ import pytest
 
 from emulators.network.scenario import Network
 from emulators.runs.run import EXERCISES, RunConfig
-from emulators.simulation.untimed import ScheduleOptions
 from emulators.window.lecture_pictures import Block, rows_of
+from tests.framework.commands import command
 from tests.framework.window.walking import TALK, Heard, config, settled, started
 
 
@@ -253,14 +253,20 @@ def test_a_violation_is_shown_beside_a_run_in_which_a_message_comes_later(walk, 
     shown.do("avoid")
     ((one, other, left, right),) = compared.values
     assert shown.noted.values[-1].startswith("This does not happen if device")
-    assert [branch.number for branch in shown.snapshot.branches] == [one, other]
+    assert [f"Branch {branch.number}" for branch in shown.snapshot.branches] == [one, other]
     assert left != right
 
 
-def test_nothing_is_claimed_about_delays_in_a_run_without_time(begin):
-    shown = begin(plan=ScheduleOptions(moves=5))
+def test_a_saved_counterexample_is_compared_with_the_order_that_explore_names(walk, tmp_path):
+    named = ("--lecture", 4, "--algorithm", "Maekawa", "--devices", 2, "--strategy", "bfs")
+    printed = command("explore", *named, "--save", tmp_path / "run").out
+    shown = walk(RunConfig(0, "PingPong", "stepping", seed=1))
+    compared = Heard(shown.session.compared)
+    shown.do("open", str(tmp_path / "run"))
     shown.do("avoid")
-    assert "fixed order" in shown.failed.values[-1]
+    ((_, _, left, right),) = compared.values
+    assert shown.noted.values[-1].removesuffix(": the lower picture").split("happen")[1] in printed
+    assert [any(row.kind == "enter" for row in rows) for rows in (left, right)] == [False, True]
 
 
 @pytest.fixture
