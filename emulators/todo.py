@@ -71,7 +71,7 @@ _GIVEN = {
 _MISTAKEN = {
     "RicartAgrawala.handle_request": "512d67b3 c50532de",
     "SuzukiKasami.handle_request": "b2bd6602",
-    "Bully.run": "9f3584b1",
+    "Bully.run": "9f3584b1 1ee133f5",
     "ReliableIPMulticast.send": "f801b31b",
     "COMulticast.send": "5249a15d",
     "SingleByzantine.run_commander": "71bfd5ac",
@@ -191,7 +191,7 @@ def can_run(file: Path, name: str) -> bool:
 
 
 def source_of(file: Path, name: str, only_bases: bool = False) -> str:
-    """Return the text of a class with all that it uses of its file, or with what it extends."""
+    """Return the code of a class, without comments, with all that it uses or what it extends."""
     import ast
 
     text = file.read_text(encoding="utf-8", errors="replace")
@@ -209,7 +209,7 @@ def source_of(file: Path, name: str, only_bases: bool = False) -> str:
     while waiting:
         made = defined.pop(waiting.pop(), None)
         if made is not None:
-            parts.append(ast.get_source_segment(text, made) or "")
+            parts.append(ast.unparse(made))
             bases = made.bases if isinstance(made, ast.ClassDef) else []
             named = bases if only_bases else ast.walk(made)
             waiting += [node.id for node in named if isinstance(node, ast.Name)]

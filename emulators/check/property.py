@@ -346,6 +346,12 @@ def attribute(owner: Any, name: str) -> Any:
     return _read(owner, f"_{name}") if found is None else found
 
 
+def has_flag(owner: Any, words: str, value: bool = True) -> bool:
+    """Return whether an attribute named by one of `words`, as ``is_down``, has this value."""
+    flags = (name for name, found in vars(owner).items() if found is value)
+    return any(name.lower().replace("_", "").removeprefix("is") in words.split() for name in flags)
+
+
 def _read(owner: Any, name: str) -> Any:
     try:
         found = getattr(owner, name, None)

@@ -13,7 +13,7 @@ from itertools import pairwise
 from typing import TYPE_CHECKING, Any
 
 from emulators.check.describe_violations import listed
-from emulators.check.property import Property, attribute, field, is_a
+from emulators.check.property import Property, attribute, field, has_flag, is_a
 from emulators.trace.events import RawEvent
 
 if TYPE_CHECKING:
@@ -23,8 +23,12 @@ Chain = Sequence[Any]
 
 
 def attacks(device: Any) -> bool:
-    """Return whether a device is a `BlockchainAttacker`: nobody expects it to keep the rules."""
-    return any(kind.__name__ == "BlockchainAttacker" for kind in type(device).__mro__)
+    """Return whether a device calls itself an attacker: nobody expects it to keep the rules."""
+    if has_flag(device, "attacker malicious", value=False):  # one class for all miners
+        return False
+    names = " ".join(kind.__name__ for kind in type(device).__mro__).lower()
+    words = "attacker attacking malicious evil"
+    return has_flag(device, words) or any(word in names for word in words.split())
 
 
 def chains(run: Simulation) -> dict[int, Chain]:

@@ -104,6 +104,7 @@ class KeysAtOwners(Chord):
         self.ended: Ended = {}
         self._events: dict[int, RawEvent] = {}
         self._late: list[int] = []
+        self._ways: dict[int, tuple[int, ...]] = {}
 
     def not_judged(self) -> str:
         """Return which data has not arrived anywhere yet."""
@@ -125,6 +126,7 @@ class KeysAtOwners(Chord):
             guid = field(event[3], "guid")
             self.on_links[guid] = self.on_links.get(guid, 0) - 1
             note_put(self.ended, event[2], guid, sent=False)
+            self._ways[guid] = (*self._ways.get(guid, ())[-50:], event[2])
             self._events[guid] = event
 
     def on_undeliverable(self, event: RawEvent) -> None:
@@ -154,7 +156,7 @@ class KeysAtOwners(Chord):
                 f"its owner is device {right[0]} with id {right[1]}",
                 self._events[guid],
                 hint="a node owns what follows the id of its prev, up to and including its own id"
-                if places
+                if places or (self._circles(guid) and right[0] in self._ways[guid])
                 else f"what did device {self._events[guid][2]} do with it?",
             )
         self._count_copies(run)
@@ -172,7 +174,14 @@ class KeysAtOwners(Chord):
                     hint="who passes a PUT on does not keep its data",
                 )
 
+    def _circles(self, guid: int) -> bool:
+        """Return whether a PUT has come back to a node again and again."""
+        way = self._ways.get(guid, ())
+        return bool(way) and way.count(way[-1]) > 2 * max(1, self.put[guid])
+
     def _where(self, guid: int, places: list[int]) -> str:
+        if not places and self._circles(guid):
+            return "is not saved by any node and goes in a circle"
         if not places:
             return f"is not saved by any node and ends at device {self._events[guid][2]}"
         if len(set(places)) > 1:

@@ -17,7 +17,7 @@ import time
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
-from itertools import pairwise
+from itertools import pairwise, takewhile
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -108,6 +108,13 @@ def silent_servers(heartbeats: dict[int, list[int]], now: int) -> set[int]:
     return {one for one, times in heartbeats.items() if now - times[-1] > 2 * longest}
 
 
+def _is_ok(result: Any) -> bool:
+    """Return whether an answer says that a record is stored, in whichever words."""
+    text = str(result).lower()
+    yes = r"\b(ok|suc+es|done|true|appended|stored|saved|written|complete|commit|ack|good|200)"
+    return bool(re.search(yes, text)) and not re.search(r"\b(no|not|fail\w*|error)\b", text)
+
+
 class Acknowledged(Property):
     """Property that a record is on all replicas when its client receives ``ok``.
 
@@ -151,7 +158,7 @@ class Acknowledged(Property):
             self.servers[field(envelope, "chunkhandle")] = tuple(servers)
         elif is_a(envelope, "RecordAppendReqMessage"):
             self._ask(event)
-        elif is_a(envelope, "RecordAppendRspMessage") and field(envelope, "result") == "ok":
+        elif is_a(envelope, "RecordAppendRspMessage") and _is_ok(field(envelope, "result")):
             self._answer(event)
 
     def on_crash(self, event: RawEvent) -> None:
@@ -177,7 +184,7 @@ class Acknowledged(Property):
             clock[other] = max(steps, clock.get(other, 0))
         texts = [part for part in carried(envelope) if isinstance(part, str)]
         for record in self.records:  # alone, or within the whole chunk
-            if any(str(record) in text for text in texts):
+            if any(str(record).strip() in text for text in texts):
                 self.has.setdefault((device, record), clock[device])
 
     def _step(self, device: int) -> dict[int, int]:
@@ -240,7 +247,7 @@ class Acknowledged(Property):
         for handle, record, client in self.stored:
             for server, content in contents.get(handle, {}).items():
                 if server not in self.failed and not (
-                    record in content or str(record) in str(content)
+                    record in content or str(record).strip() in str(content)
                 ):
                     self.violated(
                         f"client {client} was told ok for {in_one_line(record)}, "
@@ -252,6 +259,9 @@ class Acknowledged(Property):
 
 Counts = Counter[str]
 _WORD_FIRST = re.compile(r"([^\W\d_][^\s(){}\[\]]*?)[^\w\n]+(\d+)")
+_HEADING = re.compile(r"[A-Z#=-](?i:.*(artition|educer|esults))")
+_MANY = 5
+"""What so many lines have in common is no word of the books."""
 _NUMBER_FIRST = re.compile(r"(\d+)[^\w\n]+([^\W\d_]\S*)")
 
 
@@ -292,8 +302,29 @@ def _pairs(text: str) -> list[tuple[str, int]]:
     try:
         return [(str(word), int(count)) for word, count in dict(json.loads(text)).items()]
     except (ValueError, TypeError):
+        text = _without_labels(text)
         found = _WORD_FIRST.findall(text) or [pair[::-1] for pair in _NUMBER_FIRST.findall(text)]
         return [(word, int(count)) for word, count in found]
+
+
+def _without_labels(text: str) -> str:
+    """Return results without heading and labels: "Word: a, Count: 3" is "a 3"."""
+    lines = [line for line in text.splitlines() if re.search(r"\w", line)]
+    if len(lines) > 1 and _HEADING.match(lines[0]) and not _HEADING.match(lines[1]):
+        del lines[0]
+    rows = [row for line in lines if (row := re.fullmatch(r"(.*\D)(\d+)\D*", line))]
+    if len(rows) < max(len(lines), _MANY):
+        return "\n".join(lines)
+    before, after = (
+        len(re.sub(r"\w*$", "", _common_start([row[1][::step] for row in rows])))
+        for step in (1, -1)
+    )
+    return "\n".join(f"{row[1][before : len(row[1]) - after]} {row[2]}" for row in rows)
+
+
+def _common_start(texts: list[str]) -> str:
+    pairs = zip(min(texts), max(texts), strict=False)
+    return "".join(one for one, _ in takewhile(lambda pair: pair[0] == pair[1], pairs))
 
 
 class WordCounts(Property):
@@ -374,7 +405,8 @@ class WordCounts(Property):
             word = max(wrong, key=lambda one: abs(counted[one] - expected[one]))
             self.violated(
                 f"the word {word!r} is counted {counted[word]} times, and is there "
-                f"{expected[word]} times; {len(wrong)} of {len(expected)} words are wrong",
+                f"{expected[word]} times; "
+                f"{len(wrong)} of {len(expected | counted)} words are wrong",
                 hint="too few: is a mapper, a file or a partition left out? "
                 "Too many: does something come twice, or from the run before?",
             )

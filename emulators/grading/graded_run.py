@@ -104,6 +104,31 @@ MOST_OUTPUT = 1_000_000
 """Characters that are kept of what a run prints."""
 
 
+_ASIDES = (
+    r"\d[\d.]* ?(rounds?|phases?|messages?|elections?|votes?|times|devices|seconds)\b",
+    r"\b(initial\w*|start\w*|propos\w+|round|phase|mult)\b[a-z _]*[:= ]+\d+",
+    r"\(.*?\)",
+)
+
+
+def result_in(text: str, device: int) -> int | None:
+    """Return the last number in a text but the index of the device, and asides like "in 3 rounds".
+
+    Where there is one number only and nothing is denied, this is the one, its index or not.
+    """
+    text = text.lower()
+    denies = re.search(r"\b(no|not|none|nobody|unknown)\b", text)
+    found = None
+    for aside in ("^", *_ASIDES):
+        text = re.sub(aside, "", text)
+        others = [int(digits) for digits in re.findall(r"\d+", text)]
+        if device in others:
+            others.remove(device)
+            found = device if found is None else found
+        found = others[-1] if others else None if denies else found
+    return found
+
+
 def identity(event: RawEvent) -> tuple[Any, ...]:
     """Return a value that identifies an event in a run and in its repetition."""
     kind, time, device, subject = event
@@ -153,18 +178,8 @@ class GradedRun:
                 yield event, message
 
     def number_printed(self, device: int) -> int | None:
-        """Return the number that a device prints as its result, or None.
-
-        Where it prints one number only and denies nothing, this is the one, its index or not.
-        """
-        numbers = [int(digits) for digits in re.findall(r"\d+", self.results[device])]
-        others = list(numbers)
-        if device in others:
-            others.remove(device)
-        if others:
-            return others[-1]
-        denies = re.search(r"\b(no|not|none|nobody|unknown)\b", self.results[device].lower())
-        return None if denies or not numbers else numbers[-1]
+        """Return the number that a device prints as its result, or None."""
+        return result_in(self.results[device], device)
 
     def wrong(self, reason: str, *events: Event, hint: str = "", at_end: bool = False) -> Violation:
         """Return a violation with a reason, and the events that show it.

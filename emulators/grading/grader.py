@@ -7,11 +7,12 @@ import traceback
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 
 from emulators.errors import Unresponsive, describe, location_of_error
 from emulators.grading.submission import Submission
-from emulators.grading.suites import Case
+from emulators.grading.suites import Case, Fits
 from emulators.grading.verdict import NotPassed, Outcome, Verdict
 from emulators.simulation.watchdog import OBJECTS_OF_MANY_RUNS, rare_garbage_collection
 from emulators.todo import has_given_mistake, is_given
@@ -70,6 +71,20 @@ class Judging:
         self.cases = {case.name: case for case in cases}
         self.submission = submission.with_own_names(self.cases.values())
         self._verdicts: dict[str, Verdict] = {}
+        for case in self.cases.values():
+            if case.fits is not None:
+                published = dict.fromkeys(one.algorithm for one in self.cases.values())
+                tried = partial(self._tried, case, case.fits)
+                self.submission = self.submission.with_best_fits(published, tried)
+
+    def _tried(self, case: Case, fits: Fits, name: str) -> dict[str, int]:
+        """Return what `fits` says of a class. It runs student code, so it is judged as a case."""
+        marks: dict[str, int] = {}
+        trial = replace(case, algorithm=name, judge=lambda own: marks.update(fits(own)))
+        self._judge(
+            trial, Submission(self.submission.lecture, self.submission.folder, evidence=False)
+        )
+        return marks
 
     def verdicts(self) -> Iterator[Verdict]:
         """Return the verdicts of all cases, in the order of the suite.

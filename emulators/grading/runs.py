@@ -34,6 +34,7 @@ class Runs:
 
     `recording` is the file for the shortest one that fails; `shown`: it is the evidence. What fails
     in the function `judged_apart` does not count: a judgement says more exactly what is wrong.
+    The judgements in `always` are asked of every run, after the others.
     """
 
     configs: list[RunConfig]
@@ -41,6 +42,7 @@ class Runs:
     case: Case | None = None
     shown: bool = True
     judged_apart: str = ""
+    always: tuple[Judgement, ...] = ()
 
     def __len__(self) -> int:
         return len(self.configs)
@@ -104,7 +106,7 @@ class Runs:
     ) -> Iterator[GradedRun]:
         began, floods = time.process_time(), 0
         for number, config in enumerate(configs, start=1):
-            run = _run(config, judgements, self.case, self.judged_apart)
+            run = _run(config, (*judgements, *self.always), self.case, self.judged_apart)
             slow = too_slow(number, began)
             run.violations += [slow] if slow is not None else []
             yield run

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from itertools import cycle, islice, product
 from pathlib import Path
@@ -11,10 +12,10 @@ from typing import Any
 
 from emulators.course.lectures import find_algorithms
 from emulators.errors import UsageError
-from emulators.grading.graded_run import Judgement
+from emulators.grading.graded_run import Judgement, graded_run
 from emulators.grading.runs import Runs, Schedules, no_class
 from emulators.grading.suites import Case
-from emulators.grading.verdict import CouldNotRun, NotPassed, NotYetImplemented
+from emulators.grading.verdict import CouldNotRun, Failed, NotPassed, NotYetImplemented
 from emulators.network.scenario import Network
 from emulators.runs.config import exercise_file
 from emulators.runs.run import EXERCISES, RunConfig, check
@@ -30,6 +31,7 @@ from emulators.todo import (
 )
 
 BOTH = ("sync", "async")
+_BRIEF: dict[str, Any] = {"max_time": 10, "max_messages": 1_000}
 Hostile = Mapping[str, Any] | Callable[[int, int], Mapping[str, Any]]
 """What a scenario says, or a function of the number of devices and the seed that returns it."""
 
@@ -94,9 +96,34 @@ class Submission:
         others = tuple(left) if set(missing) - set(found) else ()
         return replace(self, found=tuple(found.items()), others=others)
 
+    def with_best_fits(
+        self, published: Iterable[str], tried: Callable[[str], dict[str, int]]
+    ) -> Submission:
+        """Find for each missing algorithm the class that does its task best, whatever its name.
+
+        `tried` returns the marks of a class. Among equals, the one whose name fits is taken.
+        """
+        try:
+            there = self.algorithms()
+        except CouldNotRun:
+            return self
+        missing = [name for name in published if self._is_missing(name, there)]
+        if not missing or self.names:
+            return self
+        marks = {one: tried(one) for one in there if not is_open(self.file, one)}
+        found = dict(self.found)
+        for name in missing:
+            ranks = {one: (marks[one].get(name, 0), one == found.get(name)) for one in marks}
+            best = max(ranks, key=ranks.__getitem__, default="")
+            if best and ranks[best][0]:
+                found[name] = best
+        own = (*self.others, *dict(self.found).values())
+        others = tuple(one for one in own if one not in found.values())
+        return replace(self, found=tuple(found.items()), others=others)
+
     def _named_like(self, name: str, left: list[str]) -> str:
         """Return the only class whose name fits a published one, or an empty text."""
-        full = {one: full_name(self.file, one).lower() for one in left}
+        full = {one: full_name(self.file, one).replace("Ring", " ring").lower() for one in left}
         fitting = [one for one in left if all(re.search(word, full[one]) for word in _words(name))]
         is_improved = "Improved" in name
         alike = [one for one in fitting if bool(_IMPROVED.search(one.lower())) == is_improved]
@@ -121,6 +148,50 @@ class Submission:
         except NotPassed:
             return self
         return other
+
+    @contextmanager
+    def or_built_into(self, given: str, words: str) -> Iterator[Submission]:
+        """Yield the submission with `given` in place of a missing class, if it has such `words`.
+
+        That is a guess: it can earn the points, and where it fails the task is not yet implemented.
+        """
+        other = (
+            self.or_improved(given) if re.search(words, self.source(given), re.IGNORECASE) else self
+        )
+        try:
+            yield other
+        except Failed as failed:
+            if other is self:
+                raise
+            raise NotYetImplemented(
+                f"{self.file.name} has no class {self.algorithm}; "
+                f"with {given} in its place, {failed.happened}"
+            ) from None
+
+    @property
+    def text(self) -> str:
+        """The text of the exercise file."""
+        return self.file.read_text(encoding="utf-8", errors="replace")
+
+    def constant(self, name: str, usual: int) -> int:
+        """Return the number that the exercise file gives to a name, or else the `usual` one."""
+        found = re.search(rf"^\s*{name}\s*=\s*(\d+)", self.text, re.MULTILINE)
+        return int(found[1]) if found else usual
+
+    def needs_devices(self, usual: int, few: int) -> bool:
+        """Return whether the class names a device that is among `usual` but not among `few`."""
+
+        def breaks(size: int) -> bool:
+            plain = replace(self, seeds=1, first=1)
+            (config,) = plain.runs(types=("async",), devices=(size,), **_BRIEF).configs
+            try:
+                run = graded_run(config)
+            except UsageError:  # the case says so
+                return False
+            lacks = any(one.problem.startswith(("KeyError", "IndexError")) for one in run.failures)
+            return lacks or any(run.trace.of("undeliverable"))
+
+        return breaks(few) and not breaks(usual)
 
     @property
     def remark(self) -> str:
@@ -285,7 +356,7 @@ def _network(given: Hostile | None, devices: int, seed: int) -> Network | None:
 
 
 _ALIKE = {
-    "ring": "ring|circ|cycl",
+    "ring": "(?<![aeo])ring|circ|cycl",  # not in "gathering" or "sharing"
     "token": "token|ring",
     "heartbeat": "beat|alive|fault|fail|toler|crash|robust|resilien|surviv",
     "byzantine": "byz|evil|liar|lying|traitor",

@@ -21,6 +21,8 @@ if TYPE_CHECKING:
 
 
 Judge = Callable[["Submission"], Any]
+Fits = Callable[["Submission"], dict[str, int]]
+"""A function that tries a class, and returns how well it does as each published algorithm."""
 _ATTRIBUTE = "grading_cases"
 
 
@@ -45,6 +47,7 @@ class Case:
     task: str = ""
     needs: tuple[str, ...] = ()
     parts: tuple[str, ...] = ()
+    fits: Fits | None = None
 
     def __str__(self) -> str:
         return self.sentence
@@ -60,6 +63,7 @@ def case(
     task: str = "",
     needs: Iterable[Judge] = (),
     parts: Sequence[str] = (),
+    fits: Fits | None = None,
 ) -> Callable[[Judge], Judge]:
     """Decorator that makes a test function a case of the suite, for one or several algorithms.
 
@@ -67,7 +71,8 @@ def case(
     for the name. `points` are those of each case, `bonus` points come on top of the full grade.
     `needs` are test functions of the same file, standing above, that must pass first: of the same
     algorithm where they judge it. `parts` are the methods that it is about, where a template leaves
-    more open than these. `task` is the number in the text of the lecture.
+    more open than these. `task` is the number in the text of the lecture. With `fits`, missing
+    classes of the whole suite are looked for by what the other classes do.
     """
     names = (of,) if isinstance(of, str) else tuple(of)
 
@@ -88,6 +93,7 @@ def case(
                 task=task,
                 needs=tuple(one.name for need in needs for one in _needed(need, name)),
                 parts=tuple(parts),
+                fits=fits,
             )
             for name in names
         ]

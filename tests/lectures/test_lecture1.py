@@ -8,6 +8,7 @@ from emulators.course.gossip_and_routing_properties import NothingInvented, told
 from emulators.grading import case
 
 ASYNC = {"types": ("async",), "max_time": 200}  # the tasks are for this type of network
+CHATTY = 300  # messages among 10 devices: task 1 allows that, but 50 devices would take too long
 
 
 # -- what is learnt, from the messages alone
@@ -58,9 +59,10 @@ def only_neighbors_talk(run):
     """A device sends to its left and its right neighbor only."""
     for event in run.trace.of("undeliverable"):
         return run.wrong(f"device {event.device} sends to a device that does not exist", event)
-    for event, message in run.messages():
+    for number, (event, message) in enumerate(run.messages()):
         apart = (message.destination - event.device) % run.config.devices
-        if apart not in (1, run.config.devices - 1):
+        starts_itself = apart == number == 0
+        if apart not in (1, run.config.devices - 1) and not starts_itself:
             return run.wrong(
                 f"device {event.device} sends to device {message.destination}, "
                 "which is not beside it on the ring",
@@ -112,21 +114,29 @@ def fewer_than_everybody_to_everybody(run):
 # -- the cases
 
 
-def improved(submission):
-    """The submission; who has improved `Gossip` itself has no second class."""
-    few = {"devices": (10,), "seeds": 2, **ASYNC}
-    proof = (everybody_learns_everything, fewer_than_everybody_to_everybody)
-    return submission.or_improved("Gossip", *proof, **few)
+def tasks_done(submission):
+    """How well a class does each task: the original course leaves the names to the student."""
+    (run,) = submission.runs(devices=(7,), seeds=1, types=("async",), max_time=20)
+    if everybody_learns_everything(run):
+        return {}
+    mark = 1 + (run.ended == "done")
+    on_ring, optimal = not only_neighbors_talk(run), not as_few_as_possible(run)
+    saves = not fewer_than_everybody_to_everybody(run) and submission.algorithm != "RingGossip"
+    return {
+        "Gossip": mark,
+        "ImprovedGossip": mark * (saves + 2 * optimal),
+        "RingGossip": mark * on_ring,
+        "ImprovedRingGossip": mark * (on_ring and optimal),
+    }
 
 
-def improved_ring(submission):
-    """The same on the ring."""
-    few = {"devices": (9,), "seeds": 2, **ASYNC}
-    proof = (everybody_learns_everything, as_few_as_possible)
-    return submission.or_improved("RingGossip", *proof, **few)
-
-
-@case("Gossip", points=2, task="1", hint="who has not told whom, and who has stopped listening?")
+@case(
+    "Gossip",
+    points=2,
+    task="1",
+    fits=tasks_done,
+    hint="who has not told whom, and who has stopped listening?",
+)
 def test_everybody_knows_everything(submission):
     """Every device learns every secret."""
     submission.runs(devices=(2, 3, 5, 10), seeds=10, **ASYNC).satisfy(everybody_learns_everything)
@@ -164,8 +174,10 @@ def test_every_run_returns(submission):
     hint="does the number of messages or of rounds explode?",
 )
 def test_fifty_devices(submission):
-    """It works among 50 devices as well."""
-    submission.runs(devices=(50,), seeds=2, **ASYNC).satisfy(
+    """It works among many devices as well."""
+    run = next(iter(submission.runs(devices=(10,), seeds=1, **ASYNC)))
+    many = 50 if run.statistics.sent < CHATTY else 20
+    submission.runs(devices=(many,), seeds=2, **ASYNC).satisfy(
         everybody_learns_everything, Termination
     )
 
@@ -173,7 +185,7 @@ def test_fifty_devices(submission):
 @case("ImprovedGossip", task="2", hint="one device could collect all secrets first")
 def test_improved_everybody_knows_everything(submission):
     """ImprovedGossip: every device learns every secret, and returns."""
-    improved(submission).runs(devices=(2, 3, 5, 10), seeds=10, **ASYNC).satisfy(
+    submission.runs(devices=(2, 3, 5, 10), seeds=10, **ASYNC).satisfy(
         everybody_learns_everything, NothingInvented, Termination
     )
 
@@ -186,9 +198,7 @@ def test_improved_everybody_knows_everything(submission):
 )
 def test_improved_sends_fewer_messages(submission):
     """ImprovedGossip: fewer messages than everybody to everybody."""
-    improved(submission).runs(devices=(4, 10), seeds=5, **ASYNC).satisfy(
-        fewer_than_everybody_to_everybody
-    )
+    submission.runs(devices=(4, 10), seeds=5, **ASYNC).satisfy(fewer_than_everybody_to_everybody)
 
 
 @case(
@@ -200,9 +210,7 @@ def test_improved_sends_fewer_messages(submission):
 )
 def test_improved_is_optimal(submission):
     """ImprovedGossip: no more messages than are needed."""
-    improved(submission).runs(devices=(2, 3, 4, 5, 8, 13), seeds=5, **ASYNC).satisfy(
-        as_few_as_possible
-    )
+    submission.runs(devices=(2, 3, 4, 5, 8, 13), seeds=5, **ASYNC).satisfy(as_few_as_possible)
 
 
 @case("RingGossip", task="1", hint="(index - 1) and (index + 1), both modulo the number of devices")
@@ -234,6 +242,6 @@ def test_everybody_on_the_ring_knows_everything(submission):
 )
 def test_the_ring_is_optimal(submission):
     """ImprovedRingGossip: on the ring as well, no more messages than are needed."""
-    improved_ring(submission).runs(devices=(2, 3, 4, 5, 9), seeds=5, **ASYNC).satisfy(
+    submission.runs(devices=(2, 3, 4, 5, 9), seeds=5, **ASYNC).satisfy(
         only_neighbors_talk, everybody_learns_everything, NothingInvented, as_few_as_possible
     )

@@ -44,7 +44,7 @@ class Counting(Liar):
 
 def is_original(submission):
     """Whether a file is written on the template of the original course."""
-    return "consider_chain" not in submission.file.read_text(encoding="utf-8", errors="replace")
+    return "consider_chain" not in submission.text
 
 
 def about_transactions(submission, judgements):
@@ -52,12 +52,12 @@ def about_transactions(submission, judgements):
 
     Its miners take no transaction from a client.
     """
-    source = submission.file.read_text(encoding="utf-8", errors="replace")
+    source = submission.text
     is_first = "self.medium()" in source and source.count("TransactionMessage") < 3
     return () if is_first else judgements
 
 
-def runs(submission, **options):
+def runs(submission, *, begins_late=False, **options):
     """Runs of a submission in which no two transactions are the same.
 
     The client of the first generation sends one text again and again.
@@ -65,10 +65,13 @@ def runs(submission, **options):
 
     def counting(devices, seed):
         clients = range(1, devices, 2)
-        return {"byzantine": [{"device": one, "class": Counting} for one in clients]}
+        late = {"pause": [{"device": 0, "from": "0r", "to": f"{seed}r"}]} if begins_late else {}
+        return {"byzantine": [{"device": one, "class": Counting} for one in clients], **late}
 
     if is_original(submission):  # its clients ask for the chain all the time: slow runs
         options["seeds"] = min(options["seeds"], 5)
+        if submission.constant("difficulty", 4) > 4:
+            options.setdefault("settings", {"difficulty": 4})
     return submission.runs(network=counting, **options)
 
 
@@ -241,6 +244,8 @@ def test_a_longer_chain_is_taken(submission):
     satisfy(
         runs(submission, devices=(4, 6), seeds=6, **LONG), "longest_chain", no_shorter_chain_goes_on
     )
+    if is_original(submission):  # its genesis block has a time stamp, and a proof of work by luck
+        runs(submission, begins_late=True, devices=(4,), seeds=2, **LONG).satisfy("longest_chain")
 
 
 @case(
@@ -480,12 +485,13 @@ def rewritten_blocks(run):
 )
 def test_a_majority_rewrites_history(submission):
     """AttackedBlockchainNetwork: a majority of miners makes the others drop their last 5 blocks."""
-    source = submission.file.read_text(encoding="utf-8", errors="replace")
+    source = submission.text
     constants = {"FRACTION_OF_ATTACKERS": ATTACKERS, "TRANSACTIONS_PER_CLIENT": 30}
     there = {name: constants[name] for name in constants if name in source}
     dropped = []
-    submission.runs(devices=(10,), seeds=3, settings=there, **LONG).satisfy(
-        "valid_chains", lambda run: dropped.append(rewritten_blocks(run))
-    )
-    if max(dropped) < REWRITTEN:
-        raise Failed(f"an honest miner has dropped {max(dropped)} blocks at most, in 6 runs")
+    with submission.or_built_into("BlockchainNetwork", "attack") as own:
+        own.runs(devices=(10,), seeds=3, settings=there, **LONG).satisfy(
+            "valid_chains", lambda run: dropped.append(rewritten_blocks(run))
+        )
+        if max(dropped) < REWRITTEN:
+            raise Failed(f"an honest miner has dropped {max(dropped)} blocks at most, in 6 runs")

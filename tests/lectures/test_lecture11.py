@@ -7,7 +7,7 @@ first generation only stores data, and nobody tells it that device 1 has joined.
 from emulators.check.property import field, is_a
 from emulators.course.chord_properties import note_put, saved_guids
 from emulators.grading import case
-from emulators.grading.verdict import NotYetImplemented
+from emulators.grading.verdict import NotPassed, NotYetImplemented
 
 LIMITS = {"max_messages": 20_000}
 ALONE = {"network": {"crash": [{"device": 1, "at": "0r"}]}, **LIMITS}  # device 1 never joins
@@ -15,6 +15,23 @@ SLOW = {"types": ("async",), "latency": (0, 0.2), **LIMITS}
 ROUTING = ("is_request_for_me", "next_hop")
 PUT = (*ROUTING, "handle_put")
 GET = (*PUT, "handle_get")
+
+
+def runs(submission, devices, **options):
+    """Runs of a submission, with no more nodes than its circle has addresses."""
+    if "JoinDoneMessage" not in submission.text and quits_in_the_first_round(submission):
+        options["types"] = ("async",)
+    most = 2 ** submission.constant("address_size", 6)
+    return submission.runs(devices={min(size, most) for size in devices}, **options)
+
+
+def quits_in_the_first_round(submission):
+    """Whether the client sleeps too briefly to let rounds pass: it is written for async."""
+    brief = submission.runs(types=("sync",), devices=(4,), seeds=1, max_rounds=1, **ALONE)
+    try:
+        return any(next(iter(brief)).messages(of="QuitMessage"))
+    except NotPassed:  # the case says so, if it is about that
+        return False
 
 
 def everything_is_stored(run):
@@ -33,8 +50,10 @@ def everything_is_stored(run):
     lost_first = sorted(last_hops.items(), key=lambda hop: hop[1][0].kind == "send")
     for guid, (event, to) in lost_first:
         if guid not in stored:
+            way = [hop.device for hop, put in run.messages(of="PutMessage") if put.guid == guid]
+            circles = ", in a circle" if way.count(to) > 2 and event.device != to else ""
             to_itself = event.device == to
-            nobody = ", which does not exist" if event.kind == "undeliverable" else ""
+            nobody = ", which does not exist" if event.kind == "undeliverable" else circles
             return run.wrong(
                 f"the data for {guid} is not saved by any node; "
                 f"in the end device {event.device} sends it to "
@@ -92,10 +111,12 @@ def device_1_joins(run):
 )
 def test_a_put_ends_at_the_owner(submission):
     """What the client stores is saved by the node that owns its guid."""
-    submission.runs(devices=(4, 5, 10), seeds=8, **ALONE).satisfy(
+    runs(submission, devices=(4, 5, 10), seeds=8, **ALONE).satisfy(
         "keys_at_owners", everything_is_stored
     )
-    submission.runs(devices=(30,), seeds=3, **ALONE).satisfy("keys_at_owners", everything_is_stored)
+    runs(submission, devices=(30,), seeds=3, **ALONE).satisfy(
+        "keys_at_owners", everything_is_stored
+    )
 
 
 @case(
@@ -108,7 +129,7 @@ def test_a_put_ends_at_the_owner(submission):
 )
 def test_the_client_finds_all_data(submission):
     """The client finds all that it has stored."""
-    submission.runs(devices=(4, 5, 10, 20), seeds=4, **ALONE).satisfy(
+    runs(submission, devices=(4, 5, 10, 20), seeds=4, **ALONE).satisfy(
         "data_found", the_client_gets_answers
     )
 
@@ -123,7 +144,7 @@ def test_the_client_finds_all_data(submission):
 )
 def test_a_request_takes_few_hops(submission):
     """Also in a large ring a request takes at most one hop for each finger."""
-    submission.runs(devices=(20, 40), seeds=4, **ALONE).satisfy("few_hops")
+    runs(submission, devices=(20, 40), seeds=4, **ALONE).satisfy("few_hops")
 
 
 # -- bonus: JOIN
@@ -139,7 +160,7 @@ def test_a_request_takes_few_hops(submission):
 )
 def test_device_1_joins(submission):
     """JOIN: device 1 gets a place in the ring, and the client finds all data once more."""
-    submission.runs(devices=(4, 5, 10), seeds=5, **LIMITS).satisfy("data_found", device_1_joins)
+    runs(submission, devices=(4, 5, 10), seeds=5, **LIMITS).satisfy("data_found", device_1_joins)
 
 
 @case(
@@ -152,7 +173,7 @@ def test_device_1_joins(submission):
 )
 def test_data_moves_to_the_new_node(submission):
     """JOIN: the data that device 1 owns moves to it, all other data stays."""
-    submission.runs(devices=(4, 5, 10), seeds=8, **LIMITS).satisfy(
+    runs(submission, devices=(4, 5, 10), seeds=8, **LIMITS).satisfy(
         "keys_at_owners", everything_is_stored
     )
 
@@ -167,7 +188,7 @@ def test_data_moves_to_the_new_node(submission):
 )
 def test_the_ring_is_right_after_the_join(submission):
     """JOIN: every prev and every finger is right when device 1 says that it has joined."""
-    submission.runs(devices=(4, 5, 10, 20), seeds=5, **LIMITS).satisfy("right_ring")
+    runs(submission, devices=(4, 5, 10, 20), seeds=5, **LIMITS).satisfy("right_ring")
 
 
 @case(
@@ -180,6 +201,6 @@ def test_the_ring_is_right_after_the_join(submission):
 )
 def test_a_slow_network_breaks_no_join(submission):
     """JOIN: ring and data are right also when messages are slow and overtake each other."""
-    submission.runs(devices=(4, 10), seeds=10, **SLOW).satisfy(
+    runs(submission, devices=(4, 10), seeds=10, **SLOW).satisfy(
         "right_ring", "keys_at_owners", "data_found", device_1_joins
     )

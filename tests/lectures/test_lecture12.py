@@ -10,7 +10,7 @@ import re
 from collections import Counter
 
 from emulators.check.describe_violations import devices as named
-from emulators.check.property import attribute, field, is_a
+from emulators.check.property import attribute, field, has_flag, is_a
 from emulators.grading import case
 from emulators.grading.verdict import Failed
 
@@ -26,6 +26,8 @@ COPIES = 5  # of one request, over one link: nobody has to look so often
 
 def runs(submission, **options):
     """Runs of a submission; short ones where one does not end, as when a device is offline."""
+    if "def handle_route_request" not in submission.text and submission.needs_devices(10, few=2):
+        options["devices"] = {max(10, size) for size in options["devices"]}  # as its text has it
     try:
         first = next(iter(submission.runs(types=("async",), devices=(10,), seeds=1, **SMALL)))
     except Failed:  # the case says so, if it is about that
@@ -44,12 +46,18 @@ MESSAGES = ("AodvRreqMessage", "AodvRrepMessage", "DataMessage")
 
 
 def offline(run, deaf_to=MESSAGES):
-    """The devices that the file itself takes offline: without neighbors, or the only idle one.
+    """The devices that the file itself takes offline: marked so, alone, or the only idle one.
 
     One that comes back was idle for a while.
     """
     near = [neighbors(run, device) for device in range(run.config.devices)]
     gone = {one for one, there in enumerate(near) if not there or one not in set().union(*near)}
+    gone |= {
+        one._id
+        for one in run.devices
+        if has_flag(one, "off offline failed down dead crashed disconnected")
+        or has_flag(one, "online alive", value=False)
+    }
     idle = returned(run) | silent(run, deaf_to) | left_out(run)
     return gone | idle if len(idle) == 1 else gone
 

@@ -1,5 +1,7 @@
 """Lecture 2: routing with RIP on a ring. A router never stops, so a limit ends most runs."""
 
+import inspect
+import re
 from collections import Counter
 
 from emulators.check.deadlock_and_termination import Termination
@@ -27,11 +29,18 @@ def ring(devices):
     return {i: {(i - 1) % devices, (i + 1) % devices} for i in range(devices)}
 
 
+def is_original(submission):
+    """Whether a file is on the template of the original course, whose text has a ring of 10."""
+    return not re.search(r"use_network|exercises\.exercise2", submission.text)
+
+
 def runs(submission, seeds, max_messages, **options):
     """Runs of a submission; few and short ones where a network of 4 is flooded already.
 
     One flood is as good as a hundred: a case of its own judges it.
     """
+    if is_original(submission) and submission.needs_devices(10, few=4):
+        options["devices"] = (10,)
     try:
         few = submission.runs(types=("sync",), devices=(4,), seeds=1, **SHORT)
         floods = the_tables_come_to_rest(next(iter(few)))
@@ -79,18 +88,28 @@ def the_tables_come_to_rest(run):
     return run.wrong("more and more tables are sent, though nothing can change any more", *last)
 
 
-def rule_of(device):
-    """The rule that says whether a table is complete."""
-    rule = getattr(device, "routing_table_complete", None)
-    if rule is None:
+def says_complete(device):
+    """What the rule says of the table. It may have a similar name, or be handed the table."""
+    names = [
+        name for name in dir(type(device)) if re.search("table.*complete", name, re.IGNORECASE)
+    ]
+    if not names:
         raise NotYetImplemented(f"{type(device).__name__} has no method routing_table_complete")
-    return rule
+    rule = getattr(device, RULE[-1] if RULE[-1] in names else names[0])
+    if not callable(rule):
+        return rule
+    wanted = [
+        one for one in inspect.signature(rule).parameters.values() if one.default is one.empty
+    ]
+    if len(wanted) > 1:
+        raise NotYetImplemented("routing_table_complete shall have no parameter but self")
+    return rule(*[device.routing_table for _ in wanted])
 
 
 def complete_in_the_end(run):
     """When the tables are right, `routing_table_complete` says so."""
     for device in run.devices:
-        if not rule_of(device)():
+        if not says_complete(device):
             return (
                 f"device {device._id}: its table is complete, "
                 "but routing_table_complete() returns False"
@@ -107,7 +126,7 @@ def never_complete_too_early(run):
         # rule 2 of the original course counts all rows but one, where the device's own is one, too
         spared = missing if event.device in message.table and len(missing) == 1 else ()
         wrong = detour(run, event.device, message.table, spared)
-        if wrong and rule_of(device)():
+        if wrong and says_complete(device):
             return run.wrong(f"{wrong}, and its rule says that the table is complete", event)
     return None
 
@@ -275,7 +294,7 @@ def test_messages_reach_far_devices(submission):
     sent = 0
     for run in made:
         sent += len(what_was_sent_far(run))
-        if goes_far(run):
+        if goes_far(run) or (sent and is_original(submission)):  # its text says: send one
             return
     if not sent:
         raise NotYetImplemented("no RoutableMessage is sent by any device")

@@ -115,7 +115,7 @@ def a_slow_channel(devices, seed):
 
 def silent_in_the_end(submission):
     """Options: nothing comes after the last content, however late that is; where it can be set."""
-    text = submission.file.read_text(encoding="utf-8", errors="replace")
+    text = submission.text
     can = re.search(r"^CONTENTS\b|exercises\.exercise5", text, re.MULTILINE)
     return {**LATE, "max_time": 20, "settings": {"CONTENTS": 6}} if can else OVERTAKING
 

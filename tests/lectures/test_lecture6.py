@@ -1,13 +1,17 @@
 """Lecture 6: consensus. The King algorithm is the task; kings that lie and Paxos go further."""
 
 import re
+import sys
 from contextlib import redirect_stdout
+from dataclasses import replace
 from io import StringIO
 from random import Random
 
 from emulators.check import consensus
-from emulators.check.property import field, frozen, is_a
+from emulators.check.property import field, frozen, has_flag, is_a
 from emulators.grading import case
+from emulators.grading.graded_run import result_in
+from emulators.grading.verdict import Failed
 from emulators.network.byzantine import Pretender, Stubborn, TwoFaced
 
 APART = {"judged_apart": "consensus_reached"}  # it raises where two decide differently
@@ -42,7 +46,7 @@ def few_values(submission, number=2):
 
     Where that cannot be set, the random numbers are chosen that devices draw first.
     """
-    text = submission.file.read_text(encoding="utf-8", errors="replace")
+    text = submission.text
     if re.search(r"^NUMBER_OF_VALUES\b|exercises\.exercise6", text, re.MULTILINE):
         return {"settings": {"NUMBER_OF_VALUES": number}}
     return {"decisions": lambda devices, seed: Random(seed).choices(range(number), k=2 * devices)}
@@ -59,33 +63,70 @@ def only_threes(devices, seed):
 
 
 class Observed:
-    """Devices that do not ask the application propose what they send first."""
+    """Part of a property for files on the template of the original course.
+
+    Devices that do not ask the application propose what they send first, and those that do not tell
+    it print their decision. One may be a liar: the text asks to try that, in the same class.
+    """
+
+    def __init__(self, liars, *, asks, tells):
+        super().__init__(faulty=liars)
+        self.asks, self.tells = asks, tells
+        self.said = {}
 
     def on_send(self, event):
-        """Note the first value that a device sends."""
+        """Note the first value that a device sends: at all, and to each device in each round."""
         if is_a(event[3], "Propose"):
-            self.proposals.setdefault(event[2], frozen(field(event[3], "value")))
+            value = frozen(field(event[3], "value"))
+            self.said.setdefault((event[2], event[1]), {}).setdefault(event[3][3], value)
+            if not self.asks:
+                self.proposals.setdefault(event[2], value)
+
+    def end(self, run):
+        """Leave out the liars of the file, and read the decisions that are printed."""
+        own = {device for (device, _), told in self.said.items() if len({*told.values()}) > 1}
+        own |= {one._id for one in run.devices if has_flag(one, "byzantine traitor faulty evil")}
+        most = (len(run.devices) - 1) // 4
+        if 0 < len(own - self.faulty) <= most:
+            too_many = len(own | self.faulty) > most  # with ours: then nothing is promised
+            for device in run.ids if too_many else own:
+                self.on_crash(("crash", 0, device, None))
+        values = {str(value): value for told in self.said.values() for value in told.values()}
+        for device in () if self.tells else run.devices:
+            for value in printed(device, values):
+                self._decide(device._id, value)
+        super().end(run)
+        if self.violation and not self.tells and not self.decisions:
+            hint = "call self._application.consensus_reached(value), or print it in print_result"
+            self.violation = replace(self.violation, hint=hint)
 
 
-def printed(device):
-    """The last number that a device prints besides its own index, or None."""
-    text = StringIO()
-    with redirect_stdout(text):
+def printed(device, values):
+    """The decision that a device prints, in a list: a number, or a word among the `values`.
+
+    It stands in `print_result`, or else in a line of the run that begins with the device's index.
+    """
+    decides = rf"(?im)^[^\d\n]*{device._id}\b.*(?:deci[ds]|agree|consensus|final|result|chose).*"
+    during = re.findall(decides, getattr(sys.stdout, "getvalue", str)())
+    result = StringIO()
+    with redirect_stdout(result):
         device.print_result()
-    numbers = re.findall(r"\d+", text.getvalue())
-    if str(device._id) in numbers:
-        numbers.remove(str(device._id))
-    denied = re.search(r"\b(no|not|none|unknown)\b", text.getvalue().lower())
-    return int(numbers[-1]) if numbers and not denied else None
+    for text in (result.getvalue(), *during[-1:]):
+        rest = re.sub(rf"\b{device._id}\b", "", text, count=1)
+        if re.search(r"\d", rest) and (number := result_in(text, device._id)) is not None:
+            return [number]
+        if words := [values[word] for word in re.findall("[A-Za-z]+", rest) if word in values]:
+            return words[-1:]
+    return []
 
 
 def honest(submission, kind, *liars):
     """A property of consensus among all but the liars; the application tells, or the devices."""
     text = submission.source(only_bases=True)
-    own = text if "def run" in text else "initial_value, consensus_reached"  # of our template
-    if "initial_value" not in own:
-        kind = type(kind.__name__, (Observed, kind), {})
-    return kind(faulty=liars, decided=None if "consensus_reached" in own else printed)
+    if "def run" not in text:  # it is that of our template
+        return kind(faulty=liars)
+    observed = type(kind.__name__, (Observed, kind), {})
+    return observed(liars, asks="initial_value" in text, tells="consensus_reached" in text)
 
 
 # -- given
@@ -174,9 +215,17 @@ def test_king_agrees_though_a_device_lies(submission):
             honest(submission, consensus.Agreement, king),
             honest(submission, consensus.Decision, king),
         )
-    submission.runs(devices=(5, 6), seeds=20, network=pretender(4), **few, **ROUNDS).satisfy(
-        honest(submission, consensus.Agreement, 4), honest(submission, consensus.Decision, 4)
-    )
+    try:
+        submission.runs(devices=(5, 6), seeds=20, network=pretender(4), **few, **ROUNDS).satisfy(
+            honest(submission, consensus.Agreement, 4), honest(submission, consensus.Decision, 4)
+        )
+    except Failed as failed:
+        raise Failed(
+            f"device 4 lies, and also sends in the round of another king: {failed.happened}",
+            failed.expected,
+            "in round 2 only the message whose `source` is the king counts",
+            failed.evidence,
+        ) from None
 
 
 @case(
@@ -241,7 +290,7 @@ def is_original(submission):
     There half of the acceptors are a majority, which is wrong for an even number of them, and a
     learner believes the first of them: neither is a mistake of who writes the other roles.
     """
-    text = submission.file.read_text(encoding="utf-8", errors="replace")
+    text = submission.text
     return "ceil(len(acceptors) / 2" in text
 
 

@@ -14,7 +14,7 @@ def one_has_failed(devices, seed):
 
 def two_fail(devices, seed):
     """A scenario: … and the next largest fails when it has answered, and before it leads."""
-    late = {"device": devices - 2, "at": f"{6 + seed % 8}r"}
+    late = {"device": devices - 2, "at": f"{2 + (seed + 4) % 12}r"}
     return {"crash": [{"device": devices - 1, "at": "0r"}, late]}
 
 
@@ -47,6 +47,9 @@ def waiting(run):
     asked = {m.destination for event, m in run.messages() if event.device == alive} & failed
     if not asked or run.number_printed(alive) is not None:
         return ""
+    heard = {event.envelope.sender for event in run.trace.of("receive") if event.device == alive}
+    if heard & asked:
+        return f"; device {max(heard & asked)} has answered and failed, and no new election follows"
     return f", which waits for ever for an answer of device {max(asked)}, and that has failed"
 
 
@@ -120,7 +123,7 @@ def test_the_largest_alive_becomes_the_leader(submission):
 )
 def test_a_leader_that_fails_in_the_election(submission):
     """When a device fails that was about to lead, the others elect the next."""
-    submission.runs(devices=(3, 4, 6), seeds=8, network=two_fail, **ROUNDS).satisfy(
+    submission.runs(devices=(3, 4, 6), seeds=12, network=two_fail, **ROUNDS).satisfy(
         the_living_agree
     )
 

@@ -44,7 +44,7 @@ def asked(run):
     found, others = {}, servers(run)
     for event, message in run.messages(of="RecordAppendReqMessage"):
         if event.device not in others:
-            found.setdefault(event.device, Counter())[str(message.data)] += 1
+            found.setdefault(event.device, Counter())[str(message.data).strip()] += 1
     return found
 
 
@@ -104,7 +104,9 @@ def runs(submission, *, network=None, **options):
 
     The client of the first generation tells every server to quit as soon as it is answered itself.
     """
-    first = first_hasty_client(submission)
+    more = more_servers(submission)
+    options["devices"] = [size + more for size in options["devices"]]
+    first = first_hasty_client(submission, 8 + more)
     if first is None:
         return submission.runs(network=network, **options)
 
@@ -119,10 +121,16 @@ def runs(submission, *, network=None, **options):
     return submission.runs(network=staying, **options)
 
 
-def first_hasty_client(submission):
+def more_servers(submission):
+    """How many masters and chunk servers the file has beyond those of the template."""
+    usual = {"NUMBER_OF_MASTERS": 1, "NUMBER_OF_CHUNKSERVERS": 4}
+    return sum(max(0, submission.constant(name, number) - number) for name, number in usual.items())
+
+
+def first_hasty_client(submission, size):
     """The first of all clients, where one of several tells a chunk server to quit: or None."""
     try:
-        run = next(iter(submission.runs(types=("async",), devices=(8,), seeds=1, **LONG)))
+        run = next(iter(submission.runs(types=("async",), devices=(size,), seeds=1, **LONG)))
     except Failed:  # the case says so, if it is about that
         return None
     is_hasty = any(
@@ -219,7 +227,7 @@ def records_are_appended(run):
     for event in run.trace:
         client = event.device
         if event.kind == "send" and is_a(event.subject, "RecordAppendReqMessage"):
-            record = str(field(event.subject, "data"))
+            record = str(field(event.subject, "data")).strip()
             if record in before:
                 return None  # it was asked for twice, and either place is right
             before[record] = set(stored)
@@ -306,7 +314,11 @@ def test_ok_means_stored_though_messages_are_lost(submission):
     "GfsNetwork",
     points=2,
     task="5",
-    needs=[test_all_replicas_have_the_same_order, test_ok_means_stored_everywhere],
+    needs=[
+        test_all_replicas_have_the_same_order,
+        test_every_record_is_answered,
+        test_all_replicas_have_all_records,
+    ],
     hint="several records are under way at the same time: what do you remember of each?",
 )
 def test_many_clients_append_at_the_same_time(submission):
@@ -497,8 +509,9 @@ def who_is_left_has_all(run):
 def test_clients_are_served_though_a_chunk_server_fails(submission):
     """GfsFailoverNetwork: a chunk server fails, and the others store what clients append."""
     options = {"devices": (7, 9), **LONG}
-    if re.search(r"^ATTEMPTS = ", submission.file.read_text("utf-8", "replace"), re.MULTILINE):
+    if re.search(r"^ATTEMPTS = ", submission.text, re.MULTILINE):
         options["settings"] = {"ATTEMPTS": 20}  # a master may take its time before it is sure
     served = (everyone_is_served, who_is_left_has_all)
-    runs(submission, seeds=2, **options).satisfy(*served)
-    runs(submission, seeds=12, network=one_fails, **options).satisfy(*served)
+    with submission.or_built_into("GfsNetwork", "heartbeat") as own:
+        runs(own, seeds=2, **options).satisfy(*served)
+        runs(own, seeds=12, network=one_fails, **options).satisfy(*served)

@@ -7,13 +7,15 @@ devices that each reducer has its own, and so many mappers as a case says.
 import re
 import tempfile
 from collections import Counter, defaultdict
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import replace
+from pathlib import Path
 
 from emulators.check.property import attribute, carried
 from emulators.course.gfs_and_mapreduce_properties import independent_count, words_of
 from emulators.grading import case
-from emulators.grading.verdict import Failed
+from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
+from emulators.todo import UNTOUCHED, open_parts
 from ex9data.files import books_folder
 
 BOOKS = "tests/lectures/books"  # as with --set: relative to the project, and there for a replay
@@ -24,6 +26,7 @@ OVERTAKING = {"types": ("async",), "latency": (0, 2), **LONG}
 COUNTS = (3, 5, 9)  # reducers, for 12 devices
 OTHERS = 2  # devices that are no workers: the client and the master
 AS_IN_JSON = re.compile(r"\\u([0-9a-f]{4})")
+NO_OVERWRITING = re.compile(r"""open\(.*["'][ax][t+]?["']""")
 FEW = 2  # seeds, where every run counts all books
 
 
@@ -34,7 +37,7 @@ def job(submission, **constants):
     Only as far as the file has such constants: one that opens ex9data/books gets all the books
     that are there, and fewer runs.
     """
-    source = submission.file.read_text(encoding="utf-8", errors="replace")
+    source = submission.text
     with tempfile.TemporaryDirectory() as results:
         wanted = {"BOOKS_FOLDER": BOOKS, "RESULTS_FOLDER": results, **constants}
         settings = {name: wanted[name] for name in wanted if re.search(rf"\b{name}\b", source)}
@@ -45,9 +48,20 @@ def job(submission, **constants):
 
         def runs(mappers=(), devices=(), **options):
             sizes = devices or [max(6, OTHERS + reducers + number) for number in mappers]
-            return submission.runs(devices=sizes, settings=settings, **options)
+            made = submission.runs(devices=sizes, settings=settings, **options)
+            return (
+                replace(made, always=(remove_results,)) if NO_OVERWRITING.search(source) else made
+            )
 
         yield runs
+
+
+def remove_results(run):
+    """Remove the files that the reducers of a run have written: the next one shall be a first."""
+    folder = Path(run.config.settings.get("RESULTS_FOLDER", "ex9data/results"))
+    for name in results(run):
+        with suppress(OSError):
+            (folder / Path(str(name)).name).unlink()
 
 
 def asked_for(submission, settings):
@@ -181,6 +195,9 @@ def results(run):
 )
 def test_the_shuffle_gives_each_word_its_partition(submission):
     """The shuffle puts every word that a mapper has counted into its partition, once."""
+    untouched = open_parts(submission.file, submission.name_of(submission.algorithm))
+    if sum(UNTOUCHED in part for part in untouched) > 1:  # the original course gives the shuffle
+        raise NotYetImplemented("; ".join(untouched))
     with job(submission) as runs:
         runs(mappers=(2, 5), seeds=3, **BRIEF).satisfy(every_word_has_one_partition)
 
@@ -194,11 +211,21 @@ def every_reducer_visits_every_mapper(run):
     for reducer in told(run, "ReduceTaskMessage"):
         for mapper in told(run, "MapTaskMessage").keys() - taken_over(run):
             if (reducer, mapper) not in sent:
-                return f"reducer {reducer} never visits mapper {mapper}"
+                why = why_not(sent, reducer, mapper)
+                return f"reducer {reducer} never visits mapper {mapper}{why}"
             visit = sent.index((reducer, mapper))
             if (mapper, reducer) not in sent[visit:]:
                 return f"mapper {mapper} does not answer the visit of reducer {reducer}"
     return None
+
+
+def why_not(sent, reducer, mapper):
+    """In words, where the news that a mapper is done get stuck, or an empty text."""
+    if (mapper, reducer) in sent:
+        return ", which sends to it unasked"
+    if (mapper, MASTER) not in sent:
+        return f", which does not tell the master, device {MASTER}, that it is done"
+    return ": the master sends it nothing but its task" if sent.count((MASTER, reducer)) < 2 else ""
 
 
 def words_come_by_visits(run):
@@ -247,16 +274,20 @@ def test_reducers_visit_the_mappers(submission):
     "MapReduceNetwork",
     points=3,
     task="4",
-    needs=[
-        test_the_shuffle_gives_each_word_its_partition,
-        test_reducers_visit_the_mappers,
-    ],
+    needs=[test_the_shuffle_gives_each_word_its_partition],
     hint="when is a mapper visited, what does it answer, and when has a reducer got everything?",
 )
 def test_every_word_is_counted_once(submission):
     """Every word of every book is counted, and counted once."""
     with job(submission) as runs:
-        runs(mappers=(2, 3, 5), seeds=5, **LONG).satisfy("word_counts")
+        try:
+            runs(mappers=(2, 3, 5), seeds=5, **LONG).satisfy("word_counts")
+        except Failed:
+            try:  # right counts get their points without visits; wrong ones are told their cause
+                test_reducers_visit_the_mappers(replace(submission, evidence=False))
+            except Failed:
+                raise CouldNotRun("the visits of the reducers have to pass first") from None
+            raise
 
 
 @case(
@@ -280,7 +311,7 @@ def test_words_travel_by_visits_only(submission):
 )
 def test_messages_may_overtake_each_other(submission):
     """The counts are right though messages overtake each other by far."""
-    source = submission.file.read_text(encoding="utf-8", errors="replace")
+    source = submission.text
     in_turn = {} if "NUMBER_OF_PARTITIONS" in source else {"fifo": True}  # what a master says
     with job(submission) as runs:
         runs(mappers=(2, 5), seeds=10, **in_turn, **OVERTAKING).satisfy("word_counts")
@@ -312,7 +343,7 @@ def test_any_number_of_mappers_and_reducers(submission):
     """The counts are right with any number of reducers, and with more mappers than books."""
     for reducers in COUNTS:
         with job(submission, NUMBER_OF_PARTITIONS=reducers) as runs:
-            if "NUMBER_OF_PARTITIONS" not in submission.file.read_text(errors="replace"):
+            if "NUMBER_OF_PARTITIONS" not in submission.text:
                 runs(mappers=(1, 4), seeds=2, **LONG).satisfy("word_counts")
                 return
             runs(devices=(12, 20), seeds=2, **LONG).satisfy("word_counts")
@@ -344,7 +375,7 @@ def one_is_slow(run):
 )
 def test_another_mapper_does_the_work_of_a_slow_one(submission):
     """BackupMapReduceNetwork: a mapper is slow, and every word is counted, and counted once."""
-    with job(submission) as runs:
+    with submission.or_built_into("MapReduceNetwork", "straggl|reassign") as own, job(own) as runs:
         all_there = runs(mappers=(3,), seeds=1, **LONG)
         all_there.satisfy("word_counts")
         slow = one_is_slow(next(iter(all_there)))

@@ -208,6 +208,8 @@ def test_a_variant_loses_the_points_of_its_mistake_only(lecture, variant, tmp_pa
     failed = {one.case.name: one.happened for one in found if one.outcome is Outcome.FAILED}
     assert sorted(failed) == sorted(variant["fails"])
     assert not failed or any(variant["reason"] in happened for happened in failed.values()), failed
+    if "points" in variant:
+        assert sum(one.points for one in found) == variant["points"], told(found)
 
 
 # -- wrong solutions: each fails in the cases meant for it, for a reason that is about its mistake
