@@ -232,10 +232,10 @@ def full_name(file: Path, name: str) -> str:
 
 
 def _state(name: str, made: ast.AST, marked: set[str]) -> str:
-    if _is_empty(made):
-        is_open = name in marked or name in _PUBLISHED or name.endswith(".run")
-        return "empty" if is_open else ""
-    return UNTOUCHED if fingerprint(made) in _PUBLISHED.get(name, "").split() else ""
+    if fingerprint(made) in _PUBLISHED.get(name, "").split():
+        return f"empty, {UNTOUCHED}" if _is_empty(made) else UNTOUCHED
+    is_open = name in marked or name in _PUBLISHED or name.endswith(".run")
+    return "empty" if is_open and _is_empty(made) else ""
 
 
 def fingerprint(made: ast.AST) -> str:

@@ -82,7 +82,9 @@ def no_transaction_waits(run):
     for event, message in run.messages(of="TransactionMessage"):
         is_waiting = event.time < LATE and message.destination in there_still
         if is_waiting and str(message.transaction) not in there:
-            return run.wrong(f"the transaction “{message.transaction}” is in no chain", event)
+            return run.wrong(
+                f"the transaction “{message.transaction}” is in no chain", event, at_end=True
+            )
     return None
 
 
@@ -388,7 +390,9 @@ def everything_signed_is_in_the_chain(run):
     longest = max(everywhere.values(), key=len, default=[])
     for event, message in run.messages(of="TransactionMessage"):
         if not any(leaves(message.transaction) <= found for found in longest):
-            return run.wrong(f"a transaction of client {event.device} is in no block", event)
+            return run.wrong(
+                f"a transaction of client {event.device} is in no block", event, at_end=True
+            )
     return None
 
 

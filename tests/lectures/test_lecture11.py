@@ -49,6 +49,9 @@ def everything_is_stored(run):
     }
     lost_first = sorted(last_hops.items(), key=lambda hop: hop[1][0].kind == "send")
     for guid, (event, to) in lost_first:
+        if guid not in stored and to is None:
+            reason = f"device {event.device} passes on the data for {guid}: the destination is None"
+            return run.wrong(reason, event, hint="does next_hop return a node in every case?")
         if guid not in stored:
             way = [hop.device for hop, put in run.messages(of="PutMessage") if put.guid == guid]
             circles = ", in a circle" if way.count(to) > 2 and event.device != to else ""

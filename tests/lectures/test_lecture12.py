@@ -160,7 +160,9 @@ def requests_arrive(run):
     known |= {(m.first, m.last) for _, m in run.messages(of="AodvRrepMessage")}
     missing = [one for one in requests(run) if one[1:] not in known]
     for event, first, last in without_reason(run, missing, deaf_to=MESSAGES[:1]):
-        return run.wrong(f"the request of {first} for {last} does not reach device {last}", event)
+        return run.wrong(
+            f"the request of {first} for {last} does not reach device {last}", event, at_end=True
+        )
     return None
 
 
@@ -205,10 +207,12 @@ def all_data_arrives(run):
         if event.kind == "receive":
             here = event.device
             reason = f"a message for device {last} came as far as device {here}"
-            return run.wrong(reason, event, hint=f"what did device {here} do with it?")
+            return run.wrong(reason, event, hint=f"what did device {here} do with it?", at_end=True)
     asked = [one for one in requests(run) if one[1] not in left.values()]
     for event, first, _ in without_reason(run, asked):
-        return run.wrong(f"device {first} asks for a route, and its data never leaves it", event)
+        return run.wrong(
+            f"device {first} asks for a route, and its data never leaves it", event, at_end=True
+        )
     if not missing and offline(run):
         return None
     return (

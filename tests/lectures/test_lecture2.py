@@ -189,7 +189,9 @@ def all_arrive(run):
         waits = run.ended != "done" and hops[ends] > 0  # behind many tables
         if ends not in arrived and ends[0] != ends[1] and not waits:
             return run.wrong(
-                f"the message of device {ends[0]} for device {ends[1]} does not arrive", event
+                f"the message of device {ends[0]} for device {ends[1]} does not arrive",
+                event,
+                at_end=True,
             )
     return None
 

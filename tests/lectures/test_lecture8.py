@@ -481,7 +481,7 @@ def one_fails(devices, seed):
 def everyone_is_served(run):
     """Every client hears of each of its records that it is stored, also after a failure."""
     wrong = everyone_is_answered(run)
-    return wrong and run.wrong(wrong, *run.trace.of("crash"))
+    return wrong and run.wrong(wrong, *run.trace.of("crash"), at_end=True)
 
 
 def who_is_left_has_all(run):

@@ -25,7 +25,7 @@ VOTES = "class King:\n    def run(self):\n        '''Vote.'''\n    def decide(se
 @pytest.mark.parametrize(
     ("source", "found"),
     [
-        (VOTES, ["King.run is empty (mine.py, line 2)"]),
+        (VOTES, ["King.run is empty, still as in the template (mine.py, line 2)"]),
         ("class King:\n    def helper(self): pass\n", []),
         ("class King:\n    def run(self): self.vote()\n", []),
         ("class King(:", []),
