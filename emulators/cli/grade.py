@@ -3,30 +3,34 @@
 from __future__ import annotations
 
 import argparse
+import re
 import sys
 import tempfile
 from collections.abc import Iterable
+from importlib.util import find_spec
 from pathlib import Path
 from typing import Any, NoReturn
 
-from emulators.cli import grade_class as grade_many
 from emulators.cli.run_options import Parser, path, positive_number, whole_number
-from emulators.cli.terminal_output import last_words, say
+from emulators.cli.terminal_output import last_words, progress_bar, say
 from emulators.course.lectures import LECTURES
 from emulators.errors import UsageError
-from emulators.grading.batch.gradebook import note
-from emulators.grading.batch.isolated_process import Job, judge
-from emulators.grading.batch.sandbox import Limits
-from emulators.grading.batch.submitted_files import read
+from emulators.grading.batch import isolated_process as box
+from emulators.grading.batch.gradebook import Class, note, write_table
+from emulators.grading.batch.gradebook import table as table_of_class
+from emulators.grading.batch.isolated_process import Job, cores, judge
+from emulators.grading.batch.sandbox import Limits, strongest, weakness
+from emulators.grading.batch.submitted_files import Entry, read
 from emulators.grading.grader import Judging, Report
 from emulators.grading.mutants import Mutant, mutants, write_seed
-from emulators.grading.reports import text as terminal
+from emulators.grading.reports import text_and_json as terminal
 from emulators.grading.reports.course_platforms import FOR_OTHERS, FORMS, write
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, known_suites, names_for, suite
 from emulators.grading.verdict import CouldNotRun, Outcome
 from emulators.runs.run import EXERCISES
 from emulators.start.file_locations import PROGRAM
+from emulators.start.required_packages import PACKAGES
 from emulators.usage_error import missing_folder
 
 
@@ -39,9 +43,9 @@ def main(arguments: list[str]) -> int:
         return table(options.lecture, options.seeds)
     if options.mutant_seeds:
         return write_seeds(options.lecture)
-    grade_many.check(options)
+    _check_options(options)
     if options.submissions is not None:
-        return grade_many.grade_many(options)
+        return grade_many(options)
     if not options.exercises.is_dir():
         raise missing_folder(options.exercises)
     if any(getattr(options, form) for form in FOR_OTHERS):
@@ -95,7 +99,7 @@ def grade_apart(options: argparse.Namespace) -> Report:
     names = asked(options, cases, [])
     limits = Limits(options.cpu, options.time, options.memory)
     job = Job(options.lecture, entry, options.seeds, limits, names=tuple(names.items()))
-    grade_many.prepare([entry])
+    prepare([entry])
     record = judge(job)
     if record.trouble:  # a file would be taken for a grade
         sys.exit(f"{note(record)}; no file was written: give the command again")
@@ -260,3 +264,66 @@ def _mark(outcome: Outcome | None) -> str:
 def _named(survivors: Iterable[Mutant]) -> str:
     names = ", ".join(mutant.name for mutant in survivors)
     return f": {names}" if names else ""
+
+
+# -- a whole class
+
+
+def grade_many(options: argparse.Namespace) -> int:
+    """Run the command for a whole class; return 0 if every submission got a grade."""
+    gradebook = options.gradebook or Path("grades.csv")
+    results = options.results or gradebook.with_suffix(".results")
+    limits = Limits(options.cpu, options.time, options.memory)
+    cases = suite(options.lecture)
+    graded = Class(options.lecture, options.submissions, results, options.seeds, limits)
+    jobs = graded.jobs()
+    count = min(options.jobs or len(jobs), cores(), len(jobs))  # more would only wait in turn
+    _announce(options, [job.entry for job in jobs], count)
+    try:
+        with progress_bar(total=len(jobs), unit=" submissions") as bar:
+            records = graded.grade(jobs, count, options.cluster, lambda record: bar.update())
+    except KeyboardInterrupt:
+        box.end_all()
+        print(f"Interrupted; the same command goes on from what {results} has", file=sys.stderr)
+        return 130
+    reports = [(record, graded.report(record, cases)) for record in records]
+    write_table(gradebook, table_of_class(reports, cases))
+    graded.write_pages(records)
+    for record in records:
+        if words := note(record):
+            print(f"  {record.name}: {words}")
+    print(f"Grades: {gradebook}; a page for each student: {results}", flush=True)
+    left = [record.name for record in records if record.trouble]
+    if left:
+        print(f"Not graded, give the same command again: {', '.join(left)}", file=sys.stderr)
+    return 1 if left else 0
+
+
+def prepare(entries: list[Entry]) -> None:
+    """Install the packages that submissions import, since they cannot do so in isolation. Say
+    where the system does not hold them.
+    """
+    for module in PACKAGES:
+        importing = re.compile(rf"^\s*(import|from)\s+{module}\b".encode(), re.MULTILINE)
+        if any(importing.search(data) for entry in entries for _, data in entry.files):
+            find_spec(module)  # installs it: emulators/start/bootstrap.py
+    if weak := weakness(strongest()):
+        print(weak)
+
+
+def _announce(options: argparse.Namespace, entries: list[Entry], count: int) -> None:
+    where = f"the cluster at {options.cluster}" if options.cluster else f"{count} at a time"
+    print(f"Grading lecture {options.lecture}, {len(entries)} submissions, {where}")
+    if not options.cluster:
+        prepare(entries)
+
+
+def _check_options(options: argparse.Namespace) -> None:
+    """Raise `UsageError` for options that exclude each other."""
+    alone = ("algorithm", *FORMS)
+    many = ("gradebook", "results", "jobs", "cluster")
+    wrong = [name for name in (alone if options.submissions else many) if getattr(options, name)]
+    if wrong and options.submissions:
+        raise UsageError(f"--{wrong[0]} is for one submission; --gradebook and --results for many")
+    if wrong:
+        raise UsageError(f"--{wrong[0]} is for many submissions: --submissions DIR is missing")

@@ -14,7 +14,7 @@ import pytest
 from emulators.course.lectures import LECTURES
 from emulators.errors import UsageError
 from emulators.grading.grader import Judging
-from emulators.grading.reports.text import text_of
+from emulators.grading.reports.text_and_json import text_of
 from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_of, lecture_of, names_for, suite
 from emulators.grading.verdict import Outcome, Verdict

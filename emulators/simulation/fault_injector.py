@@ -1,4 +1,4 @@
-"""Fault injector: loses, delays and duplicates messages, and crashes and restarts devices.
+"""Fault injector: channels that lose, delay and duplicate messages; partitions, crashes, pauses.
 
 A description (emulators/network) meets a simulation here. Decisions are drawn from the choices of
 the run; moments are timers of its scheduler or, where they count rounds, the beginnings of rounds.
@@ -15,11 +15,10 @@ from typing import TYPE_CHECKING, Any
 from emulators.kernel.time_units import ROUND
 from emulators.network.byzantine import Byzantine, Liar
 from emulators.network.checked_fields import DeviceChoice, Time, in_ticks, is_in_rounds
-from emulators.network.faults import Crash, Partition, Pause
-from emulators.network.latency import Latency
+from emulators.network.faults import Corruption, Crash, Partition, Pause
+from emulators.network.latency import Latency, Sampler
 from emulators.network.scenario import Network
 from emulators.network.topology import Graph
-from emulators.simulation.faulty_channel import Channel, ChannelBehavior
 from emulators.simulation.port import Port
 from emulators.trace.events import RawEnvelope
 
@@ -29,6 +28,94 @@ if TYPE_CHECKING:
 
 Action = Callable[[], Any]
 _AT_ONCE = Latency("constant", value=0)
+
+
+class ChannelBehavior:
+    """Probabilities of faults, latency and order, shared by all channels that have the same."""
+
+    def __init__(
+        self,
+        fault_injector: FaultInjector,
+        usual: dict[str, Any],
+        corruptions: tuple[Corruption, ...] = (),
+    ) -> None:
+        self.loss: float = usual["loss"]
+        self.duplicate: float = usual["duplicate"]
+        self.fifo: bool = usual["fifo"]
+        self.corruptions = corruptions
+        latency: Latency | None = usual["latency"]
+        choices = fault_injector.choices
+        self.in_time: Sampler | None = latency.sampler(choices, False) if latency else None
+        self.in_rounds: Sampler | None = latency.sampler(choices, True) if latency else None
+
+
+class Channel:
+    """The channel from one device to another."""
+
+    __slots__ = ("chance", "behavior", "fault_injector", "latest", "target")
+
+    def __init__(
+        self, target: Port, behavior: ChannelBehavior, fault_injector: FaultInjector
+    ) -> None:
+        self.target = target
+        self.behavior = behavior
+        self.fault_injector = fault_injector
+        self.chance: Callable[[], float] = fault_injector.choices.random
+        self.latest = 0
+
+    def transmit(self, envelope: RawEnvelope) -> None:
+        """Send a message through the channel, which may lose or duplicate it."""
+        duplicate = self.behavior.duplicate
+        if duplicate and self.chance() < duplicate:
+            copy = self.fault_injector.simulation.duplicate(self.target.index, envelope)
+            self._travel(envelope)
+            self._travel(copy)
+        else:
+            self._travel(envelope)
+
+    def _travel(self, envelope: RawEnvelope) -> None:
+        behavior = self.behavior
+        if behavior.loss and self.chance() < behavior.loss:
+            return self.fault_injector.lose(envelope, "on its way")
+        if behavior.corruptions:
+            envelope = self._corrupted(envelope)
+        if self.fault_injector.simulation.in_rounds:
+            envelope = self._late_by_rounds(envelope, behavior)
+        else:
+            envelope = self._late(envelope, behavior)
+        if self.fault_injector.barriers:
+            self.fault_injector.cross(envelope, self.target)
+        else:
+            self.fault_injector.simulation.timing.put(self.target, envelope)
+
+    def _late(self, envelope: RawEnvelope, behavior: ChannelBehavior) -> RawEnvelope:
+        arrives = envelope[0]
+        if behavior.in_time is not None:
+            arrives = envelope[7] + behavior.in_time()
+        if behavior.fifo:
+            arrives = self.latest = max(arrives, self.latest)
+        return (arrives, *envelope[1:])
+
+    def _late_by_rounds(self, envelope: RawEnvelope, behavior: ChannelBehavior) -> RawEnvelope:
+        """Deliver a message some rounds later; a FIFO channel keeps the order."""
+        simulation = self.fault_injector.simulation
+        rounds = 1 if behavior.in_rounds is None else behavior.in_rounds() // ROUND
+        due = simulation.number_of_rounds + rounds
+        if behavior.fifo:
+            due = self.latest = max(due, self.latest)
+        if due <= simulation.number_of_rounds + 1:
+            return envelope
+        simulation.due_rounds[envelope[1]] = due
+        late = (due - simulation.number_of_rounds - 1) * ROUND
+        return (envelope[0] + late, *envelope[1:])
+
+    def _corrupted(self, envelope: RawEnvelope) -> RawEnvelope:
+        for corruption in self.behavior.corruptions:
+            changed = corruption.applied(envelope, self.fault_injector.choices)
+            if changed is not None:
+                envelope = changed
+                self.fault_injector.simulation.emit("corrupt", self.target.index, envelope)
+        return envelope
 
 
 class Split:

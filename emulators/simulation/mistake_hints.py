@@ -12,11 +12,12 @@ from collections.abc import Callable, Iterable, Iterator
 from copy import copy
 from pathlib import Path
 from types import FrameType, ModuleType, NoneType
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from emulators.errors import (
     Failure,
     SourceLocation,
+    callers,
     describe,
     file_hiding_a_library,
     is_framework_file,
@@ -24,10 +25,16 @@ from emulators.errors import (
     location_of_error,
     location_of_frame,
     missing_package,
+    safe_str,
     shown_path,
 )
+from emulators.MessageStub import MessageStub
 from emulators.start.file_locations import PROJECT
+from emulators.trace.events import RawEnvelope, open_envelope
 from emulators.usage_error import closest_match
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
 
 
 def hint_of(error: BaseException) -> str:
@@ -125,7 +132,9 @@ _COUNTED_NOTHING = re.compile(
 
 def hint_without_message(error: BaseException) -> str:
     """Return a hint for a device that fails before it has received any message."""
-    if _COUNTED_NOTHING.search(describe(error)):
+    place = location_of_error(error)
+    on_purpose = place is not None and re.search(r"[/%]\s*0\b(?!\.)", place.source)
+    if _COUNTED_NOTHING.search(describe(error)) and not on_purpose:
         return "wait for messages before you count them: none had arrived at this device"
     return ""
 
@@ -373,3 +382,100 @@ def _is_received(name: str, text: str) -> bool:
         or re.search(rf"\bfor {name} in .*\breceive_all\(", text)
         or re.fullmatch(r"message|msg|m", name)
     )
+
+
+# -- messages that reach nobody
+
+
+def _source_of_none() -> str:
+    """Return where a None comes from that the running device has made a destination, or ""."""
+    frame: Any = sys._getframe()
+    while frame is not None and is_framework_file(frame.f_code.co_filename):
+        frame = frame.f_back
+    try:
+        nodes = [*ast.walk(ast.parse("".join(linecache.getlines(frame.f_code.co_filename))))]
+    except (SyntaxError, AttributeError):
+        return ""
+    lines = range(frame.f_code.co_firstlineno, frame.f_lineno + 1)
+    functions = {one.name: one for one in nodes if isinstance(one, ast.FunctionDef)}
+    assigned = [one for one in nodes if isinstance(one, ast.Assign) and one.lineno in lines]
+    calls = [one for one in nodes if isinstance(one, ast.Call) and one.lineno in lines]
+    for call in sorted(calls, key=lambda one: -one.lineno):
+        kind = frame.f_globals.get(ast.unparse(call.func))
+        if not (isinstance(kind, type) and issubclass(kind, MessageStub) and len(call.args) > 1):
+            continue
+        value, name = call.args[1], ast.unparse(call.args[1])
+        earlier = [one for one in assigned if ast.unparse(one.targets[0]) == name]
+        value = max(earlier, key=lambda one: one.lineno).value if earlier else value
+        if isinstance(value, ast.Constant):
+            break
+        called = ast.unparse(value.func).rpartition(".")[2] if isinstance(value, ast.Call) else ""
+        where = f"the destination comes from {ast.unparse(value)} in line {value.lineno}"
+        if called in functions:
+            return f"let {called}() in line {functions[called].lineno} return an index: {where}"
+        return f"see why it is None: {where}"
+    return ""
+
+
+class WrongAddresses:
+    """Reports messages that have no channel to their destination, each wrong address once."""
+
+    def __init__(self, simulation: Simulation) -> None:
+        self._simulation = simulation
+        self._told: set[Any] = set()
+
+    def report(self, envelope: RawEnvelope) -> None:
+        """Report a message to a device that does not exist or is no neighbor, once per address."""
+        sender, address = envelope[2], repr(envelope[3])
+        exists = self._exists(envelope[3])
+        known: object = (sender, address) if exists else address
+        if self._simulation.serializer is not None:  # no process knows what others have reported
+            known = (sender, self._simulation.lifecycle.crashes[sender], address)
+        if known in self._told:
+            return
+        self._told.add(known)
+        problem, hint = self._no_channel(envelope) if exists else self._unknown_device(envelope)
+        text = f"it sent a message to device {address}, which {problem}"
+        came_from = []
+        if envelope[3] is None and "_destination" in envelope[5]:
+            text = f"the destination is None: {safe_str(open_envelope(envelope))}"
+            hint = _source_of_none() or "see where the destination should have been set"
+            came_from = [f"called at {place}" for place in callers(sys._getframe())]
+        simulation = self._simulation
+        simulation.report(
+            Failure(
+                device=sender,
+                when=simulation.when(),
+                problem=text,
+                place=location_of_frame(sys._getframe()),
+                details=came_from,
+                last_message=simulation.last_message(simulation.ports[sender]),
+                hint=hint,
+                fatal=False,
+            )
+        )
+
+    def _exists(self, destination: Any) -> bool:
+        try:
+            return destination in self._simulation.ports
+        except TypeError:  # not even something that could be an index
+            return False
+
+    def _unknown_device(self, envelope: RawEnvelope) -> tuple[str, str]:
+        """Return the error for a message to a device that does not exist."""
+        cls = envelope[4].__name__
+        if "_destination" not in envelope[5]:
+            hint = f"call super().__init__(sender, destination) in {cls}"
+            return f"does not exist: {cls}", hint
+        hint = f"there are devices 0 to {len(self._simulation.ports) - 1}"
+        if isinstance(envelope[3], str):
+            hint += ", and their indices are numbers, not texts"
+        return f"does not exist: {safe_str(open_envelope(envelope))}", hint
+
+    def _no_channel(self, envelope: RawEnvelope) -> tuple[str, str]:
+        """Return the error for a message to a device that is no neighbor."""
+        near = ", ".join(map(str, self._simulation.neighbors(envelope[2]))) or "no device"
+        return (
+            f"is no neighbor: {safe_str(open_envelope(envelope))}",
+            f"self.medium.neighbors has those it can reach: {near}",
+        )

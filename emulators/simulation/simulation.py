@@ -42,9 +42,9 @@ from emulators.simulation import watchdog
 from emulators.simulation.deadlock import DeadlockDetector, OpenRequests
 from emulators.simulation.device_lifecycle import DeviceLifecycle
 from emulators.simulation.fault_injector import FaultInjector
-from emulators.simulation.faulty_channel import Unreached
 from emulators.simulation.mistake_hints import (
     SharedVariables,
+    WrongAddresses,
     hint_of,
     hint_without_message,
     slips,
@@ -140,7 +140,7 @@ class Simulation(EmulatorStub):
         self.failures: list[Failure] = []
         self.warnings: list[Failure] = []
         self.todos: list[str] = []
-        self._unreached = Unreached(self)
+        self._wrong_addresses = WrongAddresses(self)
         self.closed = False
         self.deadlocked = False
         self.must_end = False
@@ -578,7 +578,7 @@ class Simulation(EmulatorStub):
     def report_undeliverable(self, envelope: RawEnvelope) -> None:
         """Count a message to a device that does not exist; report it once per address."""
         self.emit("undeliverable", envelope[2], envelope)
-        self._unreached.report(envelope)
+        self._wrong_addresses.report(envelope)
         if self.sent >= self.most_messages:
             self.stop_at_message_limit()
 

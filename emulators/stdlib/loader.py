@@ -332,7 +332,7 @@ def input_or_explain(prompt: object = "", /) -> str:
 
 @cache
 def _nowhere() -> TextIO:
-    return open(os.devnull, "w", encoding="utf-8")
+    return open(os.open(os.devnull, os.O_WRONLY), "w", encoding="utf-8", closefd=False)
 
 
 class TextCapture(io.StringIO):

@@ -21,7 +21,7 @@ FILES = "submission"
 @dataclass
 class Record:
     """Result of one graded submission: its verdicts as plain values. `verdicts` are plain values,
-    as as_json.py makes them.
+    as `as_case` makes them.
 
     `problem` says why cases are missing, `remark` what an instructor should know all the same,
     `offences` what it tried that is not allowed, `wall` what was around its process. `recordings`

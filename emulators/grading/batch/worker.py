@@ -23,7 +23,7 @@ from emulators.grading.batch import sandbox as silent
 from emulators.grading.batch import tamper_detection as integrity
 from emulators.grading.batch.sandbox import Confinement, Limits
 from emulators.grading.grader import Judging, judged
-from emulators.grading.reports.as_json import as_case
+from emulators.grading.reports.text_and_json import as_case
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, suite
 from emulators.grading.verdict import Outcome, Verdict

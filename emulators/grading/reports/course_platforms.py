@@ -29,9 +29,8 @@ from typing import Any
 from xml.etree import ElementTree as ET
 
 from emulators.grading.grader import Report
-from emulators.grading.reports import as_json
 from emulators.grading.reports import html_page as page
-from emulators.grading.reports.text import points_of, summary, text_of, total
+from emulators.grading.reports.text_and_json import as_json, points_of, summary, text_of, total
 from emulators.grading.verdict import Outcome, Verdict
 from emulators.usage_error import write_text
 
@@ -201,7 +200,7 @@ def _classroom50_test(verdict: Verdict, factor: int) -> dict[str, Any]:
 
 
 FORMS: dict[str, Callable[[Report], str]] = {
-    "json": as_json.text,
+    "json": as_json,
     "junit": junit_text,
     "gradescope": gradescope_text,
     "classroom": classroom_text,

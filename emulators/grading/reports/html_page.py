@@ -8,7 +8,7 @@ from pathlib import Path
 
 from emulators.course.lectures import LECTURES
 from emulators.grading.grader import Report
-from emulators.grading.reports.text import points_of, total
+from emulators.grading.reports.text_and_json import points_of, total
 from emulators.grading.verdict import Evidence, Outcome, Verdict
 from emulators.page.export_formats import PLAYER, in_html
 

@@ -3,6 +3,7 @@
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
+from emulators.Device import Device
 from emulators.kernel.time_units import Limits
 from emulators.network.scenario import Network
 from emulators.SyncEmulator import SyncEmulator
@@ -133,3 +134,17 @@ def test_a_message_to_no_neighbor_is_undeliverable_and_reported(emulator):
     assert failure.place.source == "self.medium.send(Note(0, to))"
     assert failure.hint == "self.medium.neighbors has those it can reach: 1"
     assert ran.simulation.statistics.undeliverable == 4
+
+
+def test_a_destination_that_is_none_is_followed_to_the_method_that_returned_it():
+    class Router(Device):
+        def next_hop(self):
+            pass
+
+        def run(self):
+            hop = self.next_hop()
+            self.medium.send(Note(self.index, hop))
+
+    (failure,) = over(SyncEmulator, Router, 2).simulation.failures
+    assert failure.hint.startswith("let next_hop() in line")
+    assert f"comes from self.next_hop() in line {failure.place.line - 1}" in failure.hint

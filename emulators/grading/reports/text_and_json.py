@@ -1,13 +1,15 @@
-"""Report of a submission as lines of text, for terminal and pages."""
+"""Report of a submission as text for a terminal, and as the JSON of docs/grading.md."""
 
 from __future__ import annotations
 
+import json
 import textwrap
 from collections.abc import Iterable, Iterator
-from typing import TextIO
+from typing import Any, TextIO
 
+from emulators.course.lectures import LECTURES
 from emulators.grading.grader import Report
-from emulators.grading.verdict import Outcome, Verdict
+from emulators.grading.verdict import Evidence, Outcome, Verdict
 from emulators.trace.console_and_log_files import colored
 
 _WIDTH = 96
@@ -121,3 +123,61 @@ def _by_cause(verdicts: Iterable[Verdict]) -> Iterator[str]:
         causes[verdict.happened] = causes.get(verdict.happened, 0) + 1
     for cause, count in causes.items():
         yield from wrapped(f"{cause} ({count} case{'s' if count > 1 else ''})", "  - ", "    ")
+
+
+# -- as JSON
+
+VERSION = 1
+
+
+def as_json(report: Report) -> str:
+    """Return a report as JSON."""
+    return json.dumps(as_dict(report), indent=2, ensure_ascii=False) + "\n"
+
+
+def as_dict(report: Report) -> dict[str, Any]:
+    """Convert a report to a dictionary for JSON."""
+    lecture = report.submission.lecture
+    return {
+        "version": VERSION,
+        "lecture": lecture,
+        "title": LECTURES[lecture].title,
+        "points": report.points,
+        "most": report.most,
+        "most_bonus": report.most_bonus,
+        "counts": {str(one): report.counts[one] for one in Outcome if report.counts[one]},
+        "cases": [as_case(verdict) for verdict in report.verdicts],
+    }
+
+
+def as_case(verdict: Verdict) -> dict[str, Any]:
+    """Convert one verdict to a dictionary for JSON."""
+    case = verdict.case
+    return {
+        "name": case.name,
+        "sentence": case.sentence,
+        "algorithm": case.algorithm,
+        "task": case.task,
+        "outcome": str(verdict.outcome),
+        "points": verdict.points,
+        "most": case.points,
+        "bonus": case.bonus,
+        "given": case.given,
+        "expected": verdict.expected,
+        "happened": verdict.happened,
+        "hint": verdict.hint,
+        "evidence": _evidence(verdict.evidence),
+        "details": list(verdict.details),
+    }
+
+
+def _evidence(evidence: Evidence | None) -> dict[str, Any] | None:
+    if evidence is None:
+        return None
+    return {
+        "run": evidence.run,
+        "events": list(evidence.lines),
+        "recording": None if evidence.recording is None else evidence.recording.as_posix(),
+        "replay": evidence.replay,
+        "window": evidence.window,
+    }
