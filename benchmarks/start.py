@@ -1,4 +1,4 @@
-"""How long commands take to start, against a Python that imports three standard modules.
+"""How long commands take to start, against a Python that does nothing.
 
     python3 benchmarks start
 
@@ -20,13 +20,14 @@ Command = Sequence[str]
 RUNNER = "exercise_runner.py"
 PING_PONG = (RUNNER, "--lecture", "0", "--algorithm", "PingPong", "--seed", "1", "--quiet")
 COMMANDS: dict[str, Command] = {
+    "bare Python": ("-c", "pass"),
     "argparse, json, random": ("-c", "import argparse, json, random"),
     "--list": (RUNNER, "--list"),
     "--list --lecture 4": (RUNNER, "--list", "--lecture", "4"),
     "--help": (RUNNER, "--help"),
     "a run of PingPong": PING_PONG,
 }
-BARS = {"--list": "3"}
+BARS = {"--list": "3 times the line above", "a run of PingPong": "11"}
 HEAVY = ("PyQt6", "msgspec", "greenlet", "cryptography", "pytest", "tqdm", "pynput", "asyncio")
 
 _PROBE = """
