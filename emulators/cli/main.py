@@ -24,7 +24,7 @@ _COMMANDS: dict[str, str] = {
     "join": "run_processes:join_recordings",
     "bank": "",
     "setup": "",
-    "new": "new_folder",
+    "new": "copy_exercises",
     "site": "course_website",
 }
 """The commands, each with the module beside this one, and its function if that is not `main`."""

@@ -12,9 +12,9 @@ from itertools import product
 from typing import Any
 
 from emulators.Device import Device
-from emulators.explore.device_transitions import LocalStates, RoundLocalStates
 from emulators.explore.global_variables import SharedVariables
 from emulators.explore.isolated_device import ProgramModel
+from emulators.explore.local_states import LocalStates, RoundLocalStates
 from emulators.explore.process_automaton import ProcessAutomaton
 from emulators.explore.property_monitors import PropertyMonitors
 from emulators.explore.transition import (

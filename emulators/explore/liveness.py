@@ -17,8 +17,8 @@ from typing import Any
 from emulators.check.describe_violations import devices, wait
 from emulators.check.property import Violation
 from emulators.Device import Device
-from emulators.explore.device_transitions import FEW_INTERNAL, not_reaching, strong_components
 from emulators.explore.global_states import Edge, TransitionSystem
+from emulators.explore.local_states import FEW_INTERNAL, not_reaching, strong_components
 from emulators.explore.process_automaton import ABSENT, DeviceState
 from emulators.explore.search_options import CAN_FINISH, GRAPH_CHECKS, LIVELOCK, QUIESCENT_CHECKS
 from emulators.explore.transition import State, Transition

@@ -15,8 +15,8 @@ from functools import reduce
 from itertools import pairwise, permutations
 from typing import Any
 
-from emulators.explore.device_transitions import Inbox
 from emulators.explore.global_states import TransitionSystem
+from emulators.explore.local_states import Inbox
 from emulators.explore.process_automaton import ABSENT, Stimulus
 from emulators.explore.transition import (
     Observations,

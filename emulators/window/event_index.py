@@ -26,7 +26,7 @@ from emulators.window.lecture_pictures import (
     chain_of,
 )
 from emulators.window.snapshot import STEPS, EventRow
-from emulators.window.student_code import StudentCalls
+from emulators.window.student_code_guards import StudentCalls
 
 NETWORK_EVENTS = frozenset(
     {"pick", "lose", "duplicate", "delay", "corrupt", "partition", "heal", "swap", "round"}

@@ -50,7 +50,7 @@ from emulators.trace.events import Event
 from emulators.window.event_index import EventRows
 from emulators.window.snapshot import STEPS, EventRow
 from emulators.window.snapshot_maker import SnapshotMaker, result_so_far
-from emulators.window.student_code import CapturedOutput
+from emulators.window.student_code_guards import CapturedOutput
 from emulators.window.widgets import signal
 
 Request = tuple[str, tuple[Any, ...]]

@@ -41,7 +41,7 @@ from emulators.window.snapshot import (
     State,
 )
 from emulators.window.step_reason import Effect, Lookahead, reason_of
-from emulators.window.student_code import StudentCalls
+from emulators.window.student_code_guards import StudentCalls
 
 _STATE = re.compile(r"\bits state is \w+")
 _WISHES = {"inside": "it is inside", "waiting": "it wants to enter itself"}
