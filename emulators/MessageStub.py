@@ -90,7 +90,7 @@ def _short(value: Any) -> str:
 
 
 def _expect_dataclass(cls: Any) -> None:
-    """Prepare a class that a decorator may turn into a dataclass in a moment.
+    """Prepare a message class in case it is decorated with ``@dataclass``.
 
     Its fields `source` and `destination` would take the properties of the base class for their
     defaults. What the decorator has made is completed when the first message is built.
@@ -129,8 +129,9 @@ def _annotated(cls: type) -> Iterable[str]:
 
 
 def _with_addresses(cls: Any) -> Callable[..., None]:
-    """Return the ``__init__`` of a dataclass that takes sender and destination, too: as its first
-    arguments, if there are no fields for them.
+    """Return an ``__init__`` for a message dataclass that also takes sender and destination.
+
+    They are its first arguments, if there are no fields for them.
     """
     from dataclasses import MISSING
 

@@ -4,10 +4,10 @@ Each folder uses only those below it:
 
 cli, window      people: the command line, the window
 grading          judges submissions
-explore          model checker: searches all schedules
-runs             one run, many runs, replays, steps, runs in real processes
+explore, page    model checker: searches all schedules; a run as an HTML page
+runs             one run, replays, steps, runs in real processes
 course           lectures, given devices; `processes`: devices as operating-system processes
-check, diagrams  properties; geometry of the pictures
+check            properties
 simulation       devices, channels, timing, faults
 stdlib, network, trace   stand-ins for `time`, `random` …; scenarios; events and recordings
 kernel           coroutines, scheduler, decisions

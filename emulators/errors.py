@@ -161,8 +161,9 @@ def location_of_frame(frame: FrameType | None) -> SourceLocation | None:
 
 
 def location_of_method(frame: FrameType | None) -> SourceLocation | None:
-    """Return the line of a method that a running function has reached, also where that is in a
-    function which the method calls, such as ``send_to_all(self, message)``.
+    """Return the current line of the innermost method of student code on the call stack.
+
+    A method is any function whose first parameter is `self`. Without one, any function counts.
     """
     inner = None
     while frame is not None:

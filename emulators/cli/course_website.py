@@ -161,7 +161,7 @@ def _compress(content: bytes, target: Path) -> None:
 
 
 def _write_course(folder: Path) -> int:
-    """Write the lectures, and the list of all files; return the bytes of the site."""
+    """Write the lectures and the list of all files as JSON; return the site's size in bytes."""
     home = Path(ORIGINALS)
     graded = suites.lectures()
     lectures = []
@@ -192,7 +192,7 @@ def _write_course(folder: Path) -> int:
 
 
 def _names() -> dict[str, list[dict[str, str]]]:
-    """Return what the editor completes: the names that a device has, with what they are for."""
+    """Return the public names of `Device` and `Medium`, for code completion in the editor."""
 
     def names(owner: type[Any]) -> list[dict[str, str]]:
         found = []

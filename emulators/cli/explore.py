@@ -161,7 +161,10 @@ def main(arguments: list[str]) -> int:
 def _explore(
     arguments: list[str], own: argparse.Namespace, options: argparse.Namespace, kept: bool = True
 ) -> int:
-    """Search, and print the answer; `kept` says whether its recording is there afterwards."""
+    """Search for a violation, print the answer, and return the exit status.
+
+    Without `kept` the recording is temporary, and the answer does not name it.
+    """
     question = _search_options(own, options)
     steps = None if own.schedule is None else parse_schedule(own.schedule)
     config = question.config
@@ -212,7 +215,7 @@ class _LastSend(Observer):
 
 
 def _judged_by_a_run(question: SearchOptions, answer: Answer) -> Answer:
-    """Judge what only the end of a run shows in an ordinary run, too, unless all ends were seen.
+    """Return the answer of an incomplete search, corrected if one ordinary run has a violation.
 
     A search counts moves, and may have seen few ends or none, where every run goes on to its limit.
     """
@@ -253,9 +256,7 @@ def _command_of_run(arguments: list[str], config: RunConfig) -> str:
 
 
 def _what_to_type(arguments: list[str], answer: Answer, question: SearchOptions) -> Iterator[str]:
-    """Return lines with the command of the ordinary run that was judged, or with what was not
-    asked.
-    """
+    """Return a hint to print after the answer: the command of a run, or unchecked properties."""
     config, example = question.config, answer.counterexample
     left = promised(config.lecture, config.algorithm)
     if example is not None and not example.lines and example.recording is None:

@@ -42,7 +42,7 @@ def main(arguments: list[str]) -> int:
 def with_page(
     options: argparse.Namespace, page: Path, command: Callable[[], int], record: str = "record"
 ) -> int:
-    """Do a command, then write its run as a page; return the exit status.
+    """Call `command`, write the run that it records as an HTML page; return the exit status.
 
     `record` is the option for the file in which the command records the run.
     """

@@ -93,7 +93,7 @@ def asked(options: argparse.Namespace, cases: list[Case], file_has: list[str]) -
 
 
 def grade_apart(options: argparse.Namespace) -> Report:
-    """Test a submission in isolation, as those of a whole class are, and return the report."""
+    """Grade one submission in an isolated process, and return the report."""
     cases = suite(options.lecture)
     entry = read(options.exercises, f"{LECTURES[options.lecture].file}.py")
     names = asked(options, cases, [])

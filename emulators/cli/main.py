@@ -164,7 +164,7 @@ def _run_command(given: list[str], arguments_of_process: bool) -> int:
 
 
 def _show_the_way() -> int:
-    """Print what one can do, with a command for each that works as it stands."""
+    """Print an overview of the main commands, each with an example; return exit status 0."""
     gossip = ("--lecture", 1, "--algorithm", "Gossip")
     ways = {
         "Run an algorithm": command("--lecture", 0, "--algorithm", "PingPong"),

@@ -164,7 +164,7 @@ class _Leaders(Observer):
         self._last: int | None = None
 
     def on_event(self, event: RawEvent) -> None:
-        """Look at the devices that acted now and before."""
+        """Print a line if the device of this event or the previous one has become leader."""
         acting, self._last = {self._last, event[2]}, event[2]
         for index in acting - {None}:
             leads = leader_of(self.devices.get(index))

@@ -54,7 +54,7 @@ def _announce(config: RunConfig, here: LocalDevice | None) -> None:
 
 
 def _here(options: argparse.Namespace, config: RunConfig) -> tuple[RunConfig, LocalDevice | None]:
-    """Return the configuration, and the device of this machine if only one runs here."""
+    """Return the configuration, and the device that ``--hosts`` and ``--index`` name, or None."""
     if options.hosts is None and options.index is None:
         return config, None
     if config.type != "zeromq" or options.hosts is None or options.index is None:

@@ -107,7 +107,7 @@ def _verdict(result: Result) -> Iterator[str]:
 
 
 def _why_without_end(emulator: Simulation) -> Iterator[str]:
-    """Return in words what the devices did at last, if that is to be seen."""
+    """Return in words why a run did not end: all devices wait, or some send without end."""
     if emulator.standstill:
         yield f"Nothing happens any more: {explain_standstill(emulator)[0]}"
         return

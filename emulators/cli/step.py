@@ -398,7 +398,7 @@ class ByKeys:
         return self._walk.step()
 
     def _fast_forward(self) -> None:
-        """Make steps while the key is held, or until another key is pressed."""
+        """Step through the run while ``f`` is held, or until another key is pressed."""
         began = last = self._clock()
         repeats = False
         while self._step():

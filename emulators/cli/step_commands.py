@@ -96,7 +96,7 @@ class Walk:
 
     @contextlib.contextmanager
     def _folded(self) -> Iterator[None]:
-        """Context manager: print in short what happens, such as many rounds without a message."""
+        """Context manager: shorten repetitive output, such as many rounds without a message."""
         if self._show_all:
             yield
             return

@@ -177,7 +177,7 @@ class FoldedOutput:
         self._stream.flush()
 
     def end(self) -> None:
-        """Print what was kept; what follows is printed as it is."""
+        """Print the lines that were held back, and stop shortening the output."""
         if self._ended:
             return
         self._show_round(over=True)
@@ -206,7 +206,7 @@ class FoldedOutput:
         self._put(line)
 
     def _show_round(self, over: bool = False) -> None:
-        """Print in which rounds nothing has happened, and which one it is now."""
+        """Print the pending headings of rounds, with several empty rounds joined in one line."""
         if not self._rounds:
             return
         first, last = (int(_ROUND.findall(line)[0]) for line in (self._rounds[0], self._rounds[-1]))

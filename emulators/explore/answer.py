@@ -94,9 +94,7 @@ class Answer:
         return self.verdict in (HOLDS, BOUNDED, UNVIOLATED)
 
     def admit_what_was_not_searched(self) -> None:
-        """Change the verdict to `unknown` if the exercise is unfinished or the search saw too
-        little.
-        """
+        """Weaken a positive verdict if the exercise is unfinished or the search saw too little."""
         if not self.holds:
             return
         if self.todos:

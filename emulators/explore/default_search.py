@@ -79,7 +79,7 @@ def search_by_default(
 def _first_violating_run(
     options: SearchOptions, config: RunConfig, answer: Answer, progress: Progress
 ) -> ScheduledRun | None:
-    """Run random schedules until a violation or a limit, and count them in the answer so far."""
+    """Run random schedules, counted in `answer`; return the first violating run, or None."""
     most = MOVES if options.moves is None else options.moves
     if answer.verdict == UNKNOWN:
         most = min(most, FEW_MOVES)

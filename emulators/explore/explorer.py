@@ -176,7 +176,7 @@ class Explorer:
         return sum(one.executed for one in system.automata)
 
     def _search(self, options: SearchOptions) -> Answer:
-        """Search with one strategy; start again where the program refutes an assumption."""
+        """Search with one strategy; restart whenever the program needs another `Abstraction`."""
         strategy = ParallelSearch if options.jobs > 1 else _STRATEGIES[options.strategy]
         while True:
             try:

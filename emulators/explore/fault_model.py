@@ -102,8 +102,7 @@ class FaultModel:
     def device_factory(
         self, kind: Callable[..., Any], devices: int
     ) -> tuple[Callable[..., Any], dict[int, Byzantine]]:
-        """Return the function that constructs each device, and the byzantine devices with the code
-        of `kind`.
+        """Return a function that constructs each device, and the byzantine ones that run `kind`.
 
         Other byzantine devices have a class of their own, which the function constructs.
         """
@@ -116,7 +115,7 @@ class FaultModel:
 
 
 def fault_model_of(network: Network | None, faults: Faults, devices: int, seed: int) -> FaultModel:
-    """Return which faults of a scenario a search may use; a number in `faults` replaces its own.
+    """Return the faults of a scenario that a search may inject, at most as many as `faults`.
 
     Where the network has faults of a kind that `faults` does not limit, one of them may happen, or
     one crash for each that it has.

@@ -278,7 +278,7 @@ def _way_around(cycle: StateGraph, start: State) -> list[Transition]:
 def _paths(
     graph: StateGraph, starts: dict[State, list[Transition]]
 ) -> Iterator[tuple[State, list[Transition]]]:
-    """Continue some paths breadth first; return each state with a shortest path to it."""
+    """Return each state that is reachable from `starts` with a path to it, breadth first."""
     seen, todo = set(starts), deque(starts.items())
     while todo:
         state, way = todo.popleft()

@@ -143,7 +143,7 @@ class LocalStates:
         return self._caused_by([*steps, *self.receives(state, inbox)], local, shared)
 
     def receives(self, state: int, inbox: Inbox) -> Iterator[tuple[Step, Inbox]]:
-        """Return the responses to requests for messages, each with the rest of the inbox."""
+        """Return the possible receive steps of a device, each with the rest of its inbox."""
         senders, index = self.message_table.senders, self.index
         for task, request in enumerate(self.automaton.states[state].requests):
             selects = request[0] in (RECEIVE_FROM, LISTEN_FROM)
@@ -171,7 +171,7 @@ class LocalStates:
     def _caused_by(
         self, steps: Iterable[tuple[Step, Inbox]], local: int, shared: int
     ) -> list[Transition]:
-        """Return the different transitions that begin with these steps and change anything."""
+        """Return the distinct transitions that begin with one of `steps` and have an effect."""
         found: dict[Any, Transition] = {}
         for step, inbox in steps:
             for first in self.automaton.joined(self.contents[local][0], step, shared):
@@ -182,7 +182,7 @@ class LocalStates:
         return [one for one in found.values() if one.changes(local, shared)]
 
     def completed(self, todo: list[Unfinished]) -> Iterator[Unfinished]:
-        """Continue transitions in all ways until they are complete.
+        """Return all complete transitions that extend the unfinished ones in `todo`.
 
         Of ways that differ only in the order of sending, one is enough, unless a channel keeps it.
         """
@@ -233,7 +233,7 @@ class LocalStates:
         return len(self.contents[one.target][1])
 
     def _to_end_of_count(self, local: int) -> list[Transition]:
-        """Follow one path of internal steps until it ends or becomes visible; return it if so."""
+        """Return transitions that skip a long count: internal steps up to output or their end."""
         path, seen = Transition(local), {local}
         while self._counted < COUNTED or len(path.steps) < _ALWAYS_COUNTED:
             self._check_time(len(seen))
@@ -347,7 +347,10 @@ class LocalStates:
     def faults(
         self, local: int, left: Faults, shared: int, own: Iterable[Transition]
     ) -> Iterator[Transition]:
-        """Return the possible faults of a device, which may crash inside its `own` transitions."""
+        """Return a device's transitions for faults: lost or duplicated messages, and crashes.
+
+        The device may also crash between two sends of one of its `own` transitions.
+        """
         where, senders, index = self.program.where, self.message_table.senders, self.index
         state, inbox = self.contents[local]
 

@@ -153,7 +153,10 @@ class ParallelSearch(Search):
                 return self._first_violation(violating, False)
 
     def _expand(self) -> None:
-        """Let all workers visit their states, and compute transitions that they lack."""
+        """Let the worker processes compute the successors of all states of the current level.
+
+        Only this process runs devices, so it computes the transitions that the workers ask for.
+        """
         entries: list[tuple[Entry, Value]] = []
         while True:
             order = (EXPAND, entries, sorted(self.system.monitors.violations))
@@ -227,7 +230,7 @@ class Worker:
         self.transitions = 0
 
     def expand(self, entries: list[tuple[Entry, Value]], violating: list[int]) -> Any:
-        """Add transitions to the table, and compute the successors of some states of this level.
+        """Cache the transitions in `entries`, then expand the next chunk of the frontier.
 
         Returns the missing entries, and how many states are left, with those that need the entries.
         """
@@ -240,7 +243,7 @@ class Worker:
         return list(self.table.missing), len(self.frontier), self.transitions, len(self.parents)
 
     def _visit(self, chunk: list[int]) -> list[int]:
-        """Compute the successors of states; return the states that lack an entry of the table."""
+        """Compute the successors of states; return the states whose transitions are not cached."""
         table, parents, index, foreign = self.table, self.parents, self.index, self.foreign
         owners, following = self.owners, self.following
         incomplete: list[int] = []
@@ -270,7 +273,10 @@ class Worker:
         return quiescent, [marshal.dumps((list(one), list(one.values()))) for one in foreign]
 
     def accept(self, parcels: list[bytes]) -> Any:
-        """Add new states; return their number, the number of all, and those with a violation."""
+        """Add the states that other workers have found, and begin the next level of the search.
+
+        Returns the size of that level, the number of all states, and the states with a violation.
+        """
         parents = self.parents
         for parcel in parcels:
             for new, parent in zip(*marshal.loads(parcel), strict=True):

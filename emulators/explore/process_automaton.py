@@ -151,7 +151,7 @@ class ProcessAutomaton:
     def _run(
         self, isolated: IsolatedDevice | None, stimulus: Stimulus, past: Sequence[Any] = ()
     ) -> IsolatedDevice:
-        """Let a device take a step; without one, construct it and give it the `past` responses."""
+        """Let a device take one step; if `isolated` is None, construct it with `past` responses."""
         _, step, shared = stimulus
         self.executed += 1 + len(past)
         self.shared.restore(shared)
@@ -188,7 +188,7 @@ class ProcessAutomaton:
         return self.transition(state, shared, () if before == ABSENT else steps, outputs)
 
     def _check_assumptions(self, isolated: IsolatedDevice, shared: int) -> None:
-        """Raise `RestartSearch` or `Unsupported` for what the search does not take into account."""
+        """Raise `RestartSearch` or `Unsupported` if a device breaks an assumption of the search."""
         require = self.program.abstraction.require
         if shared:
             require(shares_variables=True)
@@ -286,7 +286,7 @@ class ProcessAutomaton:
         return self.joined(ABSENT, _CONSTRUCT, shared)
 
     def _continuations(self, one: Transition, is_cycle: bool, is_new: bool) -> list[Transition]:
-        """Return the transitions that follow another one at once, before any other device acts."""
+        """Return the transitions that may follow `one` at once, before any other device acts."""
         steps, state = self.responses(one.state), self.states[one.state]
         if not steps or len(one.steps) > _MOST_STEPS or len(one.outputs) > _MOST_OUTPUTS:
             return []

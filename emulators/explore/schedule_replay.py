@@ -95,7 +95,7 @@ class Policy:
         return representative(drawn, count, self.bounds.most)
 
     def limit_work(self) -> None:
-        """Give workers in rounds as much work as the bounds say, as an untimed run does itself."""
+        """Limit how often a `WorkerDevice` gets work in a run with rounds, as the search does."""
         draw: Callable[[int], int] = self.emulator.draw
         worked: Counter[int] = Counter()
 

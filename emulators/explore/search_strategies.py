@@ -166,9 +166,7 @@ class BreadthFirst(Search):
         return None
 
     def _without_pruned(self, frontier: list[int]) -> list[int]:
-        """Remove the states from which the search does not continue: pruned, or behind in
-        stages.
-        """
+        """Return the frontier without pruned states and without those behind a new stage."""
         shift, monitors = self.system.table.monitor_shift, self.system.monitors
         if monitors.pruned:
             frontier = [one for one in frontier if one >> shift & MASK not in monitors.pruned]

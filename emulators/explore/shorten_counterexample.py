@@ -59,7 +59,10 @@ def minimize(
 
 
 def _with_fewer(best: list[Item]) -> Iterator[list[Item]]:
-    """Leave out the last items of each device, then ever smaller chunks, as long as that helps."""
+    """Return shorter variants of a counterexample to try, each with some items left out.
+
+    First go the last items of each device, then ever smaller chunks, as long as `best` shrinks.
+    """
     before = len(best) + 1
     while len(best) < before:
         before = len(best)
@@ -100,12 +103,12 @@ def _grouped_by_device(best: list[Item]) -> Iterator[list[Item]]:
 def short_path(
     judge: Judge, name: str, states: list[State], is_shortest: bool
 ) -> tuple[list[Transition], State]:
-    """Return a short path for states that lead to a violation, and the state at its end."""
+    """Shorten the path through `states` to a violation; return its transitions and last state."""
     system, start, last = judge.system, Transition(-1), states[-1]
     edges, followed = system.edges, 0
 
     def follow(wanted: list[Transition]) -> tuple[list[Transition], State]:
-        """Take the transitions that are possible; prefer one that violates a property at once."""
+        """Take enabled transitions of `wanted` up to a violation; return path and last state."""
         path, state = [start], states[0]
         for transition in (*wanted[1:], start):
             bad = [edge for edge in edges(state) if edge[1][-2] in system.monitors.violations]

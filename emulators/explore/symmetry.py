@@ -53,7 +53,7 @@ class DevicePermutation:
         return known[todo[0]] if todo else known[state]
 
     def transition(self, device: int, stimulus: Stimulus) -> Transition:
-        """Return the transition of the permuted device for the corresponding stimulus."""
+        """Return the transition that corresponds to a device's step after permuting the devices."""
         state, step, _ = stimulus
         state = self.device_state(device, state)
         if step.kind == "message":

@@ -86,7 +86,7 @@ class TransitionTable:
         return self.add(entry, self._compute(entry))
 
     def add(self, entry: Entry, value: Value) -> Any:
-        """Convert an entry to the form used in the search, add it to the table and return it."""
+        """Store a computed value in the cache, in the form that the search uses; return it."""
         kind, field, content, more = entry
         if isinstance(value, int):
             differences = (

@@ -136,7 +136,7 @@ class TokenRecovery:
         return inf if self._answers is None else self._asked + self._protocol.timing.repeat
 
     def tick(self, now: float) -> None:
-        """Start the search if the token is missing, or repeat questions without an answer."""
+        """Start the search for a token that seems lost, or repeat its unanswered questions."""
         protocol = self._protocol
         if self._answers is not None:
             self._go_on(now)
@@ -169,7 +169,7 @@ class TokenRecovery:
         self._conclude(now)
 
     def on_answer(self, answer: Vote, now: float) -> None:
-        """Count an answer to the search of this process."""
+        """Handle the vote of another process in this process's search for the lost token."""
         if self._answers is None or answer.ballot != self.promised:
             return
         if answer.promised > self.promised:

@@ -131,9 +131,7 @@ class Protocol:
             self.unchanged(ticket, now)
 
     def executed(self, ticket: Ticket, state: bytes, now: float) -> None:
-        """End exclusive access with a new state; `Done` follows when enough processes have a
-        copy. `Done` comes when that is safe.
-        """
+        """End exclusive access with a new state; report `Done` once enough processes have it."""
         if self._left(ticket):
             self.do(Done(ticket, lost=True))
         else:
@@ -252,7 +250,7 @@ class Protocol:
     # -- turns
 
     def serve(self, now: float) -> None:
-        """Give exclusive access to a waiting thread or process, or request the token for one."""
+        """Let a waiting thread enter, or request the token for it; else pass the token on."""
         if not self._may_move():
             return
         ticket = self._next_ticket(now)
@@ -378,7 +376,7 @@ class Protocol:
         return True
 
     def believe(self, body: TokenState) -> None:
-        """Replace the known token content by a newer one."""
+        """Store `body` as the newest known state of the token, and update the request numbers."""
         if self.holds and body.age > self.newest.age:
             self.supersede()
         self.newest = body

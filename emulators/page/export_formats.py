@@ -230,7 +230,7 @@ class _Labels:
         self._taken: list[tuple[float, float, float]] = []
 
     def add(self, text: str, x1: float, y1: float, x2: float, y2: float) -> None:
-        """Write a text along an arrow, shortened to its length."""
+        """Add a label to an arrow, cut to the arrow's length, unless it covers other labels."""
         most = int(math.hypot(x2 - x1, y2 - y1) / 7)
         if most < 3:
             return

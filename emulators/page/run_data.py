@@ -74,7 +74,7 @@ class RunRecorder(Observer):
         self._changes.clear()
 
     def on_event(self, event: RawEvent) -> None:
-        """Add an event, and what has changed in its device since the one before."""
+        """Add an event to the data of the page, with the changes of its device's attributes."""
         kind, time, device, subject = event
         if self._skipped:
             self._skipped -= 1
@@ -118,7 +118,7 @@ class RunRecorder(Observer):
         return self._texts.setdefault(shown(text), len(self._texts))
 
     def _message(self, kind: str, envelope: Any) -> int:
-        """Return the number of a message on the page; the copy of a doubled one has its own."""
+        """Return the number of a message on the page; a duplicate gets a number of its own."""
         serial = envelope[1]
         copies = self._copies[serial]
         if kind in ("send", "duplicate") or not copies:
@@ -134,7 +134,7 @@ class RunRecorder(Observer):
     # -- states
 
     def _compare(self, index: int) -> None:
-        """Write down what has changed in a device since its last event, as the effect of that."""
+        """Record the changed attributes of a device as the effect of its previous event."""
         port = None if self._emulator is None else self._emulator.ports.get(index)
         if port is None or index >= len(self._known):
             return
@@ -149,7 +149,7 @@ class RunRecorder(Observer):
     # -- the end
 
     def data(self, result: Result) -> dict[str, Any]:
-        """Return everything as plain values for JSON; player/src/run.ts describes them."""
+        """Return the run as JSON values for its page; player/src/run.ts describes them."""
         config, emulator = result.config, result.emulator
         for index in emulator.ids:
             self._compare(index)
@@ -281,7 +281,7 @@ def is_stuck(result: Result, last: int) -> bool:
 
 
 def waits_for(result: Result, messages: Iterable[tuple[str, int, int]]) -> list[tuple[int, int]]:
-    """Return who waits for an answer of whom, at the end of a run in which all wait.
+    """Return the edges of the wait-for graph of the devices at the end of a deadlocked run.
 
     A device waits for each that has received a message of it and sent nothing back since.
     `messages` are kind of event, sender and destination.
@@ -332,7 +332,7 @@ def _file_of(devices: Iterable[object]) -> str:
 
 
 def _source(file: str, lines: set[int]) -> dict[str, Any]:
-    """Return the part of a file, or of a notebook, from the first to the last line of the run."""
+    """Return the excerpt of a source file or notebook cell that covers the given line numbers."""
     name = "" if file.startswith("<") or "ipykernel" in file else Path(file).name
     seen = sorted(lines - {0})
     if not seen:
@@ -382,7 +382,7 @@ _ONE_FIELD = re.compile(r"^\w+=([^\s,]*)$")
 
 
 def message_label(envelope: Any) -> str:
-    """Return what a message says: its own text without class, sender and destination."""
+    """Return a short label for a message: its text without sender and destination."""
     text = safe_str(open_envelope(envelope))
     route = _ROUTE.match(text)
     if route is not None:
@@ -398,7 +398,10 @@ def message_label(envelope: Any) -> str:
 
 
 def event_text(kind: str, subject: Any) -> str:
-    """Return what the sentence of an event has in the place of `{text}`."""
+    """Return the detail of an event as text, such as an error or the groups of a partition.
+
+    It fills the placeholder `{text}` in `SENTENCES`.
+    """
     if subject is None:
         return ""
     if isinstance(subject, Failure):

@@ -233,7 +233,7 @@ class GlobalHistory:
                 yield HistoryEntry(life.began, life.device, life.number, place, line=line)
 
     def _until_all_ended(self, items: list[HistoryEntry]) -> list[HistoryEntry]:
-        """Remove the events after all devices have ended, which their threads caused."""
+        """Return the history up to the end of the last device, without later events of threads."""
         going = {life.device for life in self.lives}
         for number, item in enumerate(items):
             kind = item.line.e if item.line is not None else ""
@@ -290,7 +290,7 @@ class GlobalHistory:
         return ""
 
     def end_before_gap(self) -> str:
-        """Remove all events from the first message on whose sending was not recorded.
+        """Cut the history off at the first message whose send event is missing.
 
         A process that is killed cannot tell its last events. Return in words where it is, or an
         empty text.

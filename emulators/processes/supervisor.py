@@ -302,9 +302,9 @@ class Supervisor:
 
     @contextlib.contextmanager
     def between_reports(self) -> Iterator[None]:
-        """Context manager: Ctrl-C interrupts between two reports; else one of them would be lost.
+        """Context manager: delay Ctrl-C until the current report of a process is handled.
 
-        The recording would miss what it says.
+        Otherwise the recording would miss the events in that report.
         """
         before: dict[Any, Any] = {}
 
@@ -361,7 +361,7 @@ class Supervisor:
                 self._noted(child.index, child.life, report.records)
 
     def _show(self, child: ChildProcess, report: pipes.Report) -> None:
-        """Print what a report contains for the user, such as output, or keep it for later."""
+        """Print the output or note that a process reports, or store its failure or log line."""
         match report:
             case pipes.Output():
                 stream, other = sys.stdout, sys.stderr

@@ -113,7 +113,10 @@ class SocketTransport:
     # -- sending
 
     def send(self, destination: int, data: bytes) -> bool:
-        """Send a frame, later if the device is slow to read; return False if it was dropped."""
+        """Send the bytes of a message to a device; return False if they were dropped.
+
+        Bytes that the socket does not take at once are buffered.
+        """
         if len(data) > MOST_BYTES:
             return self._drop("messages over the limit of size")
         channel = self._outgoing.get(destination)
@@ -132,7 +135,7 @@ class SocketTransport:
         return True
 
     def _has_read(self, channel: _Outgoing, most: int) -> bool:
-        """Wait until at most so many bytes wait for a device; return False if it does not read."""
+        """Wait until the send buffer has at most `most` bytes; return False after a timeout."""
         left = len(channel.waiting)
         end = time.monotonic() + (0 if channel.is_stuck else PATIENCE)
         while left > most:

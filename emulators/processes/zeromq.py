@@ -147,7 +147,10 @@ class ZeroMQTransport:
     # -- frames
 
     def send(self, destination: int, data: bytes) -> bool:
-        """Send a frame, later if the device is slow to read; return False if it was dropped."""
+        """Send the bytes of a message to a device; return False if they were dropped.
+
+        If the send queue is full, this waits up to `PATIENCE` seconds for room.
+        """
         if len(data) > MOST_BYTES:
             return self._drop("messages over the limit of size")
         out = self._outgoing.get(destination)
@@ -163,7 +166,7 @@ class ZeroMQTransport:
         return True
 
     def _has_read(self, destination: int, out: zmq.Socket[bytes]) -> bool:
-        """Wait until there is room for a frame; return False if the device does not read."""
+        """Wait until the send queue to a device has room; return False after a timeout."""
         end = time.monotonic() + (0 if destination in self._stuck else PATIENCE)
         while not out.poll(0, zmq.POLLOUT):
             if time.monotonic() >= end:

@@ -1,1 +1,1 @@
-"""Runs: from a configuration to a result, once, replayed, in steps, or many as a table."""
+"""Runs: from a configuration to a result, once, replayed, in steps, or in real processes."""

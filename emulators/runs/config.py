@@ -358,7 +358,7 @@ def load(config: RunConfig, program: Program | None = None) -> tuple[Loader, Mod
 
 
 def usual_devices(config: RunConfig) -> int:
-    """Return how many devices to run if nobody has said it: 3, or as many as the algorithm needs.
+    """Return the default number of devices: 3, or as many as the algorithm needs.
 
     That may depend on constants of the exercise file, which is executed for it.
     """

@@ -73,7 +73,7 @@ class DeviceProcess:
         self._moved: list[dict[int, str]] = []
 
     def live(self) -> None:
-        """Carry out the first order: connect to the others, run the device, and report its end."""
+        """Carry out the supervisor's `Job`: connect the device, run it, and report its end."""
         job = self._received(pipes.Job)
         self._folder, self._index = job.folder, job.index
         threading.Thread(target=self._listen, name="orders", daemon=True).start()

@@ -517,7 +517,7 @@ def _repeat(recorded: Recorded, exercises: Path) -> tuple[int | None, str]:
 
 
 def _choose_release(recorded: Recorded, exercises: Path) -> None:
-    """Note in the header whether a replay gets further by the rules of the first release.
+    """Set `first_release` in a recording's header if it replays further by that release's rules.
 
     They matter only in a run with steps, with a long round, or with a message written as text.
     """

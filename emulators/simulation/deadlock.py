@@ -73,7 +73,7 @@ class DeadlockDetector:
         return run.deadlocked
 
     def hangs(self) -> bool:
-        """Return whether a run that was stopped by a limit waited for the critical section at last.
+        """Return whether a run reached its limit while devices wait for the critical section.
 
         Devices that count rounds could still act: after `QUIET` ticks nobody expects it.
         """
@@ -255,7 +255,7 @@ class OpenRequests(Observer):
         self._open.pop(event[2], None)
 
     def lines(self) -> list[str]:
-        """Return who waits for whom, one line for each device."""
+        """Return a line for each device that waits to enter, naming the devices it waits for."""
         return [
             f"device {index} wants to enter the critical section"
             + (

@@ -87,7 +87,7 @@ class EventTiming(Timing):
         scheduler.pause(duration())
 
     def take_over(self) -> None:
-        """Let all messages in transit arrive now."""
+        """Switch a run to this timing, without rounds: all messages in transit arrive now."""
         simulation, now = self.simulation, self.scheduler.now
         if simulation.limits.time is None and simulation.limits.rounds is not None:
             limit = simulation.limits.rounds * ROUND

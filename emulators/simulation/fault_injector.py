@@ -391,7 +391,7 @@ class FaultInjector:
                 scheduler.pause(self.frozen[port.index] - scheduler.now)
 
     def wait_slowly(self, port: Port) -> None:
-        """Let a device wait for its next round, as many times longer as it is slower."""
+        """Suspend a slow device until its next round; the wait is multiplied by its slowdown."""
         simulation, scheduler = self.simulation, self.simulation.scheduler
         task, factor, began = port.own_task(), self.slow.get(port.index, 1.0), scheduler.now
         simulation.timing.wait(port, task)

@@ -69,7 +69,7 @@ _RETURN_NOTHING = frozenset(
 
 
 def _assigned_nothing(error: BaseException) -> str:
-    """Return which assignment has made a name None that the failing line uses, or an empty text."""
+    """Return a hint if the failing line uses the result of a call that returns nothing, or ""."""
     place, frame = location_of_error(error), _student_frame(error)
     if place is None or frame is None:
         return ""
@@ -202,7 +202,7 @@ _SAID = {
 
 
 def _parameters(error: BaseException, text: str) -> str:
-    """Return which arguments a class takes that was called with others, or an empty text."""
+    """Return a hint with the parameters of a constructor that got wrong arguments, or ""."""
     called = re.search(r"(\w+)\.__init__\(\) (missing|takes|got)", text)
     frame = _student_frame(error)
     made = frame.f_globals.get(called[1]) if called and frame else None
@@ -388,7 +388,7 @@ def _is_received(name: str, text: str) -> bool:
 
 
 def _source_of_none() -> str:
-    """Return where a None comes from that the running device has made a destination, or ""."""
+    """Return a hint that names the expression which made a message's destination None, or ""."""
     frame: Any = sys._getframe()
     while frame is not None and is_framework_file(frame.f_code.co_filename):
         frame = frame.f_back

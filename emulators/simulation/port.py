@@ -238,7 +238,7 @@ class ControlledPort(Port):
         super().work()
 
     def send(self, message: MessageStub) -> None:
-        """Send a message, or those that a byzantine device makes of it; each is a step."""
+        """Send a message as one step of the run; a byzantine device may send others instead."""
         simulation = self.simulation
         messages: Iterable[MessageStub] = (message,)
         if self.liar is not None:

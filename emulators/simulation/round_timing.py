@@ -131,7 +131,7 @@ class RoundTiming(Timing):
         self._start_round()
 
     def take_over(self) -> None:
-        """Begin a round with all devices, in which the messages that have arrived can be read."""
+        """Switch a run to rounds; messages that have arrived can be received in the first one."""
         now = self.scheduler.now
         for port in self.simulation.ports.values():
             late = [envelope for envelope in port.inbox if envelope[0] > now]
@@ -144,7 +144,7 @@ class RoundTiming(Timing):
         self.round_end = now + ROUND
 
     def hand_over(self) -> None:
-        """End the round: all devices that wait for the next one, or for a message, continue."""
+        """Wake all tasks that wait for a round or message, before the run switches to `async`."""
         simulation, scheduler = self.simulation, self.scheduler
         scheduler.on_idle = None
         simulation.due_rounds.clear()

@@ -416,7 +416,10 @@ class ScheduleTiming(EventTiming):
     # -- what devices ask for
 
     def draw(self, count: int) -> int:
-        """Draw for a worker whether it has work (`count` 2), or how long the work takes (4)."""
+        """Return a choice below `count`; draws for a `WorkerDevice` keep to the search's bounds.
+
+        `OF_WORK` asks whether the device has work, `OF_LENGTH` how long the work takes.
+        """
         if count == OF_LENGTH:
             return 0
         if count != OF_WORK:

@@ -124,7 +124,7 @@ class Watchdog:
             thread.join()
 
     def _look(self) -> None:
-        """Look at the progress of the run now and then: the function of the thread."""
+        """Run the watchdog's thread: interrupt the run when it makes no progress for too long."""
         since, cpu = time.monotonic(), time.process_time()
         while not self._over.wait(_LOOK) and not self._is_left():
             _set_alarm()

@@ -41,7 +41,7 @@ _LARGE = re.compile(r"Downloading (?:\S*/)?([^-/\s]+)\S* \((\d\d+\.\d MB)\)")
 
 
 def provide(requirements: list[str], purpose: str = "", restarted: bool = False) -> None:
-    """Install packages here, or create `.venv` with them and restart the command there.
+    """Install packages into the running Python, or into `.venv` and restart the command there.
 
     Raises `SetupError` where one of them cannot be had.
     """
@@ -118,7 +118,7 @@ def _cannot_write(error: OSError) -> str:
 
 
 def _install(python: str, requirements: list[str], purpose: str = "") -> None:
-    """Install packages into the environment of `python`; some of them may fail."""
+    """Install packages for `python`; raise `SetupError` if a required one fails."""
     prefix = Path(sys.prefix) if python == sys.executable else VENV
     say(_announcement(requirements, purpose, shown(prefix)))
     unfinished = prefix / UNFINISHED

@@ -317,8 +317,9 @@ def debug(*arguments: Any, **options: Any) -> None:
 
 
 def input_or_explain(prompt: object = "", /) -> str:
-    """Replacement for ``input``: without a terminal, it is empty while a file is loaded, and its
-    EOFError says what to do in a device.
+    """Replacement for ``input`` that explains the EOFError in a device without a terminal.
+
+    Outside a device, as while a file is loaded, it returns an empty text instead of that error.
     """
     try:
         return builtins.input(prompt)

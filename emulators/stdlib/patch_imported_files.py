@@ -134,7 +134,7 @@ class PatchedNames:
 
 
 def _replacements(kinds: Iterable[Any], stand_ins: StandIns) -> Iterator[list[Any]]:
-    """Return all names to replace: the module or class, the name, and its other value."""
+    """Return the names to patch in the devices' modules, each as owner, name and stand-in."""
     seen: set[ModuleType] = set()
     for module in [module for kind in kinds for module in _modules_of(kind, seen)]:
         names = _contents(module)

@@ -82,7 +82,7 @@ class EventRows:
         return len(self._starts)
 
     def update(self, trace: Trace) -> tuple[int, tuple[EventRow, ...]]:
-        """Return how many earlier rows are still valid, and the new rows after them."""
+        """Convert a trace's new events to rows; return how many old rows stay, and the new rows."""
         seen = self._seen
         if trace is not self._trace:
             seen = _common(self._trace, trace, seen)

@@ -27,7 +27,7 @@ _AVOID, _NAMES = "avoid", "names"
 
 
 def story(events: Sequence[EventRow]) -> tuple[EventRow | None, list[EventRow]]:
-    """Return the event to tell, and those since the message before it."""
+    """Return the event for the headline, and earlier events back to the last send or receive."""
     told = [row for row in events[-_MOST_BEFORE:] if row.kind not in _SILENT]
     if not told:
         return None, []
@@ -104,7 +104,7 @@ class Headline(QWidget):
         self.update()
 
     def _tell(self, snapshot: Snapshot, row: EventRow, before: list[EventRow]) -> None:
-        """Tell an event, and above it its reason or what came just before."""
+        """Set the headline to an event, and the line above to its reason or earlier events."""
         device = self._session.device(-1 if row.device is None else row.device)
         asks = device and "waiting" in device.marks and row.text.lower().startswith("request")
         self._parts = list(row.sentence(_ASKS if asks and row.kind == "send" else ""))
@@ -142,7 +142,7 @@ class Headline(QWidget):
         self.updateGeometry()
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Write both lines; a long sentence in smaller letters."""
+        """Paint the headline and the smaller line above it."""
         size, width = self._large(), self.width() - 40.0
         small = size * _SMALLER
         with QPainter(self) as painter:
@@ -176,7 +176,7 @@ class Headline(QWidget):
     def _write(
         self, painter: QPainter, parts: Sequence[Part], area: QRectF, size: float, bold: bool
     ) -> float:
-        """Write parts of a sentence in a line; return where they end."""
+        """Paint the colored parts of a sentence in one line; return the x coordinate of its end."""
         theme = self._session.theme
         parts = [
             (

@@ -82,7 +82,7 @@ class BlockTreeView(QWidget):
                 self._paint(painter, block, boxes[block.name])
 
     def _paint(self, painter: QPainter, block: Block, box: QRectF) -> None:
-        """Paint a block with its miner, and above it who goes on from it."""
+        """Paint a block with its miner, and above it the devices whose chains end in that block."""
         theme, high = self._session.theme, box.height()
         painter.setPen(Qt.PenStyle.NoPen)
         painter.setBrush(color(theme.muted if block.miner < 0 else theme.device(block.miner)))
@@ -213,7 +213,7 @@ def _show(browser: QTextBrowser, text: str) -> None:
 
 
 def state_as_html(device: DeviceView, theme: Theme) -> str:
-    """Return the attributes of a device; of what has changed, the old value is struck out."""
+    """Return the attributes of a device as an HTML table, with former values struck out."""
     rows = []
     for name, text in sorted(device.state, key=lambda one: one[0] not in device.changed):
         value = html.escape(text[:_LONGEST])

@@ -21,7 +21,7 @@ _PARTNERS = ("coterie", "_voting_set", "neighbors")
 
 
 def roles(devices: Sequence[Any]) -> dict[int, str]:
-    """Return what each device is where there are several classes: a master, a client …"""
+    """Return the role of each device, such as master or client, if their classes differ."""
     names = [type(device).__name__ for device in devices]
     if len(set(names)) < 2 or len(names) > _MOST:
         return {}
@@ -48,9 +48,7 @@ def partners(device: Any) -> tuple[int, ...]:
 
 
 def channels(devices: Sequence[Any]) -> tuple[tuple[int, int], ...] | None:
-    """Return the channels that are used where each device has neighbors or a coterie, or those of
-    a ring; else None.
-    """
+    """Return the channels to draw: to neighbors, within coteries or along a ring; else None."""
     if len(devices) <= _MOST and any(
         all(name in vars(one) for one in devices) for name in _PARTNERS
     ):
@@ -61,7 +59,7 @@ def channels(devices: Sequence[Any]) -> tuple[tuple[int, int], ...] | None:
 
 
 def places(devices: Sequence[Any]) -> Places:
-    """Return where devices stand that have addresses on a ring, coteries, or roles."""
+    """Return positions for the devices: on a ring, in a matrix of coteries, or grouped by role."""
     ring = _ring(devices)
     if not ring:
         return _matrix(devices) or _by_roles(devices)
@@ -74,7 +72,7 @@ def places(devices: Sequence[Any]) -> Places:
 
 
 def _by_roles(devices: Sequence[Any]) -> Places:
-    """Return places with the devices of a role that most have below, and all others above them."""
+    """Return positions for the devices: the most common role at the bottom, the others on top."""
     known = [*roles(devices).values()]
     common = max(known, key=known.count, default="")
     if 2 * known.count(common) <= len(known):

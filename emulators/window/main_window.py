@@ -264,7 +264,7 @@ class MainWindow(QMainWindow):
         )
 
     def _on_moved(self, snapshot: Snapshot) -> None:
-        """Say above the diagrams what went wrong at this step, and no longer before it."""
+        """Update the legend, and the banner with failures and violations, for a new snapshot."""
         legend = next((one.legend for one in snapshot.devices if one.legend), "")
         self.legend.setText(f"<big>{escape(legend)}</big>")
         self.legend.setVisible(bool(legend))
@@ -381,7 +381,7 @@ def _dress_application(theme: Theme) -> None:
 def _splitter(
     direction: Qt.Orientation, widgets: Sequence[QWidget], shares: Sequence[int]
 ) -> QSplitter:
-    """Put widgets beside each other, with shares of the room."""
+    """Return a splitter that divides its space among widgets in proportion to `shares`."""
     made = QSplitter(direction)
     for number, (widget, share) in enumerate(zip(widgets, shares, strict=True)):
         made.addWidget(widget)

@@ -195,7 +195,7 @@ class _Space:
     def nodes(
         self, devices: Iterable[DeviceView], current: MessageInTransit | None
     ) -> tuple[Node, ...]:
-        """Return all devices, with words that do not cover the way of the message at hand."""
+        """Lay out all devices, with labels that do not cover the arrow of the `current` message."""
         if current is not None and 0 <= current.source < len(self._centers):
             wide = 18 * self._unit
             self._way = [
@@ -205,7 +205,7 @@ class _Space:
         return tuple(sorted(found, key=lambda node: node.index))
 
     def _node(self, device: DeviceView) -> Node:
-        """Return a device with its words, on the side that looks away from the middle."""
+        """Lay out one device, with as many lines of its label as fit beside it."""
         center, radius = self._centers[device.index], self._radius
         if not device.words or len(self._centers) > _MOST_WORDS:
             return Node(device.index, center, radius)
@@ -257,7 +257,7 @@ class _Space:
         return Point(start.x + (end.x - start.x) * part, start.y + (end.y - start.y) * part)
 
     def current(self, message: MessageInTransit, arrives: bool) -> Iterator[Pill]:
-        """Return the large pill of the message at hand, near the device where something happens."""
+        """Lay out the large label of the current message, near its sender or its receiver."""
         if not 0 <= message.source < len(self._centers):
             return
         size = 18 * self._unit
@@ -305,7 +305,7 @@ class _Space:
     def spots(
         self, messages: Iterable[MessageInTransit], few: bool
     ) -> list[tuple[MessageInTransit, int, Box]]:
-        """Return how many are before each message, and where it is: the oldest is in front.
+        """Return each message in transit with its rank in its channel, oldest first, and its box.
 
         So a message only ever moves towards its receiver.
         """
@@ -323,9 +323,7 @@ class _Space:
         return found
 
     def pill(self, message: MessageInTransit, place: int, spot: Box, labelled: bool) -> Pill:
-        """Return a message on its way, with what it says where there is room: beside its arrow,
-        or below what those before it say.
-        """
+        """Lay out a message in transit, with a label beside its arrow if there is room."""
         size = 14 * self._unit
         ends = message.serial, message.source, message.destination
         (x, y), start, right = _middle(spot), self._along(message, 0), self._aside(message, 0, 1)

@@ -375,9 +375,7 @@ class NetworkPainter:
             painter.drawLine(qpoint(start), qpoint(end))
 
     def _related(self) -> None:
-        """Paint lines from a device to those it deals with, such as its coterie: from the selected
-        one, or else from the one where something happens.
-        """
+        """Paint lines from the selected or acting device to its partners, such as its coterie."""
         chosen = self.selected_device
         if chosen < 0 and self.last is not None and self.last.device is not None:
             chosen = self.last.device
@@ -391,7 +389,7 @@ class NetworkPainter:
                 self.painter.drawLine(qpoint(start), qpoint(self.picture.nodes[index].center))
 
     def _way(self, pill: Pill) -> None:
-        """Paint the way of the message at hand, as far as it has come."""
+        """Paint the arrow of the current message; it reaches the receiver only on arrival."""
         if pill.source == pill.destination or not 0 <= pill.destination < len(self.picture.nodes):
             return
         painter, picture, unit = self.painter, self.picture, self.picture.unit
@@ -461,7 +459,7 @@ class NetworkPainter:
         self._words(node, theme.bad if stopped else theme.text)
 
     def _words(self, node: Node, ink: str) -> None:
-        """Write how a device is, and what has just changed in it, marked, beside it."""
+        """Paint the label beside a device: its status, and its latest changes highlighted."""
         if node.box is None:
             return
         painter, theme, unit = self.painter, self.theme, self.picture.unit

@@ -124,7 +124,7 @@ class RunThread(QObject):
     # -- for the window's thread
 
     def request(self, name: str, *arguments: Any) -> int:
-        """Add a request to the queue and return its number; skip superfluous ones.
+        """Queue a request for the run's thread and return its number; skip superfluous requests.
 
         ``idle`` comes with the number of the last request that was done.
         """
@@ -209,7 +209,7 @@ class RunThread(QObject):
         return None
 
     def _report_progress(self, moved: bool) -> None:
-        """Report whether the run goes on, a new snapshot, and that all requests are done."""
+        """Send the window a new snapshot, and tell it whether the run is running or idle."""
         if self._loaded and (moved or not (self.goal or self._requests)):
             self._attempt(self._show)
         runs = self.goal is not None and not self.goal.is_near
@@ -337,7 +337,7 @@ class RunThread(QObject):
         return trace[-1] if len(trace) else None
 
     def advance(self) -> None:
-        """Run for a short time, or a few steps, in the direction of the goal."""
+        """Run one time slice of steps towards `goal`, the position or event at which to stop."""
         goal, stepper = self.goal, self.stepper
         if goal is None:
             return
@@ -456,7 +456,7 @@ class RunThread(QObject):
             return EventRows(self._maker.student_calls).update(stepper.trace)[1]
 
     def avoid(self) -> None:
-        """Look for a message that only has to come later for a violation not to happen.
+        """Search for a message whose delay prevents the current violation.
 
         Reports the branch with the violation and the one without it, with their events.
         """
@@ -489,7 +489,10 @@ class RunThread(QObject):
         raise UsageError(_UNAVOIDABLE)
 
     def _avoid_by_schedule(self, broken: set[str]) -> None:
-        """Let the model checker do that: its runs have no time by which to delay a message."""
+        """Show a saved counterexample beside an order of messages that avoids its violation.
+
+        Such a run has no clock by which to delay a message, so the model checker finds the order.
+        """
         from emulators.explore.shorten_counterexample import prevention_of_saved
 
         if self.stepper.branch.actions:

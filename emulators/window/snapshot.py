@@ -62,7 +62,7 @@ class EventRow:
         return MessageInTransit(self.message, self.source, self.destination, self.text, True)
 
     def sentence(self, template: str = "") -> tuple[Part, ...]:
-        """Return what happens, by default in the words of the page of a run."""
+        """Return this event as a sentence in parts, each with the device that colors it."""
         named = {"device": self.device, "from": self.source, "to": self.destination}
         kind = "failure" if self.kind == "fail" and self.device is None else self.kind
         template = template or SENTENCES.get(kind) or _MORE_SENTENCES.get(kind, "{device}: {text}")

@@ -117,7 +117,7 @@ class SnapshotMaker:
         )
 
     def _move(self, stepper: Stepper, slow: bool) -> None:
-        """Note which device acts at a new position, and what a message does to its receiver."""
+        """Store which device acts at the new position, and the effect of a received message."""
         at, last = (stepper.branch.number, stepper.position), stepper.last
         forwards = at == (self._at[0], self._at[1] + 1)
         self._at, self._before, self._now = at, self._now if forwards else {}, {}
@@ -283,7 +283,7 @@ def _branches(stepper: Stepper) -> tuple[BranchView, ...]:
 
 
 def _reason(stepper: Stepper) -> str:
-    """Return why a device has sent its last message, if that answers one that it has got."""
+    """Return in words why the last message was sent, if it answers a received one; else ""."""
     last = stepper.last
     if last is None or last.kind != "send" or last.device is None or stepper.ended:
         return ""

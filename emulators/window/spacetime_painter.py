@@ -237,7 +237,10 @@ class SpaceTimePicture:
         return best if best is not None and _away(point, best) <= reach else None
 
     def labels(self, device: int, current: int) -> Iterator[tuple[str, Box, ArrowLine]]:
-        """Return what messages say, where it fits: the `current` one, then those of a device."""
+        """Return text, box and arrow of each message label that fits without covering another.
+
+        The `current` message is placed first, then the messages from and to `device`.
+        """
         size = self.view.line
         ends = {*(mark.center for mark in self.marks), *(line.tip for line in self.lines)}
         taken = [Box.around(end, 0.7 * size, 0.7 * size) for end in ends]
@@ -260,7 +263,7 @@ class SpaceTimePicture:
                     break
 
     def _places(self, line: ArrowLine, large: bool) -> Iterator[tuple[str, Box]]:
-        """Return texts and places for what a message says: on its arrow, or `large` at its tip."""
+        """Return candidate texts and boxes for the label of a message's arrow, the best first."""
         view, scale = self.view, _LARGE if large else 0.95
         body = Box(view.gutter, view.header, view.width - view.gutter, view.height - view.header)
         whole = self.history.rows[line.arrow.start].text
@@ -342,7 +345,7 @@ class SpaceTimePainter:
                 yield begin, max(1.5, until - begin)
 
     def _times(self) -> None:
-        """Write rounds, or times where there are none, and separate the rounds by lines."""
+        """Paint the time axis: rounds separated by lines, or seconds if there are no rounds."""
         history, painter, view = self._history, self.painter, self.picture.view
         first, last, rounds = self.picture.first, self.picture.last, self._history.rounds
         begin, end = max(0, bisect_right(rounds, first) - 1), bisect_right(rounds, last)

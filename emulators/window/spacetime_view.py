@@ -285,7 +285,7 @@ class SpaceTimeView(QAbstractScrollArea):
         self._repaint()
 
     def _paint_branches(self, painter: QPainter) -> None:
-        """Paint both branches from shortly before they differ."""
+        """Paint the diagrams of two compared branches, from shortly before they differ."""
         theme, height = self._session.theme, self.surface.height() // 2
         (_, one), (_, other) = self._compared
         pairs = zip(one.rows, other.rows, strict=False)

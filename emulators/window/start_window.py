@@ -339,7 +339,7 @@ class StartWindow(QWidget):
 
 
 def usual_algorithm(path: Path, found: list[str], networks: tuple[str, ...] = ()) -> str:
-    """Return the class to choose first: no role or base class of another one."""
+    """Return the algorithm of an exercise file that the start window selects by default."""
     bases = {
         ast.unparse(base)
         for node in ast.parse(path.read_bytes()).body

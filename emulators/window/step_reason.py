@@ -121,7 +121,7 @@ class Lookahead(Observer):
         return tuple(attributes(ports[index].device).items()) if index in ports else ()
 
     def effect(self, stepper: Stepper, index: int) -> Effect | None:
-        """Return what a device does with the message that it has got; None in a long run."""
+        """Return the effect of the message that a device has just received; None in a large run."""
         if stepper.position > _FARTHEST or len(stepper.emulator.ports) > MOST_INSPECTED:
             return None
         branch, step = stepper.branch, stepper.emulator.steps
@@ -135,7 +135,7 @@ class Lookahead(Observer):
         return self._known.get(step)
 
     def _look(self, emulator: SteppingEmulator, step: int, index: int) -> dict[int, Effect]:
-        """Return what a device does from a step on, until another one is at work."""
+        """Run a copy of the run ahead while device `index` acts; return the effect of each step."""
         emulator.advance(step)
         task, found = emulator.ports[index].main, dict[int, tuple[Any, State, bool]]()
         frames = task.coroutine.frames if task and task.coroutine else lambda: iter(())
@@ -239,7 +239,7 @@ class Handling:
         return self._on_line if self._noted < _MOST_NOTED and _is_program(frame) else None
 
     def _on_line(self, frame: FrameType, event: str, value: Any) -> Any:
-        """Look at the next line, if it is a condition or puts something into a list."""
+        """Trace a line of student code: note if it queues a message or decides against a reply."""
         program, line = _program(frame.f_code.co_filename), frame.f_lineno
         found = program.tests.get(line)
         known = found is not None or line in program.queues
@@ -258,7 +258,7 @@ class Handling:
         return self._on_line
 
     def silence(self, message: MessageStub) -> str:
-        """Return what the device does with a message instead of answering, and why; else ""."""
+        """Return in words why the device does not answer a message, or an empty text."""
         reason = self._reasons.get(id(message), (0, ""))[1]
         if not reason or id(message) in self._answered:
             return ""
@@ -285,7 +285,7 @@ def _is_routing(test: ast.expr) -> bool:
 
 
 def _refusal(test: _Test, frame: FrameType, senders: frozenset[str]) -> str | None:
-    """Return why a program does not come to the part of a condition that sends something.
+    """Return in words why an ``if`` in student code skips the branch that sends a message.
 
     None where that does not depend on the condition, an empty text if it cannot be told.
     """
@@ -354,7 +354,7 @@ def _closure(
     functions: list[ast.FunctionDef],
     belongs: Callable[[ast.FunctionDef, set[str]], object],
 ) -> set[str]:
-    """Add the names of functions to known ones, as long as more belong to them."""
+    """Extend `known` by the names of the functions that satisfy `belongs`, up to a fixed point."""
     count = -1
     while len(known) > count:
         count = len(known)
@@ -493,7 +493,10 @@ _OTHER = object()
 
 
 def _fixed(name: str, value: Any, known: Any, unchanged: bool) -> str:
-    """Return in words that an attribute has, or had, a `known` value, or `_OTHER` one."""
+    """Return in words the value of an attribute that a condition compares with a constant.
+
+    `known` is the value that the condition implies, or `_OTHER` if it only rules one out.
+    """
     own = name.removeprefix("its ")
     if not name:
         raise _UnknownReason
@@ -512,7 +515,7 @@ def _fixed(name: str, value: Any, known: Any, unchanged: bool) -> str:
 
 
 def _order(one: tuple[Any, ...], other: tuple[Any, ...], frame: FrameType) -> str:
-    """Return which of two pairs of a time and a device comes first: the older request."""
+    """Return in words which of two requests, each a pair of timestamp and device, is older."""
     device = frame.f_locals.get("self")
     pairs = sorted((one, other))
     if not isinstance(device, WorkerDevice) or [*map(len, pairs)] != [2, 2]:
@@ -531,7 +534,7 @@ def _is_fixed(node: ast.expr) -> bool:
 
 
 def _value(node: ast.expr, frame: FrameType) -> Any:
-    """Return the value that an expression has now, if it calls only what changes nothing."""
+    """Evaluate an expression in a frame; raise `_UnknownReason` if it may have side effects."""
     for part in ast.walk(node):
         if isinstance(part, (ast.NamedExpr, ast.Await, ast.Yield)):
             raise _UnknownReason

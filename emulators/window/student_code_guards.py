@@ -63,7 +63,7 @@ class CapturedOutput:
 
     @contextlib.contextmanager
     def capture(self) -> Iterator[None]:
-        """Context manager: store what the calling thread prints, and let nobody answer `input`."""
+        """Context manager: capture the calling thread's output, and make standard input empty."""
         keyboard, sys.stdin = sys.stdin, io.StringIO()
         before = sys.stdout, sys.stderr
         streams = [self._stream_before(stream) for stream in before]

@@ -56,7 +56,7 @@ class TextTable(QAbstractTableModel):
         return ""
 
     def replace(self, items: Sequence[Any], kept: int | None = None) -> None:
-        """Replace the items, but for the first `kept` ones; the selection remains if it can."""
+        """Replace the rows of the table after the first `kept`; keep the selection if possible."""
         old, kept = len(self.items), min(len(self.items), len(items)) if kept is None else kept
         if kept < old:
             self.beginRemoveRows(QModelIndex(), kept, old - 1)
