@@ -17,8 +17,8 @@ from typing import Any
 from emulators.check.describe_violations import devices, wait
 from emulators.check.property import Violation
 from emulators.Device import Device
-from emulators.explore.device_transitions import FEW_INTERNAL, not_reaching, strong_components
 from emulators.explore.global_states import Edge, TransitionSystem
+from emulators.explore.local_states import FEW_INTERNAL, not_reaching, strong_components
 from emulators.explore.process_automaton import ABSENT, DeviceState
 from emulators.explore.search_options import CAN_FINISH, GRAPH_CHECKS, LIVELOCK, QUIESCENT_CHECKS
 from emulators.explore.transition import State, Transition
@@ -278,7 +278,7 @@ def _way_around(cycle: StateGraph, start: State) -> list[Transition]:
 def _paths(
     graph: StateGraph, starts: dict[State, list[Transition]]
 ) -> Iterator[tuple[State, list[Transition]]]:
-    """Continue some paths breadth first; return each state with a shortest path to it."""
+    """Return each state that is reachable from `starts` with a path to it, breadth first."""
     seen, todo = set(starts), deque(starts.items())
     while todo:
         state, way = todo.popleft()

@@ -15,8 +15,8 @@ from functools import reduce
 from itertools import pairwise, permutations
 from typing import Any
 
-from emulators.explore.device_transitions import Inbox
 from emulators.explore.global_states import TransitionSystem
+from emulators.explore.local_states import Inbox
 from emulators.explore.process_automaton import ABSENT, Stimulus
 from emulators.explore.transition import (
     Observations,
@@ -53,7 +53,7 @@ class DevicePermutation:
         return known[todo[0]] if todo else known[state]
 
     def transition(self, device: int, stimulus: Stimulus) -> Transition:
-        """Return the transition of the permuted device for the corresponding stimulus."""
+        """Return the transition that corresponds to a device's step after permuting the devices."""
         state, step, _ = stimulus
         state = self.device_state(device, state)
         if step.kind == "message":

@@ -26,7 +26,7 @@ from emulators.window.lecture_pictures import (
     chain_of,
 )
 from emulators.window.snapshot import STEPS, EventRow
-from emulators.window.student_code import StudentCalls
+from emulators.window.student_code_guards import StudentCalls
 
 NETWORK_EVENTS = frozenset(
     {"pick", "lose", "duplicate", "delay", "corrupt", "partition", "heal", "swap", "round"}
@@ -82,7 +82,7 @@ class EventRows:
         return len(self._starts)
 
     def update(self, trace: Trace) -> tuple[int, tuple[EventRow, ...]]:
-        """Return how many earlier rows are still valid, and the new rows after them."""
+        """Convert a trace's new events to rows; return how many old rows stay, and the new rows."""
         seen = self._seen
         if trace is not self._trace:
             seen = _common(self._trace, trace, seen)
