@@ -258,7 +258,8 @@ def _command_of_run(arguments: list[str], config: RunConfig) -> str:
 def _what_to_type(arguments: list[str], answer: Answer, question: SearchOptions) -> Iterator[str]:
     """Return a hint to print after the answer: the command of a run, or unchecked properties."""
     config, example = question.config, answer.counterexample
-    left = promised(config.lecture, config.algorithm)
+    promises = promised(config.lecture, config.algorithm)
+    left = [name for name in promises if name not in question.quiescent_checks]
     if example is not None and not example.lines and example.recording is None:
         yield f"See it:\n  {_command_of_run(arguments, example.config)}"
     elif answer.unjudged:

@@ -302,7 +302,7 @@ def _add_output(group: argparse._ArgumentGroup) -> None:
     group.add_argument(
         "--gui",
         action=argparse.BooleanOptionalAction,
-        help="in a window, or in the terminal (default: a window where there is a display)",
+        help="step in a window or the terminal (--type stepping: a window if there is a display)",
     )
     group.add_argument("--remote", action="store_true", help="step with a presenter remote, too")
     group.add_argument(

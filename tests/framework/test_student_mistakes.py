@@ -314,6 +314,7 @@ NEVER_ENDS = "--lecture 5 --algorithm COMulticast --devices 3 --budget 2 --check
         ("--lecture 6 --algorithm King --devices 3", 3, "not implemented yet: King"),
         (f"{SOLUTIONS} King --devices 5 --budget 2", 0, "of 5 devices in rounds"),
         (f"{SOLUTIONS} PAXOS --devices 3 --states 50 --strategy bfs", 3, "nothing was searched"),
+        ("--lecture 4 --algorithm Centralised", 0, "not checked: mutual_exclusion, everyone_"),
         (NEVER_ENDS, 3, "Cannot tell: validity and agreement are judged at the end of a run, and"),
     ],
 )
