@@ -277,7 +277,7 @@ def _first_unreadable(source: bytes) -> int:
 
 
 def _outline(source: bytes, name: str, symbols: symtable.SymbolTable) -> ast.Module:
-    """Return the syntax tree of only the imports and class headers of a file.
+    """Parse only the imports and class headers of a file, or all of it if that fails.
 
     What looks like an import may be a line of a text: if it is none, the outline does not parse.
     """

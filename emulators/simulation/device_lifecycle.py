@@ -45,7 +45,7 @@ class DeviceLifecycle:
         self._stable: dict[int, dict[str, Any]] = {}
 
     def construct(self, port: Port) -> None:
-        """Construct the device of a port; if that fails, report it and end the port."""
+        """Create one device; if its constructor fails, report that and mark it as ended."""
         simulation, injector = self._simulation, self._simulation.fault_injector
         kind = self._kind if injector is None else injector.places.get(port.index, self._kind)
         simulation.scheduler.callback_owner = port

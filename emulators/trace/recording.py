@@ -380,7 +380,7 @@ class Recorded:
         return header
 
     def _check(self) -> Line:
-        """Check all lines of the recording for damage, and return the last one."""
+        """Check all lines for damage; return the last one, or a substitute if it is cut off."""
         decode, time, total, round_began = msgspec.json.Decoder(Line).decode, 0, 0, 0
         for text in self._file:
             try:
