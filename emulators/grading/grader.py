@@ -120,11 +120,15 @@ class Judging:
         return self._verdicts[case.name]
 
     def _blocked(self, case: Case) -> Verdict | None:
+        """Return the verdict on a case that needs one which has not passed, or else None."""
         for name in case.needs:
             need = self.verdict(self.cases[name])
             if need.outcome in (Outcome.NOT_YET_IMPLEMENTED, Outcome.COULD_NOT_RUN):
                 return Verdict(case, need.outcome, need.happened)  # the cause, not its consequence
             if need.outcome is not Outcome.PASSED:
+                tried = self._judge(case, self.submission) if case.anyway else None
+                if tried and tried.outcome not in (Outcome.FAILED, Outcome.COULD_NOT_RUN):
+                    return tried
                 return Verdict(
                     case, Outcome.COULD_NOT_RUN, f"“{need.case.sentence}” has to pass first"
                 )

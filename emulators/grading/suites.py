@@ -33,7 +33,8 @@ class Case:
     `algorithm` is the published name of the class that is judged. `given` marks code that the
     template has complete: it is worth no points, but shall not be broken. `needs` are the names of
     the cases that must pass first. `parts` are the methods that it is about, all where it is empty:
-    what is still to be done elsewhere does not matter to it.
+    what is still to be done elsewhere does not matter to it. With `anyway` it is tried also where
+    one that it needs has failed.
     """
 
     name: str
@@ -48,6 +49,7 @@ class Case:
     needs: tuple[str, ...] = ()
     parts: tuple[str, ...] = ()
     fits: Fits | None = None
+    anyway: bool = False
 
     def __str__(self) -> str:
         return self.sentence
@@ -64,6 +66,7 @@ def case(
     needs: Iterable[Judge] = (),
     parts: Sequence[str] = (),
     fits: Fits | None = None,
+    anyway: bool = False,
 ) -> Callable[[Judge], Judge]:
     """Decorator that makes a test function a case of the suite, for one or several algorithms.
 
@@ -72,7 +75,8 @@ def case(
     `needs` are test functions of the same file, standing above, that must pass first: of the same
     algorithm where they judge it. `parts` are the methods that it is about, where a template leaves
     more open than these. `task` is the number in the text of the lecture. With `fits`, missing
-    classes of the whole suite are looked for by what the other classes do.
+    classes of the whole suite are looked for by what the other classes do. With `anyway` the case
+    is tried also where one that it needs has failed: then it passes, or could not run.
     """
     names = (of,) if isinstance(of, str) else tuple(of)
 
@@ -94,6 +98,7 @@ def case(
                 needs=tuple(one.name for need in needs for one in _needed(need, name)),
                 parts=tuple(parts),
                 fits=fits,
+                anyway=anyway,
             )
             for name in names
         ]
