@@ -7,11 +7,11 @@ what identifies the content; or None, where the event is neither.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Hashable
+from collections.abc import Collection, Hashable
 from itertools import combinations, pairwise
 from typing import TYPE_CHECKING, Any, Protocol
 
-from emulators.check.property import Property, frozen
+from emulators.check.property import Property, frozen, parts
 from emulators.trace.events import CALL, RawEvent
 
 if TYPE_CHECKING:
@@ -109,6 +109,19 @@ class Contents:
 MESSAGES, BROADCASTS, CONTENTS = Messages(), Broadcasts(), Contents()
 
 
+def seen_among(view: View, event: RawEvent, sent: Collection[Hashable]) -> Seen | None:
+    """Return what a view sees. A text that is handed up with its sender or number is that text.
+
+    `sent` are the contents so far. Exactly one must be in the tuple, or among the words of a text.
+    """
+    seen = view.see(event)
+    if seen is None or view is not CONTENTS or seen[0] == "send" or seen[2] in sent:
+        return seen
+    texts = [f" {part} " for part in parts(seen[2]) if isinstance(part, str)]
+    inside = [one for text in texts for one in sent if isinstance(one, str) and f" {one} " in text]
+    return (seen[0], seen[1], inside[0]) if len(inside) == 1 else seen
+
+
 class Ordered(Property):
     """Base class for properties of the order in which contents are delivered.
 
@@ -131,7 +144,7 @@ class Ordered(Property):
 
     def on_send(self, event: RawEvent) -> None:
         """Note a content that is sent, or check the order of one that is delivered."""
-        seen = self._view.see(event)
+        seen = seen_among(self._view, event, self.offered)
         if seen is None:
             return
         kind, device, content = seen
@@ -294,7 +307,7 @@ class TotalOrder(Ordered):
 
     def on_send(self, event: RawEvent) -> None:
         """Note a send, or compare a delivery with the order on other devices."""
-        seen = self._view.see(event)
+        seen = seen_among(self._view, event, self.times)
         if seen is None:
             return
         kind, device, content = seen

@@ -14,7 +14,7 @@ from collections.abc import Callable, Collection, Hashable
 from typing import TYPE_CHECKING, Any
 
 from emulators.check.describe_violations import devices
-from emulators.check.order import CONTENTS, SENDING, View
+from emulators.check.order import CONTENTS, SENDING, View, seen_among
 from emulators.check.property import Property, carried, frozen
 from emulators.kernel.time_units import ROUND
 from emulators.trace.events import RawEvent
@@ -55,7 +55,7 @@ class Multicast(Property):
 
     def on_send(self, event: RawEvent) -> None:
         """Note that a device sends or delivers a content."""
-        seen = self._view.see(event)
+        seen = seen_among(self._view, event, self.senders)
         if seen is None:
             self._note_message(event)
             return

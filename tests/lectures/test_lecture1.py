@@ -1,17 +1,37 @@
 """Lecture 1: gossip on a complete graph and on a ring, with as few messages as possible."""
 
 import re
+from dataclasses import replace
 
 from emulators.check.deadlock_and_termination import Termination
 from emulators.check.describe_violations import devices
-from emulators.course.gossip_and_routing_properties import NothingInvented, told
+from emulators.check.property import frozen, parts
+from emulators.course.gossip_and_routing_properties import NothingInvented, secrets_of, told
 from emulators.grading import case
+from emulators.grading.verdict import Failed
+from emulators.kernel.time_units import ticks
 
-ASYNC = {"types": ("async",), "max_time": 200}  # the tasks are for this type of network
+EFFORT = "message|msg|round|call"  # what devices count beside their secrets
 CHATTY = 300  # messages among 10 devices: task 1 allows that, but 50 devices would take too long
 
 
-# -- what is learnt, from the messages alone
+def trial(submission):
+    """One short run, which shows how a class behaves."""
+    return next(iter(submission.runs(devices=(7,), seeds=1, types=("async",), max_time=20)))
+
+
+def runs(submission, **options):
+    """Runs in async, which the tasks are for; shorter ones where all is told soon but some stay."""
+    try:
+        run = trial(replace(submission, evidence=False))
+        is_quick = all(event.time < ticks(2) for event in run.trace.of("send"))
+        stays = run.ended != "done" and is_quick and not everybody_learns_everything(run)
+    except Failed:  # the case says so
+        stays = False
+    return submission.runs(types=("async",), max_time=20 if stays else 200, **options)
+
+
+# -- what is learnt
 
 
 def secrets(run):
@@ -30,7 +50,7 @@ def secrets(run):
 
 
 def everybody_learns_everything(run):
-    """Every device receives the secret of every other device."""
+    """Every device receives the secret of every other device, and keeps it."""
     own, heard = secrets(run)
     for index, known in enumerate(heard):
         others = (other for other in range(len(own)) if other != index)
@@ -41,7 +61,26 @@ def everybody_learns_everything(run):
             is_told = any(message.destination == index for _, message in run.messages())
             why = "does not receive what is sent to it" if is_told else "is told nothing by anybody"
             return run.wrong(reason, hint="" if listens else f"device {index} {why}")
+    for index in range(len(own)):
+        known = kept(run, index)
+        lost = [other for other, secret in enumerate(own) if known is not None and secret - known]
+        if lost := [other for other in lost if other != index]:
+            return run.wrong(
+                f"device {index} has received the secret of {devices(lost)}, and has not kept it",
+                hint="add what comes to what is known: `a.update(b)` changes a, `a.union(b)` not",
+            )
     return None
+
+
+def kept(run, index):
+    """What a device holds or has sent last; None where `_secrets` is complete, or not there."""
+    device = run.devices[index]
+    known = secrets_of(device)
+    if known is None or len(known) >= run.config.devices:
+        return None
+    held = [one for one in vars(device).values() if isinstance(one, (set, list, dict))]
+    sent = [event for event in run.trace.of("send") if event.device == index]
+    return {*known, *map(frozen, parts(held, 3))}.union(*map(told, sent[-1:]))
 
 
 def everybody_says_so(run):
@@ -49,6 +88,7 @@ def everybody_says_so(run):
     for index, text in enumerate(run.results):
         named = all(str(secret) in text for secret in range(run.config.devices))
         more = re.sub(rf"\b{index}\b", "", text, count=1)  # than which device it is
+        more = re.sub(rf"(?i)\d+ ({EFFORT})|({EFFORT})[a-z ]*[:=] *\d+", "", more)
         says_it = named or run.number_printed(index) == run.config.devices
         if re.search(r"\d", more) and not says_it:
             return f"device {index} prints “{text.strip()}”, which does not name every secret"
@@ -116,7 +156,7 @@ def fewer_than_everybody_to_everybody(run):
 
 def tasks_done(submission):
     """How well a class does each task: the original course leaves the names to the student."""
-    (run,) = submission.runs(devices=(7,), seeds=1, types=("async",), max_time=20)
+    run = trial(submission)
     if everybody_learns_everything(run):
         return {}
     mark = 1 + (run.ended == "done")
@@ -139,8 +179,8 @@ def tasks_done(submission):
 )
 def test_everybody_knows_everything(submission):
     """Every device learns every secret."""
-    submission.runs(devices=(2, 3, 5, 10), seeds=10, **ASYNC).satisfy(everybody_learns_everything)
-    submission.runs(devices=(3, 7), seeds=10, latency=(0, 1.0), **ASYNC).satisfy(
+    runs(submission, devices=(2, 3, 5, 10), seeds=10).satisfy(everybody_learns_everything)
+    runs(submission, devices=(3, 7), seeds=10, latency=(0, 1.0)).satisfy(
         everybody_learns_everything
     )
 
@@ -153,7 +193,7 @@ def test_everybody_knows_everything(submission):
 )
 def test_no_secret_comes_from_nowhere(submission):
     """A device passes on only what it knows, and prints what it has learnt."""
-    submission.runs(devices=(3, 6), seeds=10, **ASYNC).satisfy(NothingInvented, everybody_says_so)
+    runs(submission, devices=(3, 6), seeds=10).satisfy(NothingInvented, everybody_says_so)
 
 
 @case(
@@ -164,28 +204,28 @@ def test_no_secret_comes_from_nowhere(submission):
 )
 def test_every_run_returns(submission):
     """Every `run` returns, and nobody is left waiting."""
-    submission.runs(devices=(2, 3, 5, 10), seeds=10, **ASYNC).satisfy(Termination)
+    runs(submission, devices=(2, 3, 5, 10), seeds=10).satisfy(Termination)
 
 
 @case(
     "Gossip",
     task="1",
     needs=[test_every_run_returns],
+    anyway=True,
     hint="does the number of messages or of rounds explode?",
 )
 def test_fifty_devices(submission):
     """It works among many devices as well."""
-    run = next(iter(submission.runs(devices=(10,), seeds=1, **ASYNC)))
+    run = next(iter(runs(submission, devices=(10,), seeds=1)))
     many = 50 if run.statistics.sent < CHATTY else 20
-    submission.runs(devices=(many,), seeds=2, **ASYNC).satisfy(
-        everybody_learns_everything, Termination
-    )
+    ends = [Termination] if run.ended == "done" else []  # else that has cost its point already
+    runs(submission, devices=(many,), seeds=2).satisfy(everybody_learns_everything, *ends)
 
 
 @case("ImprovedGossip", task="2", hint="one device could collect all secrets first")
 def test_improved_everybody_knows_everything(submission):
     """ImprovedGossip: every device learns every secret, and returns."""
-    submission.runs(devices=(2, 3, 5, 10), seeds=10, **ASYNC).satisfy(
+    runs(submission, devices=(2, 3, 5, 10), seeds=10).satisfy(
         everybody_learns_everything, NothingInvented, Termination
     )
 
@@ -194,11 +234,14 @@ def test_improved_everybody_knows_everything(submission):
     "ImprovedGossip",
     task="2",
     needs=[test_improved_everybody_knows_everything],
+    anyway=True,
     hint="count the messages that tell their receiver nothing new",
 )
 def test_improved_sends_fewer_messages(submission):
     """ImprovedGossip: fewer messages than everybody to everybody."""
-    submission.runs(devices=(4, 10), seeds=5, **ASYNC).satisfy(fewer_than_everybody_to_everybody)
+    runs(submission, devices=(4, 10), seeds=5).satisfy(
+        everybody_learns_everything, NothingInvented, fewer_than_everybody_to_everybody
+    )
 
 
 @case(
@@ -210,13 +253,15 @@ def test_improved_sends_fewer_messages(submission):
 )
 def test_improved_is_optimal(submission):
     """ImprovedGossip: no more messages than are needed."""
-    submission.runs(devices=(2, 3, 4, 5, 8, 13), seeds=5, **ASYNC).satisfy(as_few_as_possible)
+    runs(submission, devices=(2, 3, 4, 5, 8, 13), seeds=5).satisfy(
+        everybody_learns_everything, as_few_as_possible
+    )
 
 
 @case("RingGossip", task="1", hint="(index - 1) and (index + 1), both modulo the number of devices")
 def test_the_ring_is_respected(submission):
     """RingGossip: a device sends to its left and its right neighbor only."""
-    submission.runs(devices=(2, 3, 6), seeds=5, **ASYNC).satisfy(only_neighbors_talk)
+    runs(submission, devices=(2, 3, 6), seeds=5).satisfy(only_neighbors_talk)
 
 
 @case(
@@ -227,7 +272,7 @@ def test_the_ring_is_respected(submission):
 )
 def test_everybody_on_the_ring_knows_everything(submission):
     """RingGossip: every device learns every secret, and returns."""
-    submission.runs(devices=(2, 3, 4, 7, 12), seeds=10, **ASYNC).satisfy(
+    runs(submission, devices=(2, 3, 4, 7, 12), seeds=10).satisfy(
         everybody_learns_everything, NothingInvented, Termination
     )
 
@@ -238,10 +283,11 @@ def test_everybody_on_the_ring_knows_everything(submission):
     points=2,
     task="3",
     needs=[test_everybody_on_the_ring_knows_everything],
+    anyway=True,
     hint="what does one message know that goes once around the ring?",
 )
 def test_the_ring_is_optimal(submission):
     """ImprovedRingGossip: on the ring as well, no more messages than are needed."""
-    submission.runs(devices=(2, 3, 4, 5, 9), seeds=5, **ASYNC).satisfy(
+    runs(submission, devices=(2, 3, 4, 5, 9), seeds=5).satisfy(
         only_neighbors_talk, everybody_learns_everything, NothingInvented, as_few_as_possible
     )

@@ -3,11 +3,13 @@
 import inspect
 import re
 from collections import Counter
+from dataclasses import replace
 
 from emulators.check.deadlock_and_termination import Termination
-from emulators.check.property import table
+from emulators.check.property import attribute, table
 from emulators.course.gossip_and_routing_properties import ShortestRoutes, distances, ring_of
 from emulators.grading import case
+from emulators.grading.graded_run import graded_run
 from emulators.grading.verdict import Failed, NotYetImplemented
 from emulators.kernel.time_units import seconds, ticks
 
@@ -27,6 +29,11 @@ def line_of(run):
 def ring(devices):
     """Each device's neighbors on the ring."""
     return {i: {(i - 1) % devices, (i + 1) % devices} for i in range(devices)}
+
+
+def ring_or_line(run):
+    """The ring; or the line, where the file has not closed it: a case of its own judges that."""
+    return line_of(run) if attribute(run.devices[0], "neighbors") == [1] else ring_of(run)
 
 
 def is_original(submission):
@@ -90,9 +97,8 @@ def the_tables_come_to_rest(run):
 
 def says_complete(device):
     """What the rule says of the table. It may have a similar name, or be handed the table."""
-    names = [
-        name for name in dir(type(device)) if re.search("table.*complete", name, re.IGNORECASE)
-    ]
+    alike = "(?i)table.*complet|^_?(is|check|routing)_?complet"
+    names = [name for name in dir(type(device)) if re.search(alike, name)]
     if not names:
         raise NotYetImplemented(f"{type(device).__name__} has no method routing_table_complete")
     rule = getattr(device, RULE[-1] if RULE[-1] in names else names[0])
@@ -106,9 +112,21 @@ def says_complete(device):
     return rule(*[device.routing_table for _ in wanted])
 
 
+def right_rows(run, device):
+    """The rows for all other devices that a device has on the ring in the end."""
+    size = run.config.devices
+    return {
+        to: ((device + (1 if (device + far) % size == to else -1)) % size, far)
+        for to, far in distances(ring(size), device).items()
+        if far
+    }
+
+
 def complete_in_the_end(run):
     """When the tables are right, `routing_table_complete` says so."""
     for device in run.devices:
+        if detour(run, device._id, table(device, "routing_table")):  # no fault of the rule
+            device.routing_table = {**table(device, "routing_table"), **right_rows(run, device._id)}
         if not says_complete(device):
             return (
                 f"device {device._id}: its table is complete, "
@@ -138,6 +156,8 @@ def detour(run, device, rows, spared=()):
             continue
         if to not in rows:
             return f"device {device} knows no way to device {to}"
+        if not isinstance(rows[to], (tuple, list)) or len(rows[to]) != 2:
+            return f"device {device} has no next hop and distance for device {to}"
         if rows[to][1] != far:
             return f"device {device} believes that device {to} is {rows[to][1]} links away"
     return None
@@ -212,6 +232,14 @@ def nobody_returns_too_early(run):
     return None
 
 
+def routes_too_early(config):
+    """Whether a device fails for a missing row, but not as it merges: task 5 judges that."""
+    return any(
+        one.problem.startswith("KeyError") and one.place and one.place.function != "merge_tables"
+        for one in graded_run(config).failures[:1]
+    )
+
+
 # -- the cases
 
 
@@ -231,16 +259,25 @@ def test_the_devices_form_a_ring(submission):
     points=3,
     task="2",
     needs=[test_the_devices_form_a_ring],
+    anyway=True,
     parts=TABLES,
     hint="an offer is one link longer than it is told; when is it new, when is it better?",
 )
 def test_the_tables_are_right(submission):
     """In the end every table has the shortest ways, as breadth-first search finds them."""
-    right = (nobody_returns_too_early, ShortestRoutes(ring_of))
-    runs(submission, devices=(3, 4, 7, 10), seeds=5, **SHORT).satisfy(*right)
-    runs(submission, types=("async",), devices=(10,), seeds=5, latency=(0, 0.5), **SHORT).satisfy(
-        *right
-    )
+    right = (nobody_returns_too_early, ShortestRoutes(ring_or_line))
+    usual = runs(submission, devices=(3, 4, 7, 10), seeds=5, **SHORT)
+    late = runs(submission, types=("async",), devices=(10,), seeds=5, latency=(0, 0.5), **SHORT)
+    try:
+        usual.satisfy(*right)
+        late.satisfy(*right)
+    except Failed as failed:
+        if "KeyError" not in failed.happened:
+            raise
+        others = [one for one in usual.configs + late.configs if not routes_too_early(one)]
+        if not any(one.devices > 4 for one in others):  # smaller rings have little to merge
+            raise
+        replace(usual, configs=others).satisfy(*right)
 
 
 @case(
@@ -259,6 +296,7 @@ def test_no_table_is_sent_without_a_change(submission):
     "RipCommunication",
     task="4",
     needs=[test_the_tables_are_right],
+    anyway=True,
     parts=RULE,
     hint="a table has a row for every other device; a row for the device itself may be there too",
 )
@@ -271,7 +309,11 @@ def test_the_rule_says_when_a_table_is_complete(submission):
     "RipCommunication",
     bonus=True,
     task="4",
-    needs=[test_the_rule_says_when_a_table_is_complete],
+    needs=[
+        test_the_rule_says_when_a_table_is_complete,
+        test_the_devices_form_a_ring,
+        test_the_tables_are_right,
+    ],
     parts=RULE,
     hint="rule 1 counts rows; what does rule 2 know of a ring?",
 )
@@ -287,6 +329,7 @@ def test_the_rule_never_says_so_too_early(submission):
     points=2,
     task="5",
     needs=[test_the_tables_are_right],
+    anyway=True,
     hint="give the message to self.route: it looks up the next hop",
 )
 def test_messages_reach_far_devices(submission):

@@ -7,11 +7,14 @@ beside).
 
 import re
 from collections import Counter
+from contextlib import suppress
+from dataclasses import replace
+from functools import partial, wraps
 
 from emulators.check.mutex import EveryoneEnters, Fairness, MutualExclusion
 from emulators.Device import WorkerDevice
 from emulators.grading import case
-from emulators.grading.verdict import Failed
+from emulators.grading.verdict import Failed, NotYetImplemented
 from emulators.kernel.time_units import ticks
 from emulators.simulation.untimed import Bounds
 
@@ -75,6 +78,29 @@ def late_messages_undo_nothing(run):
     return None
 
 
+def is_original(submission):
+    """Whether a file is on the template of the original course, whose text asks for sync only."""
+    return not re.search(r"RING_STEP|exercises\.exercise4", submission.text)
+
+
+def unless_it_has_heartbeats(judge):
+    """Spare a `TokenRing` with heartbeats: no time-out is right for every delay."""
+
+    @wraps(judge)
+    def as_given(submission):
+        try:
+            judge(submission)
+        except Failed as failed:
+            ring = replace(submission, algorithm=RING)
+            if submission.algorithm != "TokenRing" or ring_of(ring) is ring:
+                raise
+            raise NotYetImplemented(
+                f"not asked of a TokenRing with heartbeats, which task 5 judges: {failed.happened}"
+            ) from None
+
+    return as_given
+
+
 # -- given
 
 
@@ -83,6 +109,7 @@ def late_messages_undo_nothing(run):
     given=True,
     hint="what lets a device enter before the one that is inside has left?",
 )
+@unless_it_has_heartbeats
 def test_never_two_are_inside(submission):
     """{algorithm}: at most one device is in the critical section (ME1)."""
     submission.runs(devices=(2, 3, 5), seeds=5, **LONG).satisfy(MutualExclusion)
@@ -96,6 +123,7 @@ def test_never_two_are_inside(submission):
     needs=[test_never_two_are_inside],
     hint="follow the request of the device that waits: who got it, and who never answered?",
 )
+@unless_it_has_heartbeats
 def test_everyone_gets_in(submission):
     """{algorithm}: every device that wants to enter gets in, again and again (ME2)."""
     submission.runs(devices=(2, 3, 5), seeds=4, max_rounds=300, max_time=30).satisfy(
@@ -110,6 +138,7 @@ def test_everyone_gets_in(submission):
     needs=[test_everyone_gets_in],
     hint="an old message may come after a newer one: does it undo what that one said?",
 )
+@unless_it_has_heartbeats
 def test_late_messages_do_no_harm(submission):
     """{algorithm}: everyone gets in, however late some of the messages are."""
     submission.runs(
@@ -221,15 +250,34 @@ def words(message):
 
 def ring_of(submission):
     """The submission; who has built heartbeats into `TokenRing` has no second class."""
-    short = {"devices": (3,), "seeds": 1, "types": ("async",), "max_time": 10}
-    return submission.or_improved("TokenRing", devices_say_that_they_live, **short)
+    short = {"devices": (3,), "seeds": 1, "max_time": 10}
+    for kind in ("async", "sync"):
+        submission = submission.or_improved(
+            "TokenRing", devices_say_that_they_live, types=(kind,), **short
+        )
+    return submission
+
+
+def ring_satisfies(submission, *judgements, **options):
+    """Judge the ring in both types of network; by the text of the original course one is enough."""
+    ring = partial(ring_of(submission).runs, **options, **MINUTE)
+    if not is_original(submission):
+        ring().satisfy(*judgements)
+        return
+    try:
+        ring(types=("sync",)).satisfy(*judgements)
+    except Failed as in_rounds:
+        try:
+            replace(ring(types=("async",)), shown=False).satisfy(*judgements)
+        except Failed:
+            raise in_rounds from None
 
 
 @case(RING, bonus=True, points=1, task="5.1", hint="does a heartbeat take the place of a token?")
 def test_the_ring_works_while_nobody_fails(submission):
     """While nobody fails, every device works again and again, and never two at once."""
-    ring_of(submission).runs(seeds=4, **MINUTE).satisfy(
-        MutualExclusion, those_that_live_go_on, devices_say_that_they_live
+    ring_satisfies(
+        submission, MutualExclusion, those_that_live_go_on, devices_say_that_they_live, seeds=4
     )
 
 
@@ -243,9 +291,7 @@ def test_the_ring_works_while_nobody_fails(submission):
 )
 def test_the_ring_survives_a_failure(submission):
     """When a device fails, with the token or without it, the others go on."""
-    ring_of(submission).runs(devices=(3, 5), seeds=8, network=crash(2), **MINUTE).satisfy(
-        those_that_live_go_on
-    )
+    ring_satisfies(submission, those_that_live_go_on, devices=(3, 5), seeds=8, network=crash(2))
 
 
 @case(
@@ -258,8 +304,13 @@ def test_the_ring_survives_a_failure(submission):
 )
 def test_a_lost_token_is_replaced_by_one_only(submission):
     """After failures there is one new token: never are two devices inside."""
-    ring_of(submission).runs(devices=(4, 6), seeds=6, network=crash(1, 8), **MINUTE).satisfy(
-        MutualExclusion, those_that_live_go_on
+    ring_satisfies(
+        submission,
+        MutualExclusion,
+        those_that_live_go_on,
+        devices=(4, 6),
+        seeds=6,
+        network=crash(1, 8),
     )
 
 
@@ -287,11 +338,18 @@ def late_start(devices, seed):
 )
 def test_a_new_device_joins_the_ring(submission):
     """A device that starts late joins the ring: it works, and so do all others."""
-    own = ring_of(submission).runs(types=("async",), devices=(5,), seeds=2, **MINUTE)
-    if all(newcomer(run) is not None for run in own):
-        return  # the submission brings its own newcomer, and the runs above were all right
-    ring_of(submission).runs(devices=(3, 5), seeds=4, network=late_start, **MINUTE).satisfy(
-        MutualExclusion, those_that_live_go_on
+    for kind in ("async", "sync") if is_original(submission) else ("async",):
+        made = ring_of(submission).runs(types=(kind,), devices=(5,), seeds=2, **MINUTE)
+        with suppress(Failed):  # it need not work in both
+            if all(newcomer(run) is not None for run in replace(made, shown=False)):
+                return  # it brings its own newcomer, and the runs above were all right
+    ring_satisfies(
+        submission,
+        MutualExclusion,
+        those_that_live_go_on,
+        devices=(3, 5),
+        seeds=4,
+        network=late_start,
     )
 
 

@@ -6,7 +6,7 @@ FifoOverlapMulticast and ISISMulticast are the bonus.
 
 import re
 
-from emulators.check.order import CONTENTS, Fifo
+from emulators.check.order import CONTENTS, Fifo, seen_among
 from emulators.check.property import Property, carried, frozen
 from emulators.check.reliable_multicast import ADDRESSED, Delivered, Grouped, Multicast
 from emulators.course.property_registry import promised
@@ -58,7 +58,7 @@ class NothingHeldBack(Multicast):
             )
         self.latest = now
         self.on_way += {"send": 1, "receive": -1}.get(kind, 0)
-        seen = CONTENTS.see(event)
+        seen = seen_among(CONTENTS, event, self.waiting)
         if seen and seen[0] == "send":
             self.waiting[seen[2]] = event
         elif seen and self.waiting.get(seen[2], event)[2] == device:
@@ -100,7 +100,7 @@ class OrderOfArrival(Property):
 
     def on_call(self, event):
         """Compare a content that is delivered with the first that has arrived."""
-        kind, device, content = CONTENTS.see(event)
+        kind, device, content = seen_among(CONTENTS, event, self.sent)
         if kind == "send":
             self.sent.add(content)
         elif device == 0 and content in self.arrived and self.arrived.pop(0) != content:

@@ -41,13 +41,17 @@ def pretender(device):
     return {"byzantine": [{"device": device, "class": Pretender}]}
 
 
+def is_on_our_template(submission):
+    """Whether a file is on the template of this course, and not of the original one."""
+    return re.search(r"^NUMBER_OF_VALUES\b|exercises\.exercise6", submission.text, re.MULTILINE)
+
+
 def few_values(submission, number=2):
     """Options: so many values are proposed only, so that votes are close.
 
     Where that cannot be set, the random numbers are chosen that devices draw first.
     """
-    text = submission.text
-    if re.search(r"^NUMBER_OF_VALUES\b|exercises\.exercise6", text, re.MULTILINE):
+    if is_on_our_template(submission):
         return {"settings": {"NUMBER_OF_VALUES": number}}
     return {"decisions": lambda devices, seed: Random(seed).choices(range(number), k=2 * devices)}
 
@@ -74,6 +78,11 @@ class Observed:
         self.asks, self.tells = asks, tells
         self.said = {}
 
+    def on_call(self, event):
+        """Note a decision, or a proposal unless the device draws another one."""
+        if self.asks or event[3][0] != "initial_value":
+            super().on_call(event)
+
     def on_send(self, event):
         """Note the first value that a device sends: at all, and to each device in each round."""
         if is_a(event[3], "Propose"):
@@ -93,7 +102,13 @@ class Observed:
                 self.on_crash(("crash", 0, device, None))
         values = {str(value): value for told in self.said.values() for value in told.values()}
         for device in () if self.tells else run.devices:
-            for value in printed(device, values):
+            try:
+                decided = printed(device, values)
+            except Exception:
+                if not run.failures:
+                    raise
+                continue  # it has no result to print, and the failure says why
+            for value in decided:
                 self._decide(device._id, value)
         super().end(run)
         if self.violation and not self.tells and not self.decisions:
@@ -126,7 +141,10 @@ def honest(submission, kind, *liars):
     if "def run" not in text:  # it is that of our template
         return kind(faulty=liars)
     observed = type(kind.__name__, (Observed, kind), {})
-    return observed(liars, asks="initial_value" in text, tells="consensus_reached" in text)
+    draws = re.search(r"^ {8}v = random\.randint\(1, 100\)", text, re.MULTILINE)  # a given line
+    return observed(
+        liars, asks="initial_value" in text and not draws, tells="consensus_reached" in text
+    )
 
 
 # -- given
@@ -220,6 +238,8 @@ def test_king_agrees_though_a_device_lies(submission):
             honest(submission, consensus.Agreement, 4), honest(submission, consensus.Decision, 4)
         )
     except Failed as failed:
+        if failed.expected != consensus.Agreement.sentence and not is_on_our_template(submission):
+            return  # there a vote of each device is awaited, and may have a form of its own
         raise Failed(
             f"device 4 lies, and also sends in the round of another king: {failed.happened}",
             failed.expected,

@@ -1,7 +1,10 @@
 """Lecture 7: the Bully algorithm chooses a new primary. All of it is the bonus task."""
 
+import re
+
+from emulators.check.property import attribute
 from emulators.grading import case
-from emulators.grading.verdict import Failed
+from emulators.grading.verdict import Failed, NotYetImplemented
 
 ROUNDS = {"types": ("sync",), "max_rounds": 1000}  # the textbook counts on a bound for delays
 ASYNC = {"types": ("async",), "max_time": 100}
@@ -18,14 +21,22 @@ def two_fail(devices, seed):
     return {"crash": [{"device": devices - 1, "at": "0r"}, late]}
 
 
+def leader(run, device):
+    """Whom a device follows: by its attribute `_leader`, or else by what it prints."""
+    known = attribute(run.devices[device], "leader")
+    if type(known) is int:
+        return known if known >= 0 else None
+    return run.number_printed(device)
+
+
 def all_follow(run, living, leaders):
     """What is wrong unless all `living` devices follow one and the same of `leaders`."""
     for event, message in run.messages(of="Vote"):
-        if message.decided() and message.vote() not in leaders:
-            return run.wrong(
-                f"device {event.device} announces device {message.vote()} as leader", event
-            )
-    found = {device: run.number_printed(device) for device in living}
+        vote = attribute(message, "vote")
+        announces = attribute(message, "decided") is True and vote in range(run.config.devices)
+        if announces and vote not in leaders:
+            return run.wrong(f"device {event.device} announces device {vote} as leader", event)
+    found = {device: leader(run, device) for device in living}
     wrong = [device for device in living if found[device] not in leaders]
     if wrong:
         text = run.results[wrong[0]].strip()
@@ -45,7 +56,7 @@ def waiting(run):
     failed = {event.device for event in run.trace.of("crash")}
     alive = max({*range(run.config.devices)} - failed)
     asked = {m.destination for event, m in run.messages() if event.device == alive} & failed
-    if not asked or run.number_printed(alive) is not None:
+    if not asked or leader(run, alive) is not None:
         return ""
     heard = {event.envelope.sender for event in run.trace.of("receive") if event.device == alive}
     if heard & asked:
@@ -66,7 +77,9 @@ def absent(run):
     """The devices that the file itself lets fail: they say nothing at all, and know no leader."""
     said = {event.device for event in run.trace.of("send")}
     returned = {event.device for event in run.trace.of("end")}
-    return {device for device in returned - said if run.number_printed(device) is None}
+    asked = {message.destination for _, message in run.messages()} & {*range(run.config.devices)}
+    deaf = asked - {event.device for event in run.trace.of("receive")}
+    return {device for device in (returned | deaf) - said if leader(run, device) is None}
 
 
 def the_largest_alive_wins(run):
@@ -137,6 +150,17 @@ def test_a_leader_that_fails_in_the_election(submission):
 )
 def test_in_an_async_network(submission):
     """In an async network, too, the largest that is alive leads, and the election ends."""
+    try:
+        elects_in_async(submission)
+    except Failed as failed:
+        if re.search(r"^STARTER\b|exercises\.exercise7", submission.text, re.MULTILINE):
+            raise
+        raise NotYetImplemented(
+            f"the original course and the textbook ask for sync only; in async {failed.happened}"
+        ) from None
+
+
+def elects_in_async(submission):
     submission.runs(devices=(2, 3, 5, 9), seeds=8, **ASYNC).satisfy(
         the_largest_alive_wins, the_election_ends
     )
