@@ -40,8 +40,8 @@ class EmulatorStub:
 
     first_release = False
     """Whether a recording of the first release is repeated that needs the rules of that release:
-    the text of a message has no fields, no round passes while a device sleeps, and a run in steps
-    rounds timeouts down and keeps its way to wait for a sender over a swap."""
+    the text of a message has no fields, liars change only `value`, no round passes while a device
+    sleeps, and a run in steps rounds timeouts down and keeps its way to wait over a swap."""
 
     # -- for scripts
 

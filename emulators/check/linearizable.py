@@ -108,7 +108,7 @@ def _by_key(operations: Iterable[Operation]) -> dict[Hashable, list[Operation]]:
 def _search(
     operations: Sequence[Operation], specification: SequentialSpecification
 ) -> _Search | _Clusters:
-    """Return the search for an order: a fast one where every value is written only once."""
+    """Choose the algorithm that looks for a linearization: a fast one if writes are unique."""
     if _is_plain_register(operations, specification):
         writes = [one for one in operations if one.name == "write"]
         since = {hashable(one.argument): one.start for one in reversed(writes)}

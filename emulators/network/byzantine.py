@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 from types import MappingProxyType
 from typing import Any
 
 from emulators.Device import Device
+from emulators.EmulatorStub import active_emulator
 from emulators.kernel.decisions import DecisionSource
 from emulators.MessageStub import MessageStub
 from emulators.network.checked_fields import (
@@ -176,14 +178,27 @@ class Byzantine(ConfigTable):
 
 
 _NAMES = ("value", "_value")
+_NO_CONTENT = re.compile(
+    r"source|destination|sender|round|phase|step|stage|type|kind|tag|king$|id$"
+)
+"""Names of fields that say where a message belongs."""
 _PATIENCE = 3
 
 
 def put(message: MessageStub, word: int) -> MessageStub:
-    """Set the number that a message is about, such as its vote, to `word`."""
-    for name in _NAMES:
-        if name in vars(message):
-            setattr(message, name, _replaced(getattr(message, name), word))
+    """Set the number that a message is about, such as its vote, to `word`.
+
+    That is its field `value`, or else its only number that does not say where it belongs.
+    """
+    fields = vars(message)
+    names = [name for name in _NAMES if name in fields]
+    if not names and not getattr(active_emulator(), "first_release", False):
+        numbers = [
+            one for one in fields if type(fields[one]) is int and not _NO_CONTENT.search(one)
+        ]
+        names = numbers if len(numbers) == 1 else []
+    for name in names:
+        setattr(message, name, _replaced(fields[name], word))
     return message
 
 

@@ -20,13 +20,7 @@ from emulators.course.property_registry import (
 )
 from emulators.Device import Device
 from emulators.errors import Failure, UsageError
-from emulators.kernel.decisions import (
-    DecisionSource,
-    Recording,
-    ReplayDiverged,
-    Seeded,
-    draw_seed,
-)
+from emulators.kernel.decisions import DecisionSource, Recording, ReplayDiverged, Seeded, draw_seed
 from emulators.kernel.scheduler import Scheduler, active
 from emulators.network.scenario import Network, byzantine_devices
 from emulators.runs.config import (
@@ -519,14 +513,15 @@ def _repeat(recorded: Recorded, exercises: Path) -> tuple[int | None, str]:
 def _choose_release(recorded: Recorded, exercises: Path) -> None:
     """Set `first_release` in a recording's header if it replays further by that release's rules.
 
-    They matter only in a run with steps, with a long round, or with a message written as text.
+    They matter only in a run with steps, a long round, a liar, or a message written as text.
     """
     header = recorded.header
     if "first_release" in header.options:
         return
     header.options["first_release"] = False
     is_long = header.type == "sync" and recorded.longest_round >= LONG_SLEEP
-    if header.type == "stepping" or is_long or recorded.has_bare_message:
+    has_liar = "emulators.check.lying" in str(header.options.get("network"))
+    if header.type == "stepping" or has_liar or is_long or recorded.has_bare_message:
         events, departure = _repeat(recorded, exercises)
         if departure:
             header.options["first_release"] = True
