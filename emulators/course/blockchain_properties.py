@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
 Chain = Sequence[Any]
+_MANY_MINERS = 5
 
 
 def attacks(device: Any) -> bool:
@@ -27,15 +28,27 @@ def attacks(device: Any) -> bool:
     if has_flag(device, "attacker malicious", value=False):  # one class for all miners
         return False
     names = " ".join(kind.__name__ for kind in type(device).__mro__).lower()
-    words = "attacker attacking malicious evil"
-    return has_flag(device, words) or any(word in names for word in words.split())
+    names += " ".join(name.lower() for name, value in vars(device).items() if value is True)
+    return any(word in names for word in ("attack", "malicious", "evil"))
 
 
 def chains(run: Simulation) -> dict[int, Chain]:
-    """Return the chain of each miner that does not attack."""
-    honest = [device for device in run.devices if not attacks(device)]
-    found = {device._id: attribute(device, "blockchain") for device in honest}
-    return {index: list(one.chain) for index, one in found.items() if hasattr(one, "chain")}
+    """Return the chain of each miner that does not attack.
+
+    Where many miners are all of a class of attackers, the last one is honest: the class misbehaves
+    below some index.
+    """
+    miners = [one for one in run.devices if hasattr(attribute(one, "blockchain"), "chain")]
+    honest = [one for one in miners if not attacks(one)]
+    if not honest and len(miners) >= _MANY_MINERS and not has_flag(miners[-1], "attacker"):
+        honest = miners[-1:]
+    return {one._id: list(attribute(one, "blockchain").chain) for one in honest}
+
+
+def chain_in(event: RawEvent) -> Chain:
+    """Return the blocks in a BlockchainMessage, which may carry them in a whole Blockchain."""
+    found = field(event[3], "chain")
+    return getattr(found, "chain", found) or ()
 
 
 def difficulty(run: Simulation) -> int:
@@ -173,7 +186,7 @@ class LongestChain(Property):
         """Note a message that contains a longer chain than all before."""
         if not is_a(event[3], "BlockchainMessage"):
             return
-        length = len(field(event[3], "chain") or ())
+        length = len(chain_in(event))
         if length > self.longest.get(event[2], 0):
             self.longest[event[2]] = length
             self._shown.setdefault(event[2], []).append(event)
@@ -188,7 +201,7 @@ class LongestChain(Property):
         zeros = difficulty(run)
         for miner, chain in chains(run).items():
             for event in reversed(self._shown.get(miner, [])):
-                shown = field(event[3], "chain")
+                shown = chain_in(event)
                 if len(shown) > len(chain) and not flaw(shown, zeros):
                     self.violated(
                         f"miner {miner} ends with {len(chain)} blocks, and was shown a valid "
@@ -227,7 +240,7 @@ class NoTransactionLost(_IgnoresLastMessages):
             self.on_links[text] += 1
             self._events.setdefault(text, event)
         elif self._dropped_with_blocks and is_a(event[3], "BlockchainMessage"):
-            for block in field(event[3], "chain") or ():
+            for block in chain_in(event):
                 self.mined.update(map(str, block.transactions))
 
     def on_receive(self, event: RawEvent) -> None:
@@ -254,7 +267,7 @@ class NoTransactionLost(_IgnoresLastMessages):
             for device in run.devices
             for one in getattr(attribute(device, "blockchain"), "unconfirmed_transactions", ())
         }
-        attackers = {device._id for device in run.devices if attacks(device)}
+        attackers = {device._id for device in run.devices if attacks(device)} - {*chains(run)}
         for text in sorted(self.sent):
             sent = self._events[text]
             if sent[3][3] in attackers:

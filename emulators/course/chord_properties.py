@@ -33,19 +33,27 @@ def owner(ring: list[Node], address: int, bits: int) -> Node:
 
 
 def saved(device: Any) -> list[tuple[Any, Any]]:
-    """Return the data that a device stores, as pairs (guid, data)."""
-    return _pairs(attribute(device, "saved_data"))
+    """Return the data that a device stores, as pairs (guid, data).
+
+    A node that leaves ``saved_data`` empty may have texts by their guids in a dictionary.
+    """
+    found = _pairs(attribute(device, "saved_data"))
+    if found or attribute(device, "routing_data") is None:
+        return found
+    own = (_pairs(one) for one in vars(device).values() if isinstance(one, dict))
+    return next((one for one in own if {(type(a), type(b)) for a, b in one} == {(int, str)}), [])
 
 
 def _pairs(found: Any) -> list[tuple[Any, Any]]:
     if isinstance(found, dict):
-        return list(found.items())
+        found = list(found.items())
     return [_pair(one) for one in found] if isinstance(found, (list, tuple, set)) else []
 
 
 def _pair(one: Any) -> tuple[Any, Any]:
     if isinstance(one, (tuple, list)) and len(one) == 2:
-        return one[0], one[1]
+        guid, data = one[::-1] if [*map(type, one)] == [str, int] else one
+        return int(guid) if str(guid).isdecimal() else guid, data
     return attribute(one, "guid"), attribute(one, "data")
 
 

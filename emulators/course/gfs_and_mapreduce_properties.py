@@ -34,18 +34,26 @@ Content = Sequence[Any]
 """What a chunk holds: a text, as published, or the texts of its records."""
 
 
+def chunks(server: Any) -> dict[Any, Any]:
+    """Return the chunks of a server by their handles: ``localchunks``, or texts named alike."""
+    alike = (table(server, name) for name in vars(server) if "chunk" in name.lower())
+    texts = (one for one in alike if {*map(type, one.values())} == {str})
+    is_server = table(server, "chunkservers")
+    return table(server, "localchunks") or (next(texts, {}) if is_server else {})
+
+
 def replicas(run: Simulation) -> Iterator[tuple[Any, dict[int, Content]]]:
     """Return the content of each chunk on each server, that of the primary first."""
     servers = {device._id: device for device in run.devices}
-    handles = {handle for device in run.devices for handle in table(device, "localchunks")}
+    handles = {handle for device in run.devices for handle in chunks(device)}
     for handle in sorted(handles, key=str):
-        holders = [one for one in servers if handle in table(servers[one], "localchunks")]
+        holders = [one for one in servers if handle in chunks(servers[one])]
         order = (
             next((table(servers[one], "chunkservers").get(handle) for one in holders), None)
             or holders
         )
         holders.sort(key=lambda one: order.index(one) if one in order else len(order))
-        yield handle, {one: content(table(servers[one], "localchunks")[handle]) for one in holders}
+        yield handle, {one: content(chunks(servers[one])[handle]) for one in holders}
 
 
 def content(found: Any) -> Content:
@@ -112,6 +120,7 @@ def _is_ok(result: Any) -> bool:
     """Return whether an answer says that a record is stored, in whichever words."""
     text = str(result).lower()
     yes = r"\b(ok|suc+es|done|true|appended|stored|saved|written|complete|commit|ack|good|200)"
+    yes += r"|\b(added|replicated|updated|recorded|finished|yes)\b"
     return bool(re.search(yes, text)) and not re.search(r"\b(no|not|fail\w*|error)\b", text)
 
 
@@ -259,7 +268,7 @@ class Acknowledged(Property):
 
 Counts = Counter[str]
 _WORD_FIRST = re.compile(r"([^\W\d_][^\s(){}\[\]]*?)[^\w\n]+(\d+)")
-_HEADING = re.compile(r"[A-Z#=-](?i:.*(artition|educer|esults))")
+_HEADING = re.compile(r"[A-Z#=-](?i:.*(artition|educer|esults|otal\b.*[a-z]))")
 _MANY = 5
 """What so many lines have in common is no word of the books."""
 _NUMBER_FIRST = re.compile(r"(\d+)[^\w\n]+([^\W\d_]\S*)")
@@ -308,10 +317,11 @@ def _pairs(text: str) -> list[tuple[str, int]]:
 
 
 def _without_labels(text: str) -> str:
-    """Return results without heading and labels: "Word: a, Count: 3" is "a 3"."""
+    """Return results without heading, sum and labels: "Word: a, Count: 3" is "a 3"."""
     lines = [line for line in text.splitlines() if re.search(r"\w", line)]
-    if len(lines) > 1 and _HEADING.match(lines[0]) and not _HEADING.match(lines[1]):
-        del lines[0]
+    for edge, beside in ((0, 1), (-1, -2)):
+        if len(lines) > 1 and _HEADING.match(lines[edge]) and not _HEADING.match(lines[beside]):
+            del lines[edge]
     rows = [row for line in lines if (row := re.fullmatch(r"(.*\D)(\d+)\D*", line))]
     if len(rows) < max(len(lines), _MANY):
         return "\n".join(lines)
@@ -325,6 +335,13 @@ def _without_labels(text: str) -> str:
 def _common_start(texts: list[str]) -> str:
     pairs = zip(min(texts), max(texts), strict=False)
     return "".join(one for one, _ in takewhile(lambda pair: pair[0] == pair[1], pairs))
+
+
+def _in_memory(reducer: Any) -> Counts:
+    """Return the counts in the largest dictionary of words and numbers that a reducer has."""
+    tables = (table(reducer, name) for name in vars(reducer))
+    counts = [one for one in tables if {(type(k), type(v)) for k, v in one.items()} == {(str, int)}]
+    return written_counts(json.dumps(max(counts, key=len, default={})))
 
 
 class WordCounts(Property):
@@ -343,27 +360,32 @@ class WordCounts(Property):
         self._began = time.time() - 0.01  # the clock of a file system is coarse
         self.job: list[str] = []
         self.dealt: set[str] = set()
+        self.reducers: set[int] = set()
 
     def on_send(self, event: RawEvent) -> None:
-        """Note which books are to be counted."""
+        """Note which books are to be counted, and which reducers are done."""
         if is_a(event[3], "ClientJobStartMessage"):
             self.job = list(field(event[3], "filenames") or ())
         elif is_a(event[3], "MapTaskMessage"):
             self.dealt |= {*(field(event[3], "filenames") or ())}
+        elif is_a(event[3], "ReducingDoneMessage"):
+            self.reducers.add(event[2])
 
     def end(self, run: Simulation) -> None:
         """Compare the counts in the result files with an independent count."""
         files = next((attribute(one, "result_files") for one in run.devices), None)
+        kept: Counts = Counter()
         if files is None:  # the first template let reducers store them anywhere
             files = self._written()
-        if not files:
+            kept = sum((_in_memory(run.devices[one]) for one in self.reducers if not files), kept)
+        if not files and not kept:
             self.violated(
                 "the client has no results when the run is over",
                 hint="who has not finished: the mappers, the reducers, or the master?",
             )
             return
         try:
-            counted = self._counted(files)
+            counted = kept or self._counted(files)
         except (OSError, ValueError) as error:
             self.violated(
                 f"the results {', '.join(map(str, files))} cannot be read: {describe(error)}",
@@ -381,7 +403,7 @@ class WordCounts(Property):
         return [file.name for file in there if file.stat().st_mtime >= self._began]
 
     def _counted(self, files: list[str]) -> Counts:
-        places = dict.fromkeys(map(self._place, files))
+        places = dict.fromkeys(self._place(str(file)) for file in files)
         texts = (place.read_text("utf-8") for place in places)
         return sum(map(written_counts, texts), Counter())
 

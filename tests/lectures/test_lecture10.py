@@ -11,8 +11,14 @@ import re
 from collections import Counter, defaultdict
 from itertools import count, pairwise
 
-from emulators.check.property import carried, field, is_a, parts
-from emulators.course.blockchain_properties import NoTransactionLost, chains, difficulty, flaw
+from emulators.check.property import carried, is_a, parts
+from emulators.course.blockchain_properties import (
+    NoTransactionLost,
+    chain_in,
+    chains,
+    difficulty,
+    flaw,
+)
 from emulators.grading import case
 from emulators.grading.verdict import Failed
 from emulators.kernel.time_units import ROUND
@@ -22,6 +28,7 @@ LONG = {"max_rounds": 600, "max_time": 60}
 FORKS = {"settings": {"difficulty": 2}, **LONG}  # easy blocks are found at the same time
 SLOW = {"types": ("async",), "latency": (0, 0.5), **LONG}  # and so are those that nobody heard of
 DEEP = {"types": ("async",), "latency": (0, 1), "settings": {"difficulty": 2}, **LONG}  # long forks
+ALL_ROUNDS = 1200  # of all devices together, where every round sends whole chains
 SIGNED = "SignedBlockchainNetwork"
 HEEDED = 5 * ROUND  # after that time a miner has heeded what it was shown
 LATE = (LONG["max_rounds"] - 100) * ROUND  # a transaction may still wait when the run is stopped
@@ -70,6 +77,8 @@ def runs(submission, *, begins_late=False, **options):
 
     if is_original(submission):  # its clients ask for the chain all the time: slow runs
         options["seeds"] = min(options["seeds"], 5)
+        rounds = min(LONG["max_rounds"], ALL_ROUNDS // max(options["devices"]))
+        options |= {"max_rounds": rounds, "max_time": rounds / 10}
         if submission.constant("difficulty", 4) > 4:
             options.setdefault("settings", {"difficulty": 4})
     return submission.runs(network=counting, **options)
@@ -103,7 +112,7 @@ def only_messages_bring_transactions(run):
         if event.kind == "receive":
             brought[event.device].update(map(str, carried(event.subject)))
         elif event.kind == "send" and is_a(event.subject, "BlockchainMessage"):
-            own = {*map(str, transactions(field(event.subject, "chain")))}
+            own = {*map(str, transactions(chain_in(event)))}
             for one in own & sent - brought[event.device]:
                 if one not in "\n".join(brought[event.device]):
                     return run.wrong(
@@ -139,7 +148,7 @@ def no_shorter_chain_goes_on(run):
     for event in run.trace.of("send", "receive"):
         if event.device not in miners or not is_a(event.subject, "BlockchainMessage"):
             continue
-        chain = field(event.subject, "chain")
+        chain = chain_in(event)
         if event.kind == "receive":
             shown[event.device].append((event, chain))
             continue
@@ -246,6 +255,10 @@ def test_a_longer_chain_is_taken(submission):
     satisfy(
         runs(submission, devices=(4, 6), seeds=6, **LONG), "longest_chain", no_shorter_chain_goes_on
     )
+    if "attack" in submission.source().lower():  # among few miners none may be honest
+        runs(submission, devices=(10,), seeds=2, **LONG).satisfy(
+            "longest_chain", no_shorter_chain_goes_on
+        )
     if is_original(submission):  # its genesis block has a time stamp, and a proof of work by luck
         runs(submission, begins_late=True, devices=(4,), seeds=2, **LONG).satisfy("longest_chain")
 
@@ -470,8 +483,8 @@ def rewritten_blocks(run):
         if miner < ATTACKERS * run.config.devices:
             continue
         shown = [
-            message.chain
-            for event, message in run.messages(of="BlockchainMessage")
+            chain_in(event)
+            for event, _ in run.messages(of="BlockchainMessage")
             if event.device == miner
         ]
         for before, after in pairwise([*shown, last]):

@@ -4,10 +4,12 @@ Finger tables and client are given. Routing is judged in a ring that nobody join
 first generation only stores data, and nobody tells it that device 1 has joined.
 """
 
+from dataclasses import replace
+
 from emulators.check.property import field, is_a
-from emulators.course.chord_properties import note_put, saved_guids
+from emulators.course.chord_properties import note_put, owner, ring_of, saved_guids
 from emulators.grading import case
-from emulators.grading.verdict import NotPassed, NotYetImplemented
+from emulators.grading.verdict import CouldNotRun, Failed, NotPassed, NotYetImplemented
 
 LIMITS = {"max_messages": 20_000}
 ALONE = {"network": {"crash": [{"device": 1, "at": "0r"}]}, **LIMITS}  # device 1 never joins
@@ -19,19 +21,45 @@ GET = (*PUT, "handle_get")
 
 def runs(submission, devices, **options):
     """Runs of a submission, with no more nodes than its circle has addresses."""
-    if "JoinDoneMessage" not in submission.text and quits_in_the_first_round(submission):
-        options["types"] = ("async",)
+    if is_original(submission):
+        if submission.needs_devices(10, few=4):  # as its text has it
+            devices = [max(10, size) for size in devices]
+        if sends(submission, "QuitMessage", types=("sync",), max_rounds=1):
+            options["types"] = ("async",)  # the client sleeps too briefly to let rounds pass
+        if sends(submission, "PutMessage", types=("async",), max_time=60) is False:
+            options.pop("network", None)  # the client waits until device 1 has joined
     most = 2 ** submission.constant("address_size", 6)
     return submission.runs(devices={min(size, most) for size in devices}, **options)
 
 
-def quits_in_the_first_round(submission):
-    """Whether the client sleeps too briefly to let rounds pass: it is written for async."""
-    brief = submission.runs(types=("sync",), devices=(4,), seeds=1, max_rounds=1, **ALONE)
+def is_original(submission):
+    """Whether a file is written on the template of the original course."""
+    return "JoinDoneMessage" not in submission.text
+
+
+def about_gets(submission):
+    """What GETs are judged by: nothing in the original course, whose client reads no answers."""
+    return () if is_original(submission) else ("data_found",)
+
+
+def sends(submission, kind, **options):
+    """Whether a message of a kind is sent in a run without device 1; None if the run fails."""
+    brief = submission.runs(devices=(10,), seeds=1, **options, **ALONE)
     try:
-        return any(next(iter(brief)).messages(of="QuitMessage"))
+        return any(next(iter(brief)).messages(of=kind))
     except NotPassed:  # the case says so, if it is about that
-        return False
+        return None
+
+
+def puts_come_near(run):
+    """Every PUT reaches its owner or a node beside it: the way there is found."""
+    ring, bits = ring_of(run), getattr(run.module, "address_size", 6)
+    heard = {(event.device, put.guid) for event, put in run.messages("receive", of="PutMessage")}
+    for guid in sorted({guid for _, guid in heard} - {None}):
+        place = ring.index(owner(ring, guid, bits))
+        if not any((ring[(place + step) % len(ring)][0], guid) in heard for step in (-1, 0, 1)):
+            return f"the data for {guid} does not come near its owner"
+    return None if heard else "no PutMessage arrives"
 
 
 def everything_is_stored(run):
@@ -133,7 +161,7 @@ def test_a_put_ends_at_the_owner(submission):
 def test_the_client_finds_all_data(submission):
     """The client finds all that it has stored."""
     runs(submission, devices=(4, 5, 10, 20), seeds=4, **ALONE).satisfy(
-        "data_found", the_client_gets_answers
+        *about_gets(submission), the_client_gets_answers
     )
 
 
@@ -142,12 +170,18 @@ def test_the_client_finds_all_data(submission):
     points=2,
     task="3",
     parts=PUT,
-    needs=[test_a_put_ends_at_the_owner],
     hint="which finger comes closest to the guid, and is not past it?",
 )
 def test_a_request_takes_few_hops(submission):
     """Also in a large ring a request takes at most one hop for each finger."""
-    runs(submission, devices=(20, 40), seeds=4, **ALONE).satisfy("few_hops")
+    try:
+        runs(submission, devices=(20, 40), seeds=4, **ALONE).satisfy("few_hops", puts_come_near)
+    except Failed:
+        try:
+            test_a_put_ends_at_the_owner(replace(submission, evidence=False))
+        except Failed:  # one mistake is told once
+            raise CouldNotRun("the routing of a PUT to its owner has to pass first") from None
+        raise
 
 
 # -- bonus: JOIN
@@ -163,7 +197,9 @@ def test_a_request_takes_few_hops(submission):
 )
 def test_device_1_joins(submission):
     """JOIN: device 1 gets a place in the ring, and the client finds all data once more."""
-    runs(submission, devices=(4, 5, 10), seeds=5, **LIMITS).satisfy("data_found", device_1_joins)
+    runs(submission, devices=(4, 5, 10), seeds=5, **LIMITS).satisfy(
+        *about_gets(submission), device_1_joins
+    )
 
 
 @case(
@@ -205,5 +241,5 @@ def test_the_ring_is_right_after_the_join(submission):
 def test_a_slow_network_breaks_no_join(submission):
     """JOIN: ring and data are right also when messages are slow and overtake each other."""
     runs(submission, devices=(4, 10), seeds=10, **SLOW).satisfy(
-        "right_ring", "keys_at_owners", "data_found", device_1_joins
+        "right_ring", "keys_at_owners", *about_gets(submission), device_1_joins
     )

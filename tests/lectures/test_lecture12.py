@@ -7,10 +7,11 @@ Then what is for this device or has passed it need not arrive, and the run need 
 """
 
 import re
-from collections import Counter
+from collections import Counter, defaultdict
 
 from emulators.check.describe_violations import devices as named
 from emulators.check.property import attribute, field, has_flag, is_a
+from emulators.course.gossip_and_routing_properties import NoLoops
 from emulators.grading import case
 from emulators.grading.verdict import Failed
 
@@ -35,11 +36,29 @@ def runs(submission, **options):
     return submission.runs(**options if first.ended == "done" else {**options, **SHORT})
 
 
+def ends(event):
+    """The first and the last device that a message names, also by the names of the RFC."""
+
+    def end(published, words):
+        fields = event.subject[5]
+        own = (name for name in fields if not re.search("seq|^_source$|^_destination$", name))
+        found = field(event.subject, published)
+        alike = (fields[name] for name in own if re.search(words, name))
+        return next(alike, None) if found is None else found
+
+    return end("first", "first|orig|source|src|init"), end("last", "last|target|dest|dst|final")
+
+
+def routed(run, kind, of):
+    """The events of a kind with messages of a class: event, first and last."""
+    return [(event, *ends(event)) for event in run.trace.of(kind) if is_a(event.subject, of)]
+
+
 def requests(run):
     """Route requests as they leave their first device: event, first and last."""
-    for event, message in run.messages(of="AodvRreqMessage"):
-        if event.device == message.first:
-            yield event, int(message.first), int(message.last)
+    for event, first, last in routed(run, "send", "AodvRreqMessage"):
+        if event.device == first and last is not None:
+            yield event, int(first), int(last)
 
 
 MESSAGES = ("AodvRreqMessage", "AodvRrepMessage", "DataMessage")
@@ -81,7 +100,7 @@ def silent(run, deaf_to):
         here, message = event.device, event.subject
         if not is_a(message, *deaf_to):
             continue
-        first, last, data = (field(message, name) for name in ("first", "last", "data"))
+        (first, last), data = ends(event), repr(field(message, "data"))
         if is_a(message, "AodvRreqMessage"):
             others = neighbors(run, here) - {event.envelope.sender, first}
             has_work = here != first and (here == last or others)
@@ -91,7 +110,7 @@ def silent(run, deaf_to):
             answers = {("DataMessage", last) if here == first else ("AodvRrepMessage", last, first)}
         else:
             saved = attribute(run.devices[here], "saved_data") or ()
-            has_work = here != last or data not in saved
+            has_work = here != last or data not in map(repr, saved)
             answers = {("DataMessage", last, data), ("AodvRreqMessage", last, here)}
         name = (here, message[4], last, first, data)
         if has_work and name not in known and not any((here, *one) in done for one in answers):
@@ -103,10 +122,8 @@ def silent(run, deaf_to):
 def left_out(run):
     """The neighbors that a device leaves out when it sends a request to others."""
     links = {}
-    for event in run.trace.of("send"):
-        if is_a(event.subject, "AodvRreqMessage"):
-            name = field(event.subject, "first"), field(event.subject, "last")
-            links.setdefault(name, set()).add((event.device, event.subject[3]))
+    for event, first, last in routed(run, "send", "AodvRreqMessage"):
+        links.setdefault((first, last), set()).add((event.device, event.subject[3]))
     return {
         other
         for (first, last), used in links.items()
@@ -118,22 +135,22 @@ def left_out(run):
 
 def sent(run):
     """What was sent, as device, kind, last device, and whom or what it is about."""
-    for event in run.trace.of("send"):
-        for kind in MESSAGES:
-            if is_a(event.subject, kind) and event.subject[3] != event.device:
-                about = field(event.subject, "data" if kind == "DataMessage" else "first")
-                yield event.device, kind, field(event.subject, "last")
-                yield event.device, kind, field(event.subject, "last"), about
+    for kind in MESSAGES:
+        for event, first, last in routed(run, "send", kind):
+            if event.subject[3] != event.device:
+                about = repr(field(event.subject, "data")) if kind == "DataMessage" else first
+                yield event.device, kind, last
+                yield event.device, kind, last, about
 
 
 def without_reason(run, missing, deaf_to=MESSAGES):
     """Of what is missing, as (event, first, last), all that no device offline is the reason for."""
     gone = offline(run, deaf_to) if missing else set()
     passed = {
-        message.last
+        last
         for kind in ("AodvRrepMessage", "DataMessage")
-        for _, message in run.messages(of=kind)
-        if message.destination in gone
+        for event, _, last in routed(run, "send", kind)
+        if event.subject[3] in gone
     }
     return [
         (event, first, last)
@@ -152,12 +169,9 @@ def in_reach(run, first, offline):
 
 def requests_arrive(run):
     """Every route request reaches its last device, unless another one answers in its place."""
-    known = {
-        (message.first, message.last)
-        for event, message in run.messages("receive", of="AodvRreqMessage")
-        if event.device == message.last
-    }
-    known |= {(m.first, m.last) for _, m in run.messages(of="AodvRrepMessage")}
+    heard = routed(run, "receive", "AodvRreqMessage")
+    known = {(first, last) for event, first, last in heard if event.device == last}
+    known |= {one[1:] for one in routed(run, "send", "AodvRrepMessage")}
     missing = [one for one in requests(run) if one[1:] not in known]
     for event, first, last in without_reason(run, missing, deaf_to=MESSAGES[:1]):
         return run.wrong(
@@ -166,18 +180,24 @@ def requests_arrive(run):
     return None
 
 
+def somebody_asks(run):
+    """Devices ask for routes."""
+    if any(requests(run)):
+        return None
+    return "no device sends an AodvRreqMessage with its own index as `first`"
+
+
 def floods_end(run):
-    """Devices ask for routes, and none sends one request to one neighbor again and again."""
-    if run.config.devices > 5 and not any(requests(run)):
-        return "no device sends an AodvRreqMessage with its own index as `first`"
+    """No device sends one request to one neighbor again and again."""
     copies = Counter()
     for event, message in run.messages(of="AodvRreqMessage"):
-        link = (event.device, message.destination, message.first, message.last)
+        first, last = ends(event)
+        link = (event.device, message.destination, first, last)
         copies[link, name_of(message)] += 1
         if copies[link, name_of(message)] > COPIES:
             return run.wrong(
-                f"device {event.device} has sent the request of device {message.first} for device "
-                f"{message.last} to its neighbor {message.destination} {COPIES + 1} times",
+                f"device {event.device} has sent the request of device {first} for device "
+                f"{last} to its neighbor {message.destination} {COPIES + 1} times",
                 event,
             )
     return None
@@ -189,35 +209,51 @@ def name_of(request):
     return str({key: value for key, value in vars(request).items() if not changes.search(key)})
 
 
-def all_data_arrives(run):
-    """The data of every device arrives at the device that it is for."""
-    arrived, left, latest = set(), {}, {}
+def pieces(run):
+    """The latest event of each piece of data, by its first device, its last device and its text.
+
+    Several devices may send the same text: a device passes on the one that it has got first.
+    """
+    latest, held, on_links = {}, defaultdict(list), {}
     for event in run.trace.of("send", "receive"):
         if is_a(event.subject, "DataMessage"):
-            last, data = field(event.subject, "last"), field(event.subject, "data")
-            left.setdefault((last, data), event.device)
-            latest[last, data] = event
-            if event.kind == "receive" and event.device == last:
-                arrived.add((last, data))
-    if len(arrived) >= run.config.devices:
+            name = ends(event)[1], repr(field(event.subject, "data"))
+            here, number = held[event.device, name], event.subject[1]
+            if event.kind == "send":
+                on_links[number] = here.pop(0) if here else event.device
+            else:
+                here.append(on_links[number])
+            latest[(on_links[number], *name)] = event
+    return latest
+
+
+def all_data_arrives(run):
+    """The data of every device arrives at the device that it is for."""
+    latest = pieces(run)
+    heard = routed(run, "receive", "DataMessage")
+    texts = {(to, repr(field(one.subject, "data"))) for one, _, to in heard if one.device == to}
+    if len(texts) >= run.config.devices:
         return None
-    missing = [(latest[one], left[one], one[0]) for one in left if one not in arrived]
+    arrived = {one for one, at in latest.items() if at.kind == "receive" and at.device == one[1]}
+    missing = [(latest[one], *one[:2]) for one in latest if one not in arrived]
     missing = without_reason(run, missing)
     for event, _, last in missing:
         if event.kind == "receive":
             here = event.device
             reason = f"a message for device {last} came as far as device {here}"
             return run.wrong(reason, event, hint=f"what did device {here} do with it?", at_end=True)
-    asked = [one for one in requests(run) if one[1] not in left.values()]
+    left = {(event.device, last) for event, _, last in routed(run, "send", "DataMessage")}
+    firsts = {one[0] for one in latest}
+    asked = [one for one in requests(run) if one[1] not in firsts and one[1:] not in left]
     for event, first, _ in without_reason(run, asked):
         return run.wrong(
             f"device {first} asks for a route, and its data never leaves it", event, at_end=True
         )
-    if not missing and offline(run):
+    is_original = not hasattr(run.devices[0], "handle_route_request")  # not all may have data
+    expected = len(latest) if is_original else max(len(latest), run.config.devices)
+    if not missing and (len(arrived) >= expected or offline(run)):
         return None
-    return (
-        f"{run.config.devices - len(arrived)} of {run.config.devices} pieces of data do not arrive"
-    )
+    return f"{expected - len(arrived)} of {expected} pieces of data do not arrive"
 
 
 def the_run_ends(run):
@@ -255,7 +291,12 @@ def somebody_else_answers(run):
 )
 def test_a_flood_ends(submission):
     """Requests are sent, and no device sends one on that it has seen: the flood ends."""
-    runs(submission, devices=(5, 10, 20), seeds=4, **SMALL).satisfy(floods_end)
+    asked = []
+    runs(submission, devices=(5, 10, 20), seeds=4, **SMALL).satisfy(
+        floods_end, lambda run: asked.extend(requests(run))
+    )
+    if not asked:  # in no run: in one, all data may be for its own sender
+        runs(submission, devices=(10,), seeds=1, **SMALL).satisfy(somebody_asks)
 
 
 @case(
@@ -291,7 +332,7 @@ def test_all_data_arrives(submission):
 @case(
     "AodvNode",
     task="3",
-    needs=[test_all_data_arrives],
+    needs=[test_a_request_reaches_its_last_device],
     hint="a route has many hops; what is told by `source` is one of them only",
 )
 def test_every_device_sends_to_its_neighbors_only(submission):
@@ -325,7 +366,12 @@ def test_the_run_ends_by_itself(submission):
 def test_no_route_leads_in_a_circle(submission):
     """Also when replies overtake each other, no data goes around in a circle."""
     arcs = {"settings": {"probability_arc": 0.3}}
-    submission.runs(devices=(12, 16), seeds=25, **arcs, **SLOW).satisfy("no_loops")
+    slow = submission.runs(devices=(12, 16), seeds=25, **arcs, **SLOW)
+    first = next(iter(slow))
+    if len({text for *_, text in pieces(first)}) > 1:
+        slow.satisfy("no_loops")
+    else:  # the same text three times on one link is no circle then
+        slow.satisfy(NoLoops(key=lambda message: None), all_data_arrives)
 
 
 @case(

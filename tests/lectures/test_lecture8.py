@@ -9,8 +9,9 @@ from collections import Counter, defaultdict
 from itertools import combinations
 
 from emulators.check.describe_violations import devices as named
-from emulators.check.property import attribute, carried, field, is_a, table
+from emulators.check.property import attribute, carried, field, is_a
 from emulators.course.gfs_and_mapreduce_properties import (
+    chunks,
     content,
     in_one_line,
     is_heartbeat,
@@ -22,7 +23,7 @@ from emulators.network.byzantine import Liar
 
 MASTER = 0
 LONG = {"max_rounds": 1000, "max_time": 100, "max_messages": 20_000}  # for servers that stay
-ENOUGH = 150  # rounds, where nobody tells the servers to quit
+ENOUGH = 400  # rounds, where nobody tells the servers to quit
 SOME = {"devices": (7, 10), **LONG}
 MANY = {"devices": (20, 50), "seeds": 2, **LONG, "max_messages": 100_000}
 OVERTAKING = {"types": ("async",), "latency": (0, 0.3), **LONG}
@@ -39,11 +40,11 @@ def servers(run):
     return asked | {one._id for one in run.devices if attribute(one, "localchunks") is not None}
 
 
-def asked(run):
+def asked(run, chunk=None):
     """What each client asks to append: the records in their order, with how often it asks."""
     found, others = {}, servers(run)
     for event, message in run.messages(of="RecordAppendReqMessage"):
-        if event.device not in others:
+        if event.device not in others and chunk in (None, message.chunkhandle):
             found.setdefault(event.device, Counter())[str(message.data).strip()] += 1
     return found
 
@@ -78,14 +79,14 @@ def replicas(run):
 
 
 def contents(run):
-    """The records in the copy of each replica, in their order."""
+    """The records in the copy of each replica, in their order, after its server and its chunk."""
     known = sorted({record for some in asked(run).values() for record in some}, key=len)
     pattern = "|".join(map(re.escape, reversed(known)))
     for handle, places in replicas(run).items():
         for place in places:
-            chunk = content(table(run.devices[place], "localchunks").get(handle, ""))
+            chunk = content(chunks(run.devices[place]).get(handle, ""))
             text = chunk if isinstance(chunk, str) else "\n".join(chunk)
-            yield place, re.findall(pattern, text) if pattern else []
+            yield place, handle, re.findall(pattern, text) if pattern else []
 
 
 # -- clients that end the run
@@ -146,11 +147,12 @@ def first_hasty_client(submission, size):
 def there_is_one_chunk(run):
     """The master asks several chunk servers for space, and tells every client the same chunk."""
     places = replicas(run)
-    if len(places) != 1:
-        return f"chunk servers are asked for space for {len(places)} chunks, all clients use one"
-    (planned,) = places.values()
-    if len(planned) < 2:
-        return f"only {named(planned)} gets the chunk: one copy is no replica"
+    wanted = {(one.filename, one.chunkindex) for _, one in run.messages(of="File2ChunkReqMessage")}
+    if not 0 < len(places) <= len(wanted):
+        return f"chunk servers are asked for space for {len(places)} chunks, not for {len(wanted)}"
+    for planned in places.values():
+        if len(planned) < 2:
+            return f"only {named(planned)} gets the chunk: one copy is no replica"
     told = {
         event.device: message.locations
         for event, message in run.messages("receive", of="File2ChunkRspMessage")
@@ -159,7 +161,7 @@ def there_is_one_chunk(run):
         there = told.get(event.device)
         if there is None:
             return f"client {event.device} asks for the chunk, and the master does not answer"
-        if {*there} - failed(run) != {*planned}:
+        if {*there} - failed(run) not in map(set, places.values()):
             return f"client {event.device} is told {there}"
     return None
 
@@ -202,22 +204,21 @@ def every_replica_has_all(run):
     """Every replica has every record, once unless its client has asked twice."""
     if any(len(places) < 2 for places in replicas(run).values()):
         return "there is one copy only: the master gives the chunk to one chunk server"
-    for one, other in combinations(*replicas(run).values(), 2):
+    for one, other in combinations(sorted(set().union(*replicas(run).values())), 2):
         memory = attribute(run.devices[one], "localchunks")
         if memory is not None and memory is attribute(run.devices[other], "localchunks"):
             return f"chunk servers {one} and {other} share one localchunks: that is no second copy"
-    for place, found in contents(run):
-        there = Counter(found)
-        for client, own in asked(run).items():
-            for record, times in own.items():
-                if not there[record]:
-                    missing = f"{in_one_line(record)} of client {client}"
-                    return f"chunk server {place} does not have {missing}"
-                if there[record] > times:
-                    return (
-                        f"chunk server {place} has {in_one_line(record)} {there[record]} times; "
-                        f"client {client} has asked {times} times"
-                    )
+    for place, handle, found in contents(run):
+        there, records = Counter(found), asked(run, handle)
+        for record, times in sum(records.values(), Counter()).items():
+            clients = [client for client, own in records.items() if record in own]
+            what = in_one_line(record)
+            if not there[record]:
+                return f"chunk server {place} does not have {what} of client {clients[0]}"
+            if not len(clients) <= there[record] <= times:
+                who = f"{len(clients)} clients have" if clients[1:] else f"client {clients[0]} has"
+                has = f"chunk server {place} has {what} {there[record]} times"
+                return f"{has}; {who} asked {times} times"
     return None
 
 
@@ -236,7 +237,7 @@ def records_are_appended(run):
             answers[client] += 1
             if answers[client] == len(waiting[client]):
                 stored.update(waiting[client])
-    for place, found in contents(run):
+    for place, _, found in contents(run):
         for number, record in enumerate(found, start=1):
             for late in found[number:]:
                 if late in before[record]:
@@ -250,7 +251,7 @@ def records_are_appended(run):
 
 def something_is_stored(run):
     """The records of the clients are on the replicas."""
-    return None if any(found for _, found in contents(run)) else "no replica has any record"
+    return None if any(found for *_, found in contents(run)) else "no replica has any record"
 
 
 @case(
@@ -276,7 +277,7 @@ def test_all_replicas_have_the_same_order(submission):
     runs(submission, **SOME, seeds=8).satisfy(
         "same_records",
         records_are_appended,
-        lambda run: stored.extend(dict(contents(run)).values()),
+        lambda run: stored.extend(found for *_, found in contents(run)),
     )
     if not any(stored):  # by no server in any run: copies without a record are in no order
         runs(submission, **SOME, seeds=1).satisfy(something_is_stored)
@@ -287,12 +288,12 @@ def test_all_replicas_have_the_same_order(submission):
     "GfsNetwork",
     points=3,
     task="4",
-    needs=[test_every_record_is_answered, test_all_replicas_have_all_records],
+    needs=[test_every_record_is_answered],
     hint="what must the primary have heard, and from whom, before it answers?",
 )
 def test_ok_means_stored_everywhere(submission):
     """A client is told ok when all replicas have its record, and not before."""
-    runs(submission, **SOME, seeds=5).satisfy("acknowledged_stored")
+    runs(submission, **SOME, seeds=5).satisfy("acknowledged_stored", who_is_left_has_all)
     runs(submission, devices=(10,), seeds=5, **OVERTAKING).satisfy("acknowledged_stored")
 
 
@@ -347,10 +348,14 @@ def first_answers_are_lost(devices, seed):
 
 def who_asks_again_is_answered(run):
     """A client that hears nothing, and asks again, is answered."""
+    if failed(run):
+        return None  # it asks again because a server has failed, and this answer is the first
+    moments = {(event.device, event.time) for event, _ in run.messages(of="RecordAppendReqMessage")}
+    attempts = Counter(client for client, _ in moments)  # one may go to all replicas
     for client, own in asked(run).items():
         record, times = own.most_common(1)[0]
         what = in_one_line(record)
-        if times > 1 and not answered(run)[client]:
+        if min(times, attempts[client]) > 1 and not answered(run)[client]:
             return f"client {client} asks {times} times for {what}, and is not answered again"
     return None
 
@@ -486,8 +491,8 @@ def everyone_is_served(run):
 
 def who_is_left_has_all(run):
     """Every replica that has not failed has all records for which a client was told ok."""
-    for place, found in contents(run):
-        for client, own in asked(run).items():
+    for place, handle, found in contents(run):
+        for client, own in asked(run, handle).items():
             stored = list(own)[: answered(run)[client]]
             missing = [record for record in stored if record not in found]
             if missing:

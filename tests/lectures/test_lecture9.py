@@ -27,6 +27,9 @@ COUNTS = (3, 5, 9)  # reducers, for 12 devices
 OTHERS = 2  # devices that are no workers: the client and the master
 AS_IN_JSON = re.compile(r"\\u([0-9a-f]{4})")
 NO_OVERWRITING = re.compile(r"""open\(.*["'][ax][t+]?["']""")
+STRAGGLES = re.compile(r"sleep\(|delay", re.IGNORECASE)
+PATIENT = {"max_time": 600, "max_rounds": 6000}  # where a file makes its own workers slow
+VISITS = ("do_some_work", "handle_ingoing")
 FEW = 2  # seeds, where every run counts all books
 
 
@@ -45,9 +48,12 @@ def job(submission, **constants):
             books_folder("ex9data/books")  # unpacks them
             submission = replace(submission, seeds=min(submission.seeds or FEW, FEW))
         reducers = settings.get("NUMBER_OF_PARTITIONS") or asked_for(submission, settings)
+        # The original master deals out `length` books, and a mapper without one never reports.
+        books = submission.constant("length", 0) or 20
 
         def runs(mappers=(), devices=(), **options):
-            sizes = devices or [max(6, OTHERS + reducers + number) for number in mappers]
+            sizes = devices or {max(6, OTHERS + reducers + min(one, books)) for one in mappers}
+            options |= PATIENT if STRAGGLES.search(source) else {}
             made = submission.runs(devices=sizes, settings=settings, **options)
             return (
                 replace(made, always=(remove_results,)) if NO_OVERWRITING.search(source) else made
@@ -261,13 +267,27 @@ def texts(event):
     "MapReduceNetwork",
     points=2,
     task="4",
-    parts=("do_some_work", "handle_ingoing"),
+    parts=VISITS,
     hint="draw the messages between one reducer and two mappers",
 )
 def test_reducers_visit_the_mappers(submission):
     """Every reducer visits every mapper: it asks by a message, and is answered by a message."""
     with job(submission) as runs:
         runs(mappers=(2, 5), seeds=2, **LONG).satisfy(every_reducer_visits_every_mapper)
+
+
+@contextmanager
+def after_visits(submission):
+    """A case that can pass without visits; where both fail, only the visits are blamed."""
+    try:
+        yield
+    except Failed:
+        visits = replace(submission.case, parts=VISITS)
+        try:
+            test_reducers_visit_the_mappers(replace(submission, case=visits, evidence=False))
+        except Failed:
+            raise CouldNotRun("the visits of the reducers have to pass first") from None
+        raise
 
 
 @case(
@@ -279,26 +299,20 @@ def test_reducers_visit_the_mappers(submission):
 )
 def test_every_word_is_counted_once(submission):
     """Every word of every book is counted, and counted once."""
-    with job(submission) as runs:
-        try:
-            runs(mappers=(2, 3, 5), seeds=5, **LONG).satisfy("word_counts")
-        except Failed:
-            try:  # right counts get their points without visits; wrong ones are told their cause
-                test_reducers_visit_the_mappers(replace(submission, evidence=False))
-            except Failed:
-                raise CouldNotRun("the visits of the reducers have to pass first") from None
-            raise
+    with after_visits(submission), job(submission) as runs:
+        runs(mappers=(2, 3, 5), seeds=5, **LONG).satisfy("word_counts")
 
 
 @case(
     "MapReduceNetwork",
     task="4",
-    needs=[test_every_word_is_counted_once],
+    parts=VISITS,
+    needs=[test_the_shuffle_gives_each_word_its_partition],
     hint="no other device may look into the disk of a mapper",
 )
 def test_words_travel_by_visits_only(submission):
     """The words come to the reducers by messages from the mappers, and not through the master."""
-    with job(submission) as runs:
+    with after_visits(submission), job(submission) as runs:
         runs(mappers=(2, 5), seeds=2, **LONG).satisfy(words_come_by_visits)
 
 
@@ -375,7 +389,8 @@ def one_is_slow(run):
 )
 def test_another_mapper_does_the_work_of_a_slow_one(submission):
     """BackupMapReduceNetwork: a mapper is slow, and every word is counted, and counted once."""
-    with submission.or_built_into("MapReduceNetwork", "straggl|reassign") as own, job(own) as runs:
+    words = r"straggl|reassign|slow|backup|timeout|deadline|too long|time\(\)"
+    with submission.or_built_into("MapReduceNetwork", words) as own, job(own) as runs:
         all_there = runs(mappers=(3,), seeds=1, **LONG)
         all_there.satisfy("word_counts")
         slow = one_is_slow(next(iter(all_there)))

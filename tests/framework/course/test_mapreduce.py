@@ -76,5 +76,14 @@ def test_a_client_that_asks_for_no_names_may_find_all_that_was_written(tmp_path,
     assert verdict(asked("word_counts", 9, **folders), JOB, [device(0)]) == ""
 
 
+def test_reducers_of_such_a_client_may_keep_their_counts_in_memory(tmp_path, judge):
+    folders = {"BOOKS_FOLDER": str(tmp_path), "RESULTS_FOLDER": str(tmp_path / "results")}
+    done: Step = ("send", 1, 0, 2, {}, type("ReducingDoneMessage", (MessageStub,), {}))
+    for words in (2, 3):
+        devices = [device(0), device(1, sums={"one": 1, "two": 1, "word": 1, "words": words})]
+        wrong = verdict(asked("word_counts", 9, **folders), [*JOB, done], devices)
+        assert ("'words' is counted 3 times" in wrong) if words == 3 else not wrong
+
+
 def test_results_that_cannot_be_read_are_said_so(judge):
     assert judge("one").startswith("the results counts-0 cannot be read: ")
