@@ -348,7 +348,7 @@ def first_answers_are_lost(devices, seed):
 
 def who_asks_again_is_answered(run):
     """A client that hears nothing, and asks again, is answered."""
-    if failed(run):
+    if failed(run) & servers(run):
         return None  # it asks again because a server has failed, and this answer is the first
     moments = {(event.device, event.time) for event, _ in run.messages(of="RecordAppendReqMessage")}
     attempts = Counter(client for client, _ in moments)  # one may go to all replicas
