@@ -12,6 +12,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path[:1] = [ROOT]  # in place of `tests`, whose folders are no packages of their own
 sys.dont_write_bytecode = False  # hundreds of processes would each compile the framework anew
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
+os.environ.setdefault("TEACHING_FRAMEWORK_SEEDS", "suite")  # a run without --seed repeats, too
 
 from emulators.start.bootstrap import ensure
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import argparse
 import contextlib
-import secrets
 import sys
 import time
 from collections.abc import Callable, Iterator
@@ -20,6 +19,7 @@ from emulators.cli.options_to_config import config_from, prepare_data
 from emulators.cli.step_commands import Walk, do, print_keys
 from emulators.cli.terminal_output import no_display, no_window
 from emulators.errors import UsageError
+from emulators.kernel.decisions import draw_seed
 from emulators.runs.replay import Replay, ReplayDivergence
 from emulators.runs.run import (
     EXERCISES,
@@ -66,7 +66,7 @@ def _config(options: argparse.Namespace) -> RunConfig:
             config = config_from(given, recorded)
     prepare_data(config)
     check(config)
-    return replace(config, seed=secrets.randbits(32) if config.seed is None else config.seed)
+    return replace(config, seed=draw_seed() if config.seed is None else config.seed)
 
 
 # -- the window

@@ -96,8 +96,9 @@ class GreenletCoroutine(greenlet):
 
 
 class GreenletBackend:
-    """Creates coroutines by greenlets, in the thread that has created it. It belongs to the
-    thread that makes it; its hub is the greenlet that makes or moved it.
+    """Factory of coroutines that are greenlets, for the thread that has created it.
+
+    Suspended coroutines return control to the hub: the greenlet that created or moved the factory.
     """
 
     ident = staticmethod(threading.get_ident)

@@ -7,6 +7,7 @@ know the difference. Decisions are plain numbers, so a schedule is a list of num
 
 from __future__ import annotations
 
+import os
 import random
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -34,8 +35,11 @@ class DecisionSource(Protocol):
 
 
 def draw_seed() -> int:
-    """Return a new seed, which the operating system draws."""
-    return random.SystemRandom().getrandbits(32)
+    """Return a new seed, which the operating system draws.
+
+    For tests, any text in the variable ``TEACHING_FRAMEWORK_SEEDS`` fixes it.
+    """
+    return random.Random(os.environ.get("TEACHING_FRAMEWORK_SEEDS") or None).getrandbits(32)
 
 
 class Seeded:

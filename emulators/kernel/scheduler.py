@@ -159,7 +159,7 @@ class Scheduler:
         except (KeyboardInterrupt, ReplayDiverged):
             self._forget(task)
             raise
-        except BaseException as raised:  # reported by whoever listens to `ended`
+        except BaseException as raised:  # reported by whoever has set `on_task_end`
             if type(raised).__name__ == "BdbQuit":  # somebody has left the debugger
                 self._forget(task)
                 raise KeyboardInterrupt from None
@@ -185,9 +185,8 @@ class Scheduler:
         self._forget(task)
         before, self.current = self.current, task
         jumps = self.switch_directly_timed, self.switch_directly_ready
-        self.switch_directly_timed = self.switch_directly_ready = (
-            False  # who waits while it ends shall not resume others
-        )
+        # A task that waits while it ends must not resume others.
+        self.switch_directly_timed = self.switch_directly_ready = False
         for _ in range(_MOST_KILLS):
             if coroutine.kill():
                 break
@@ -281,9 +280,7 @@ class Scheduler:
         self._halt = True
 
     def interrupt(self) -> None:
-        """Suspend the running task and let `run` return; the next `run` continues with this
-        task.
-        """
+        """Suspend the running task and let `run` return; the next `run` continues with it."""
         self.interrupted = self._halt = True
         if self.task() is not None and self.current is not None:
             self.ready.appendleft(self.current)
@@ -337,9 +334,7 @@ class Scheduler:
 
     def kill_all(self) -> None:
         """End all tasks, the newest first."""
-        self.switch_directly_timed = self.switch_directly_ready = (
-            False  # who waits while it ends shall not resume others
-        )
+        self.switch_directly_timed = self.switch_directly_ready = False
         for task in reversed(list(self.tasks)):
             self.kill(task)
         self.ready.clear()

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import re
-import secrets
 import signal
 import sys
 import tempfile
@@ -18,6 +17,7 @@ from typing import Any, BinaryIO
 from emulators.check.property import Property
 from emulators.Device import Device
 from emulators.errors import Failure, UsageError
+from emulators.kernel.decisions import draw_seed
 from emulators.kernel.time_units import ticks
 from emulators.network.latency import Latency
 from emulators.network.scenario import Network
@@ -352,7 +352,7 @@ def _broken_pipes_raise() -> Iterator[None]:
 def _seed(here: LocalDevice | None) -> int:
     """Return a random seed; on several machines, the same one computed from the addresses."""
     if here is None:
-        return secrets.randbits(32)
+        return draw_seed()
     return derive_seed(0, ",".join(here.hosts.addresses)) & 0xFFFFFFFF
 
 

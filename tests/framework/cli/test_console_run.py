@@ -145,7 +145,8 @@ def test_the_critical_section_and_the_leader_are_seen_between_the_messages():
 # -- seeds and limits
 
 
-def test_a_seed_is_drawn_and_printed_and_repeats_its_run():
+def test_a_seed_is_drawn_and_printed_and_repeats_its_run(monkeypatch):
+    monkeypatch.delenv("TEACHING_FRAMEWORK_SEEDS", raising=False)
     given = (*PING[:4], "--type", "async", "--devices", 9)
     first = command(*given).out
     (seed,) = re.findall(r"(?m)^Seed (\d+) \(repeat this run with --seed \1\)$", first)

@@ -3,7 +3,7 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
-from emulators.kernel.decisions import Recording, Replayed, Seeded
+from emulators.kernel.decisions import Recording, Replayed, Seeded, draw_seed
 
 QUESTIONS = st.lists(
     st.one_of(
@@ -40,3 +40,10 @@ def test_every_alternative_is_reached_and_another_seed_decides_otherwise():
     assert set(answers(Seeded(1), [("between", 3, 5)] * 99)) == {3, 4}
     assert answers(Seeded(1), [("between", 3, 3)]) == [3]
     assert answers(Seeded(1), [("bits", 64)]) != answers(Seeded(2), [("bits", 64)])
+
+
+def test_drawn_seeds_differ_unless_a_variable_fixes_them(monkeypatch):
+    monkeypatch.setenv("TEACHING_FRAMEWORK_SEEDS", "any text")
+    assert draw_seed() == draw_seed()
+    monkeypatch.delenv("TEACHING_FRAMEWORK_SEEDS")
+    assert len({draw_seed() for _ in range(4)}) > 1

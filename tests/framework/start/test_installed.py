@@ -69,7 +69,7 @@ COMMANDS = """
 exercise-runner --lecture 0 --algorithm PingPong --type async --record run.jsonl -> got 2 of 2 pongs
 exercise-runner --replay run.jsonl -> got 2 of 2 pongs
 exercise-runner --lecture 0 --algorithm PingPong --type process --devices 3 -> got 2 of 2 pongs
-exercise-runner --lecture 4 --algorithm TokenRing --type stepping --no-gui -> ROUND 5
+exercise-runner --lecture 4 --algorithm TokenRing --type stepping --no-gui -> after 200 rounds
 exercise-runner --lecture 9 --algorithm MapReduceNetwork --devices 6 -> MapTaskMessage
 exercise-runner explore --lecture 4 --algorithm TokenRing --jobs 2 -> Searched everything
 exercise-runner sweep --lecture 4 --algorithm TokenRing --devices 2,3 --seeds 2 -> messages
