@@ -105,7 +105,7 @@ class ReplayedTiming(ProcessTiming):
             self.simulation.lifecycle.crash(port)
         port.inbox[:] = [one for one in port.inbox if one[0] > self.scheduler.now]
         heapify(port.inbox)
-        self.simulation.stop_when_all_ended()
+        self.simulation.lifecycle.stop_when_all_ended()
 
     def _restart(self, port: Port, items: int, kept: str = "") -> None:
         self.simulation.lifecycle.returning -= 1

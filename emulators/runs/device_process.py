@@ -205,7 +205,7 @@ class DeviceProcess:
         self._reports.write(
             pipes.Stopped(
                 timing.scheduler.now,
-                timing.simulation.all_ended(),
+                timing.simulation.lifecycle.all_ended(),
                 timing.simulation.stopped_by,
                 timing.counted(),
                 wire.dropped,

@@ -1,4 +1,4 @@
-"""Life cycle of devices: how each is constructed, crashes, and restarts with its stable storage."""
+"""Life cycle of devices: how each is constructed, ends, crashes, and restarts."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ _MADE_WITH = (
 
 
 class DeviceLifecycle:
-    """Constructs, crashes and restarts the devices of a run.
+    """Constructs, crashes and restarts the devices of a run, and notes when they end.
 
     A device that crashes does nothing more: its tasks are ended, and what they do on their way out
     reaches nobody. What its class declares as `stable` is kept for the next life.
@@ -43,6 +43,8 @@ class DeviceLifecycle:
         self.crashes = [0] * number_of_devices
         self.returning = 0  # restarts that are still to come
         self._stable: dict[int, dict[str, Any]] = {}
+        self._running: Port | None = None
+        simulation.scheduler.on_task_end = self._task_ended
 
     def construct(self, port: Port) -> None:
         """Create one device; if its constructor fails, report that and mark it as ended."""
@@ -91,6 +93,50 @@ class DeviceLifecycle:
                 callback()
 
         scheduler.call_at(time, lambda: scheduler.spawn(call, "timer", port))
+
+    def _task_ended(self, task: Task, error: BaseException | None) -> None:
+        simulation, port = self._simulation, task.owner
+        if simulation.closed:
+            return
+        if error is not None:
+            where = "" if task is port.main else f"in its thread {task.name}"
+            begun = None if where else location_of_function(type(port.device).run)
+            simulation.report_error(port, error, where, location_of_error(error) or begun)
+        if task is port.main:
+            port.ended = True
+            port.device._finished = True
+            if error is None:
+                simulation.emit("end", port.index)
+            simulation.timing.device_ended(port)
+            self.stop_when_all_ended()
+
+    def stop_when_all_ended(self) -> None:
+        """Stop the run if all devices have ended."""
+        if self.all_ended():
+            self._simulation.timing.all_ended()
+
+    def all_ended(self) -> bool:
+        """Whether `run` of every device has returned or failed.
+
+        One device that still runs is remembered, so that most calls look at no other.
+        """
+        if self.returning:
+            return False
+        if self._running is None or self._running.ended:
+            left = (port for port in reversed(self._simulation.ports.values()) if not port.ended)
+            self._running = next(left, None)
+        return self._running is None
+
+    def print_result(self, device: Device) -> None:
+        """Call `print_result` of a device, and report its error."""
+        port = self._simulation.ports.get(device._id)
+        try:
+            device.print_result()
+        except (Exception, Unresponsive, SystemExit) as error:
+            if port is None or port.begun:
+                self._simulation.report_error(port, error, "in print_result")
+            else:
+                print(f"Device {port.index}: no result, the run ended before it began")
 
     def crash(self, port: Port) -> None:
         """Stop a running device, as a crash does."""

@@ -357,7 +357,7 @@ class FaultInjector:
             self.barriers = True
             for envelope in simulation.timing.withdraw(port, arrived=True):
                 self.cross(envelope, port)
-        simulation.stop_when_all_ended()
+        simulation.lifecycle.stop_when_all_ended()
 
     def came_up(self, port: Port) -> None:
         """Let a restarted device receive messages again; those that came before are lost."""
@@ -372,7 +372,7 @@ class FaultInjector:
         self.simulation.lifecycle.returning -= 1
         if port.ended:  # unless a person was faster
             self.simulation.lifecycle.restart(port, stable=crash.storage == "stable")
-        self.simulation.stop_when_all_ended()
+        self.simulation.lifecycle.stop_when_all_ended()
 
     def pauses(self, index: int) -> bool:
         """Return whether the scenario pauses a device, or slows it down, at some time."""

@@ -21,7 +21,6 @@ from emulators.errors import (
     PollingError,
     SourceLocation,
     StudentError,
-    Unresponsive,
     describe,
     location_of_error,
     location_of_frame,
@@ -31,7 +30,7 @@ from emulators.errors import (
 )
 from emulators.kernel.coroutines import CoroutineBackend
 from emulators.kernel.decisions import Seeded, draw_seed
-from emulators.kernel.scheduler import Scheduler, Task
+from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import Limits, ticks
 from emulators.legacy_syntax import factory_uses_calls
 from emulators.Medium import CallMedium, Medium
@@ -164,7 +163,6 @@ class Simulation(EmulatorStub):
         self._within = within
         self._ids = list(range(number_of_devices))
         self.inside: set[int] = set()  # the critical section
-        self._lasting: Port | None = None
         self.sent = 0
         self.most_messages = self.limits.messages or sys.maxsize
         self.known_types: set[type] = set()
@@ -176,7 +174,6 @@ class Simulation(EmulatorStub):
             self.observe(judge)
         self.observe(console or Console(messages=not quiet, reports=reports))
         self.scheduler.attach(carrier)
-        self.scheduler.on_task_end = self._task_ended
         self.lifecycle = DeviceLifecycle(self, kind, number_of_devices)
         self.fault_injector = FaultInjector(self, network, number_of_devices) if network else None
         self.graph: Graph | None = self.fault_injector.graph if self.fault_injector else None
@@ -354,46 +351,13 @@ class Simulation(EmulatorStub):
     @property
     def all_terminated(self) -> bool:
         """Whether `run` of every device has returned, and none has failed."""
-        return self.all_ended() and not any(failure.fatal for failure in self.failures)
+        return self.lifecycle.all_ended() and not any(one.fatal for one in self.failures)
 
     @property
     def stopped_by(self) -> str:
         """Name of the limit that stopped the run, such as ``rounds``; an empty text if none did."""
         reason = self.scheduler.stopped
         return "" if reason == "ended" else reason
-
-    def _task_ended(self, task: Task, error: BaseException | None) -> None:
-        port = task.owner
-        if self.closed:
-            return
-        if error is not None:
-            where = "" if task is port.main else f"in its thread {task.name}"
-            begun = None if where else location_of_function(type(port.device).run)
-            self.report_error(port, error, where, location_of_error(error) or begun)
-        if task is port.main:
-            port.ended = True
-            port.device._finished = True
-            if error is None:
-                self.emit("end", port.index)
-            self.timing.device_ended(port)
-            self.stop_when_all_ended()
-
-    def stop_when_all_ended(self) -> None:
-        """Stop the run if all devices have ended."""
-        if self.all_ended():
-            self.timing.all_ended()
-
-    def all_ended(self) -> bool:
-        """Whether `run` of every device has returned or failed.
-
-        The last device that has not is remembered: who ends in order does not look at all others.
-        """
-        if self.lifecycle.returning:
-            return False
-        if self._lasting is None or self._lasting.ended:
-            left = (port for port in reversed(self.ports.values()) if not port.ended)
-            self._lasting = next(left, None)
-        return self._lasting is None
 
     @property
     def in_rounds(self) -> bool:
@@ -476,14 +440,7 @@ class Simulation(EmulatorStub):
         """
         with self.active_run(), self.watchdog:
             for device in self.devices if devices is None else devices:
-                port = self.ports.get(device._id)
-                try:
-                    device.print_result()
-                except (Exception, Unresponsive, SystemExit) as error:
-                    if port is None or port.begun:
-                        self.report_error(port, error, "in print_result")
-                    else:
-                        print(f"Device {port.index}: no result, the run ended before it began")
+                self.lifecycle.print_result(device)
 
     def print_statistics(self) -> None:
         """Print totals and averages of the run."""

@@ -352,7 +352,7 @@ class SteppingEmulator(Simulation):
         if port.ended:
             raise UsageError(f"device {index} is not running")
         self.lifecycle.crash(port)
-        self.stop_when_all_ended()
+        self.lifecycle.stop_when_all_ended()
 
     def leave_round(self, port: Port) -> None:
         """Remove a crashing device from the round, and forget a message chosen for it."""
