@@ -16,8 +16,8 @@ if (process.argv.includes("--tests")) {
   const dark = `color-scheme: dark;
   --paper: #14171c; --card: #1c2027; --ink: #eceff3; --soft: #a3acb8; --line: #2b313a; --lane: #3a424e;
   --inside: #b294ff; --good: #4fd0a0; --bad: #ff8672; --lit: #4a4320; --on-colour: #14171c;
-  --device-0: #58b1e6; --device-1: #f5a742; --device-2: #3bcb9f; --device-3: #f094c8;
-  --device-4: #a9b6c4; --device-5: #d3b75f; --device-6: #62cfe0; --device-7: #e0a489;`;
+  --device-0: #3598cf; --device-1: #dd8a19; --device-2: #3cc79c; --device-3: #f59bc8;
+  --device-4: #89939d; --device-5: #d6bc62; --device-6: #6ee3f4; --device-7: #b3866b;`;
   const script = await build({ entryPoints: [`${here}src/main.ts`], bundle: true, minify: true, write: false,
     target: "es2022", format: "iife" });
   const style = await build({ stdin: { contents: source("style.css").replaceAll("DARK", dark), loader: "css" },

@@ -141,7 +141,7 @@ _LANE, _LEFT, _TOP = 56, 64, 64
 _WIDEST, _NARROWEST = 40, 9
 _MOST = 2000
 """Of longer runs, the last events are drawn."""
-_COLOURS = ("#0068a3", "#a85800", "#007a5c", "#b3417f", "#5e6b78", "#7a5f12", "#0d7284", "#8a4b32")
+_COLOURS = ("#05498e", "#894d08", "#067658", "#b3417f", "#4d515a", "#493b01", "#06394f", "#683438")
 _BAD, _INSIDE, _INK, _SOFT = "#bd2d19", "#7b3fe4", "#1d232b", "#5f6873"
 _FONT = "system-ui, 'DejaVu Sans', Verdana, sans-serif"
 _CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\ufffe\uffff\ud800-\udfff]")

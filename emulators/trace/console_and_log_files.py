@@ -14,7 +14,7 @@ from emulators.usage_error import UsageError
 
 _COLORS = {"red": "31", "yellow": "33", "bold": "1", "dim": "2"}
 _OF_DEVICES = (32, 166, 29, 168, 244, 136, 30, 131)
-"""Colors of the devices, as a page of the run has them: the nearest that a terminal knows."""
+"""Colors of the devices: the hues of window and page, legible in a light and a dark terminal."""
 
 DEVICE_EVENTS = {
     "ask": "wants to enter the critical section",

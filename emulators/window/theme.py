@@ -51,23 +51,16 @@ class Theme:
         return replace(self, font_scale=font_scale)
 
 
-_DARK = (*("#58b1e6", "#f5a742", "#3bcb9f", "#f094c8", "#a9b6c4", "#d3b75f", "#62cfe0", "#e0a489"),)
+# The colors of devices differ in lightness too, so that color-blind people can tell them apart.
+_LIGHT = ("#05498e", "#894d08", "#067658", "#b3417f", "#4d515a", "#493b01", "#06394f", "#683438")
+_DARK = ("#3598cf", "#dd8a19", "#3cc79c", "#f59bc8", "#89939d", "#d6bc62", "#6ee3f4", "#b3866b")
 _THEMES = {
     made.name: made
     for made in (
         Theme(
             *("light", "Light", False, "#fbfbf9", "#ffffff", "#1d232b", "#5f6873", "#e1e4e0"),
             *("#d3d7d2", "#7b3fe4", "#08694a", "#bd2d19", "#fff0b8", "#ffffff"),
-            (
-                "#0068a3",
-                "#a85800",
-                "#007a5c",
-                "#b3417f",
-                "#5e6b78",
-                "#7a5f12",
-                "#0d7284",
-                "#8a4b32",
-            ),
+            _LIGHT,
         ),
         Theme(
             *("dark", "Dark", True, "#14171c", "#1c2027", "#eceff3", "#a3acb8", "#2b313a"),

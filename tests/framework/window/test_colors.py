@@ -1,0 +1,37 @@
+"""The colors of devices: the same in window and page, and distinct for color-blind people."""
+
+import math
+import re
+from itertools import combinations
+from pathlib import Path
+
+import pytest
+
+from emulators.window.theme import NAMES, theme
+
+PAGE = Path(__file__).resolve().parents[3] / "emulators" / "page" / "player.html"
+# What becomes of linear red, green and blue, by Machado, Oliveira and Fernandes (2009).
+VISION = {
+    "protanopia": [(0.152, 1.053, -0.205), (0.115, 0.786, 0.099), (-0.004, -0.048, 1.052)],
+    "deuteranopia": [(0.367, 0.861, -0.228), (0.280, 0.673, 0.047), (-0.012, 0.043, 0.969)],
+    "tritanopia": [(1.256, -0.077, -0.179), (-0.078, 0.931, 0.148), (0.005, 0.691, 0.304)],
+}
+
+
+def seen(color, vision):
+    red, green, blue = ((part / 255) ** 2.2 for part in bytes.fromhex(color[1:]))
+    mixed = (a * red + b * green + c * blue for a, b, c in VISION[vision])
+    return [255 * min(1, max(0, part)) ** (1 / 2.2) for part in mixed]
+
+
+@pytest.mark.parametrize("vision", VISION)
+@pytest.mark.parametrize("name", NAMES)
+def test_no_two_devices_look_alike_to_color_blind_people(name, vision):
+    for one, other in combinations(theme(name).devices, 2):
+        assert math.dist(seen(one, vision), seen(other, vision)) > 25, (one, other)
+
+
+def test_a_device_has_the_same_color_in_the_window_and_in_the_page():
+    found = re.findall(r"--device-(\d): ?(#\w+)", PAGE.read_text(encoding="utf-8"))
+    in_window = {pair for name in NAMES for pair in enumerate(theme(name).devices)}
+    assert {(int(index), color) for index, color in found} == in_window
