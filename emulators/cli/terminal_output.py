@@ -11,7 +11,6 @@ import io
 import os
 import re
 import signal
-import subprocess
 import sys
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -70,6 +69,8 @@ def no_window() -> str:
     It is tried in a process of its own: where a display does not answer or a library of the system
     is missing, Qt ends the process that asked.
     """
+    import subprocess
+
     if find_spec("PyQt6") is None:
         return "PyQt6 is not installed"
     try:

@@ -12,7 +12,6 @@ from __future__ import annotations
 import datetime as dt
 import random as real_random
 import time as real_time
-import uuid as real_uuid
 from collections.abc import Sequence
 from typing import Any, TypeVar
 
@@ -296,6 +295,8 @@ def secrets_names() -> dict[str, Any]:
 
 def uuid_names() -> dict[str, Any]:
     """Return the functions that replace those of ``uuid``."""
+    import uuid as real_uuid
+
     generator = RunRandom()
 
     def uuid4() -> real_uuid.UUID:
