@@ -88,6 +88,7 @@ class TransitionSystem:
     def initial(self) -> Iterator[State]:
         """Return the initial states: all devices are constructed, and none has begun to run."""
         for path in self._constructions(0, 0):
+            self.automata[0].check_time()
             state = (*(self.local_states[one.device].number(one.state, ()) for one in path), 0, 0)
             for one in path:
                 state = self.after(state, one._replace(target=state[one.device]))
@@ -204,6 +205,7 @@ class RoundBasedSystem(TransitionSystem):
     def initial(self) -> Iterator[State]:
         """Return the states in which the first round begins."""
         for state in list(super().initial()):
+            self.automata[0].check_time()
             path, begun = self.constructions.pop(state), self._next_round(state)
             self.constructions[begun] = [*path, Transition(-1, steps=(_ROUND,))]
             for one, name in product(path, ("before_round", "after_round")):

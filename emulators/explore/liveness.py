@@ -294,7 +294,7 @@ def _paths(
 
 def incomparable_devices(system: TransitionSystem) -> Iterator[str]:
     """Return in words which devices have states that cannot be compared, and why."""
-    found = [one.index for one in system.automata if one.history_dependent]
+    found = [one.index for one in system.automata if one.not_comparable]
     if found:
         yield (
             f"{devices(found)} cannot be looked into ({system.automata[found[0]].not_comparable}): "

@@ -7,7 +7,6 @@ of their own.
 
 from __future__ import annotations
 
-import time
 from bisect import insort
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
 from functools import cache, reduce
@@ -33,7 +32,6 @@ from emulators.explore.transition import (
     SENDS,
     Numbering,
     Output,
-    SearchStopped,
     Step,
     Transition,
     Unsupported,
@@ -75,7 +73,6 @@ class LocalStates:
         self.transitions = cache(self._transitions)
         self.timeouts = cache(self._timeouts)
         self.to_quiescence = cache(self._to_quiescence)
-        self.deadline = float("inf")
         self.cut_off: set[int] = set()
         """Local states from which not all internal steps were followed."""
         self.crowded = False
@@ -192,7 +189,7 @@ class LocalStates:
             key = (one.state, inbox, one.shared, one.observed, *sorted(one.messages, key=order))
             if key not in seen:
                 seen.add(key)
-                self._check_time(len(seen))
+                self.automaton.check_time()
                 if self.is_complete(one, inbox):
                     yield one, inbox
                 else:
@@ -207,10 +204,6 @@ class LocalStates:
         for step, rest in self.receives(one.state, inbox):
             for more in self.automaton.joined(one.state, step, one.shared):
                 yield one.then(more), rest
-
-    def _check_time(self, work: int) -> None:
-        if work % 64 == 0 and time.monotonic() > self.deadline:
-            raise SearchStopped("time")
 
     def _timeouts(self, local: int, shared: int) -> list[Transition]:
         """Return the transitions that only time causes: the end of a timer, timeout or long count.
@@ -236,7 +229,7 @@ class LocalStates:
         """Return transitions that skip a long count: internal steps up to output or their end."""
         path, seen = Transition(local), {local}
         while self._counted < COUNTED or len(path.steps) < _ALWAYS_COUNTED:
-            self._check_time(len(seen))
+            self.automaton.check_time()
             executed = self.automaton.executed
             onward = self.direct(path.target, 0)
             self._counted += self.automaton.executed - executed
@@ -321,7 +314,7 @@ class LocalStates:
                     abstraction.require(counts=True)
                 self.cut_off.add(local)
                 break
-            self._check_time(len(found))
+            self.automaton.check_time()
         return found
 
     def _graph(self, places: Collection[int]) -> dict[int, list[int]]:

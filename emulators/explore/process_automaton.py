@@ -6,6 +6,7 @@ the same state; if not, the program depends on something that is no decision of 
 
 from __future__ import annotations
 
+import time
 from collections import OrderedDict
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
@@ -31,6 +32,7 @@ from emulators.explore.transition import (
     Nondeterministic,
     Numbering,
     Output,
+    SearchStopped,
     Step,
     Transition,
     Unsupported,
@@ -102,11 +104,17 @@ class ProcessAutomaton:
         self.executed = 0
         self.not_comparable = ""
         self.history_dependent = 0
+        self.deadline = float("inf")
         self._replayed = 0
         self._joined: dict[Stimulus, list[Transition]] = {}
         self._suspended: OrderedDict[int, list[IsolatedDevice]] = OrderedDict()
         self._count_suspended = 0
         self._shown: OrderedDict[int, IsolatedDevice] = OrderedDict()
+
+    def check_time(self) -> None:
+        """Raise `SearchStopped` if the time budget of the search is used up."""
+        if time.monotonic() > self.deadline:
+            raise SearchStopped("time")
 
     # -- single steps
 
@@ -226,7 +234,8 @@ class ProcessAutomaton:
         try:
             key = fingerprint = isolated.fingerprint()
         except NotComparable as reason:
-            self.not_comparable = self.not_comparable or str(reason)
+            if isolated.device is not None:  # in a constructor, the history is only a few draws
+                self.not_comparable = self.not_comparable or str(reason)
             key, fingerprint = ("opaque", stimulus), None
         observed = self._observed_by_conditions(isolated, stimulus[0], key)
         number = self.numbers[key, observed]
@@ -269,6 +278,7 @@ class ProcessAutomaton:
         seen: set[Any] = set()
         todo = [(self.after(state, step, shared), frozenset[Any]())]
         while todo:
+            self.check_time()
             one, before = todo.pop()
             place = (one.state, one.outputs, one.shared)
             if place in seen and place not in before:

@@ -72,7 +72,7 @@ class Search:
     def run(self) -> SearchResult:
         """Run the search to its end, the first violation or a limit, and return the result."""
         if self.options.seconds is not None:
-            for one in self.system.local_states:
+            for one in self.system.automata:
                 one.deadline = self._began + self.options.seconds
         try:
             self.search()
@@ -82,7 +82,7 @@ class Search:
             self.result.ended = "interrupted"
         except MemoryError:
             self.result.ended = "memory"
-        for one in self.system.local_states:  # a counterexample is shortened afterwards
+        for one in self.system.automata:  # a counterexample is shortened afterwards
             one.deadline = float("inf")
         return self.result
 
@@ -115,7 +115,8 @@ class Search:
         if limits.states is not None and states >= limits.states:
             raise SearchStopped("states")
         histories = sum(one.history_dependent for one in self.system.automata)
-        if histories > MOST_HISTORIES or (histories and states > 10 * MOST_HISTORIES):
+        is_opaque = any(one.not_comparable for one in self.system.automata)
+        if histories > MOST_HISTORIES or (is_opaque and states > 10 * MOST_HISTORIES):
             raise SearchStopped("history")
         if memory_is_short():
             raise SearchStopped("memory")

@@ -430,3 +430,41 @@ def test_in_an_unknown_python_states_are_told_apart_by_their_history(tmp_path, m
     answer = searched("AGAIN --strategy bfs", tmp_path)  # it learns of no state again
     assert answer["verdict"] == "cannot tell"
     assert answer["because"][0].startswith("stopped after")
+
+
+DRAWS_IN_A_CONSTRUCTOR = """
+import random
+
+class Coin:
+    def __init__(self):
+        self.side = random.randrange(2)
+
+class Program(Device):
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.coins = [Coin(), Coin()]
+
+    def run(self):
+        self.medium.broadcast(Note(self.index, None, self.coins[0].side))
+        self.medium.wait_for_message()
+"""
+
+
+def test_a_device_that_draws_numbers_in_a_constructor_can_be_looked_into(tmp_path):
+    answer = ask_about(tmp_path, DRAWS_IN_A_CONSTRUCTOR)
+    assert (answer.verdict, answer.because) == (HOLDS, [])
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "devices"),
+    [
+        ("[Coin(), Coin()]", "[Coin() for _ in range(60)]", 2),
+        ("self.coins[0].side", "[Coin() for _ in range(60)]", 2),
+        ("randrange(2)", "randrange(3)", 12),
+    ],
+    ids=["in a constructor", "in run", "of many devices"],
+)
+def test_the_budget_ends_a_search_with_more_draws_than_it_can_try(tmp_path, old, new, devices):
+    source = DRAWS_IN_A_CONSTRUCTOR.replace(old, new)
+    answer = ask_about(tmp_path, source, devices=devices, strategy="bfs", seconds=0.2)
+    assert (answer.verdict, answer.ended) == (verdicts.UNKNOWN, "time")
