@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
@@ -159,6 +159,31 @@ def distances(network: Network, start: int) -> dict[int, int]:
     return found
 
 
+def table_reader(
+    devices: Sequence[Any], network: Network
+) -> Callable[[Mapping[Any, Any]], dict[Any, Any]]:
+    """Return a function that gives the rows of a routing table the form (next hop, distance).
+
+    The two may have names, or the other order: the rows for the neighbors show that.
+    """
+    reverse = all(
+        table(device, "routing_table").get(to) in ((1, to), [1, to])
+        for device in devices
+        for to in network[device._id]
+    )
+    return lambda rows: {to: _as_pair(row, reverse) for to, row in rows.items()}
+
+
+def _as_pair(row: Any, reverse: bool) -> Any:
+    """Return a row as (next hop, distance), or as it is where it has no such parts."""
+    if isinstance(row, (list, tuple)):
+        return row[::-1] if reverse else row
+    named = row if isinstance(row, dict) else getattr(row, "__dict__", {})
+    far = [name for name in named if re.search("(?i)dist|cost|metric|hops|count", str(name))]
+    hop = [name for name in named if re.search("(?i)next|hop$|via|link", str(name))]
+    return (named[hop[0]], named[far[0]]) if hop and far else row
+
+
 _INFINITY = 16
 """The distance that means "not to be reached" (RFC 1058, section 3.2)."""
 
@@ -189,7 +214,11 @@ class ShortestRoutes(Property):
     def end(self, run: Simulation) -> None:
         """Compare each routing table with the result of a breadth-first search."""
         network = self._network(run)
-        tables = {device._id: table(device, "routing_table") for device in run.devices}
+        read = table_reader(run.devices, network)
+        tables = {one._id: read(table(one, "routing_table")) for one in run.devices}
+        self._told = {
+            link: read(rows) for link, rows in self._told.items() if isinstance(rows, dict)
+        }
         for start, rows in tables.items():
             reached = distances(network, start)
             for to, far in reached.items():
@@ -217,7 +246,7 @@ class ShortestRoutes(Property):
         """Return which neighbor knows the way, and whether it has told; else an empty text."""
         for hop in hops:
             told = self._told.get((hop, start)) or {}
-            if hop == to or (isinstance(told, dict) and _distance(told.get(to)) == far - 1):
+            if hop == to or _distance(told.get(to)) == far - 1:
                 return _BETTER
             if _distance(tables.get(hop, {}).get(to)) == far - 1:
                 changed = "the way is in its table, which has changed since it was sent"
@@ -330,9 +359,11 @@ class NoLoops(Property):
     """Property that no message is routed in a loop.
 
     Routes may change while a message is on its way: it can then come back to a device and is in no
-    loop. So it goes around when it takes one link a third time. `paths` returns for a device its
-    next hop for each end, by default the published ``forward_path``; where there is no such table,
-    the messages alone are judged.
+    loop. So it goes around when it takes one link a third time. Equal messages count together:
+    what a device sends over a link more often than it has received it, is one more of them.
+
+    `paths` returns for a device its next hop for each end, by default the published
+    ``forward_path``; where there is no such table, the messages alone are judged.
     """
 
     name = "no_loops"
@@ -348,7 +379,22 @@ class NoLoops(Property):
         self._key = key
         self._paths = paths
         self.passed: dict[tuple[Hashable, int, Any], int] = {}
+        self.received: Counter[tuple[Hashable, int]] = Counter()
+        self.started: Counter[tuple[Hashable, int, Any]] = Counter()
+        self.equal: Counter[Hashable] = Counter()
         self._events: dict[tuple[Hashable, int, Any], RawEvent] = {}
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Count a message that a device may hand on."""
+        key = self._key(event[3])
+        if key is not None:
+            self.received[key, event[2]] += 1
+
+    def on_duplicate(self, event: RawEvent) -> None:
+        """Count a duplicate as one more message."""
+        key = self._key(event[3])
+        if key is not None:
+            self.equal[key] += 1
 
     def on_send(self, event: RawEvent) -> None:
         """Report a message that is sent over the same link again."""
@@ -357,7 +403,10 @@ class NoLoops(Property):
             return
         passed = (key, event[2], event[3][3])
         self.passed[passed] = self.passed.get(passed, 0) + 1
-        if self.passed[passed] > 2:
+        if self.passed[passed] > self.received[key, event[2]] + self.started[passed]:
+            self.started[passed] += 1
+            self.equal[key] += 1
+        if self.passed[passed] > 2 * self.equal[key]:
             self.violated(
                 f"device {event[2]} sends the same message to device {event[3][3]} a third time "
                 f"{self.when(event)}",

@@ -1,5 +1,7 @@
 """Routing: shortest tables, messages that arrive, no circles, neighbors only."""
 
+from itertools import pairwise
+
 import pytest
 
 from emulators.MessageStub import MessageStub
@@ -26,6 +28,8 @@ def line(**changed):
     ("row", "answer"),
     [
         ((1, 2), ""),
+        ({"cost": 2, "next_hop": 1}, ""),
+        ((2, 1), "device 0 has device 2 at distance 1; it is 2"),
         ((1, 3), "device 0 has device 2 at distance 3; it is 2"),
         ((2, 2), "device 0 sends to device 2 by way of device 2, which is no neighbor"),
         (None, "device 0 has no row for device 2, which is 2 links away"),
@@ -52,16 +56,26 @@ def test_a_message_that_stays_on_the_way_is_named():
     assert verdict(asked("delivery", 12), [history[0], hop("lose", 0, 1, 1)])
 
 
+def hops(*ways):
+    """Equal messages that go these ways, one after the other."""
+    links = [link for way in ways for link in pairwise(way)]
+    return [hop(kind, *link, n) for n, link in enumerate(links) for kind in ("send", "receive")]
+
+
+def test_equal_messages_are_in_a_loop_only_if_one_goes_around():
+    straight = [(0, 1, 2)] * 5
+    assert not verdict(asked("no_loops", 12), hops(*straight, (1, 2), (0, 1, 0, 1, 2)))
+    assert verdict(asked("no_loops", 12), hops(*straight, (0, 1) * 8))
+
+
 def test_a_message_that_takes_one_link_three_times_is_in_a_loop():
     one = asked("no_loops", 12)
-    history = [hop("send", serial % 2, 1 - serial % 2, serial) for serial in range(5)]
+    history = hops((0, 1) * 3)
     assert reason(one, history) == (
-        "device 0 sends the same message to device 1 a third time at 0.4 virtual seconds"
+        "device 0 sends the same message to device 1 a third time at 0.8 virtual seconds"
     )
     assert guilty(one) == ["send 0", "send 0"]
-    assert not verdict(
-        asked("no_loops", 12), [*history[:2], hop("send", 0, 2, 3)]
-    )  # the route has changed
+    assert not verdict(asked("no_loops", 12), hops((0, 1, 0, 2)))  # the route has changed
 
 
 def test_who_is_not_there_is_nobodys_neighbor():
