@@ -5,7 +5,7 @@ unchanged.
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -42,39 +42,40 @@ _PUBLISHED = {
     "ChordNode.is_request_for_me": "dfd0ce83",
     "ChordNode.next_hop": "9b5f8695",
     "AodvNode.handle_ingoing": "fb0e3e4b",
-    "ISISMulticast": "01db2ef4 3f18fdd6",
+    "ISISMulticast": "d1cfe1c5 d9f8d81d",
 }
-"""What the original course leaves open: the `fingerprint` of each of its versions."""
+"""What the original course leaves open: each `fingerprint` of a method, or `_shape` of a class."""
 _GIVEN = {
     "Centralised": "61e5e590",
-    "Coordinator": "619ec5f9",
-    "Requester": "59e686dd",
-    "TokenRing": "2f602667",
-    "RicartAgrawala": "43958025 2857aea2",
-    "SuzukiKasami": "d9505ee9",
-    "Maekawa": "ebb29137",
-    "ChangRoberts": "b3e892e8",
-    "Bully": "f9e4c172 0db9bd41 e557c716",
-    "BasicMulticast": "960b4c44 7fb96d80",
-    "ReliableMulticast": "409fcccb c954a051 4ebc9531",
-    "ReliableIPMulticast": "040f22c4 342b904a db6d9141",
-    "TOSEQMulticast": "273adfab 914d7de3 e6d7e663",
-    "COMulticast": "4f13b2e8 4cde01c7",
-    "FResilientConsensus": "0292c646 49d65e86",
-    "SingleByzantine": "3bf097fc 828fb7a0",
+    "Coordinator": "0e1f61da",
+    "Requester": "97148d2b",
+    "TokenRing": "103d167a",
+    "RicartAgrawala": "6a3356d7 90574cad",
+    "SuzukiKasami": "4a62c972",
+    "Maekawa": "13c7d8f6",
+    "ChangRoberts": "5dd8e0c6",
+    "Bully": "4b31d8d3 cd844b62 d0cfc5e8",
+    "BasicMulticast": "26ee0609 82839700",
+    "ReliableMulticast": "747b9312 78c2f654 924004af",
+    "ReliableIPMulticast": "5b973d76 a6237d80",
+    "TOSEQMulticast": "84981a93 960ac26a ed9f92f4",
+    "COMulticast": "0bb61cd6 3fb5b606",
+    "FResilientConsensus": "25f6a6eb 6653a22e",
+    "SingleByzantine": "da96b155 ee3c71e6",
     "FifoTOSEQMulticast": "a43ae31c",
-    "ISISMulticast": "6f4aedb5",
-    "Sanders": "d9d1dbd2",
+    "ISISMulticast": "0007a534",
+    "Sanders": "1ee3c94f",
 }
-"""Classes as they were given before: by the original course, and in earlier releases of ours."""
+"""The `_shape` of classes as the original course and earlier releases of ours have given them."""
 
 _MISTAKEN = {
-    "RicartAgrawala.handle_request": "512d67b3 c50532de",
-    "SuzukiKasami.handle_request": "b2bd6602",
-    "Bully.run": "9f3584b1 1ee133f5",
-    "ReliableIPMulticast.send": "f801b31b",
-    "COMulticast.send": "5249a15d",
-    "SingleByzantine.run_commander": "71bfd5ac",
+    "RicartAgrawala.handle_request": "56a89bf2 86f28ccf",
+    "SuzukiKasami.handle_request": "482bfba9",
+    "Maekawa.__init__": "0a7426f0",
+    "Bully.run": "92a20441 c9953947",
+    "ReliableIPMulticast.send": "7835cb6a",
+    "COMulticast.send": "57455a5c",
+    "SingleByzantine.run_commander": "617afb4f",
 }
 """Methods that the original course gives with a mistake, of which no student is guilty."""
 
@@ -122,18 +123,19 @@ def is_given(file: Path, name: str, template: Path | None = None) -> bool:
 def has_given_mistake(file: Path, name: str) -> bool:
     """Return whether a class still has a method that was given with a mistake."""
     try:
-        made = _functions(_classes(file))
+        made = _classes(file).get(name)
     except (OSError, SyntaxError, ValueError):
         return False
-    return any(
-        part.startswith(f"{name}.") and part in made and fingerprint(made[part]) in known.split()
-        for part, known in _MISTAKEN.items()
+    return made is not None and any(
+        _shape(method, made) in _MISTAKEN[f"{name}.{method.name}"].split()
+        for method in _methods(made)
+        if f"{name}.{method.name}" in _MISTAKEN
     )
 
 
 def _is_as_given(made: ast.ClassDef, ours: ast.ClassDef | None) -> bool:
-    known = _GIVEN.get(made.name, "").split() + ([] if ours is None else [fingerprint(ours)])
-    return fingerprint(made) in known
+    known = _GIVEN.get(made.name, "").split() + ([] if ours is None else [_shape(ours, ours)])
+    return bool(known) and _shape(made, made) in known
 
 
 def adds_nothing_to(file: Path, name: str, template: Path) -> str:
@@ -232,7 +234,11 @@ def full_name(file: Path, name: str) -> str:
 
 
 def _state(name: str, made: ast.AST, marked: set[str]) -> str:
-    if fingerprint(made) in _PUBLISHED.get(name, "").split():
+    import ast
+
+    known = _PUBLISHED.get(name, "").split()
+    is_class = isinstance(made, ast.ClassDef)
+    if known and (_shape(made, made) if is_class else fingerprint(made)) in known:
         return f"empty, {UNTOUCHED}" if _is_empty(made) else UNTOUCHED
     is_open = name in marked or name in _PUBLISHED or name.endswith(".run")
     return "empty" if is_open and _is_empty(made) else ""
@@ -244,12 +250,57 @@ def fingerprint(made: ast.AST) -> str:
     Comments, type hints and what is printed make no difference; nor do ``self.index`` and
     ``self.index()``.
     """
+    return _digest(_words(made, _does_nothing))
+
+
+def _shape(part: ast.AST, made: ast.AST) -> str:
+    """Return a `fingerprint` of a class, or of a part of it, that stays when somebody studies it.
+
+    Variables and attributes may have other names; it may sleep, and count what is only printed.
+    """
+    import ast
+
+    def counter(statement: ast.AST) -> str:
+        match statement:
+            case (
+                ast.AugAssign(target=ast.Attribute(attr=name), value=ast.Constant())
+                | ast.Assign(targets=[ast.Attribute(attr=name)], value=ast.Constant(value=0))
+            ):
+                return repr(name)
+        return ""
+
+    used = {"", *_words(made, lambda one: _only_shows(one) or bool(counter(one)))}
+    own = {
+        repr(node.id if isinstance(node, ast.Name) else node.attr)
+        for node in ast.walk(made)
+        if isinstance(node, (ast.Name, ast.Attribute)) and isinstance(node.ctx, ast.Store)
+    }
+    numbers: dict[str, int] = {}
+    words = _words(part, lambda one: _only_shows(one) or counter(one) not in used)
+    return _digest(
+        f"#{numbers.setdefault(word, len(numbers))}" if word in own else word for word in words
+    )
+
+
+def _only_shows(statement: ast.AST) -> bool:
+    """Whether a statement does no more than print or sleep."""
+    import ast
+
+    match statement:
+        case ast.Expr(ast.Call(ast.Name("sleep") | ast.Attribute(attr="sleep"))):
+            return True
+        case ast.If(_, then, otherwise):
+            return all(map(_only_shows, then + otherwise))
+    return _does_nothing(statement)
+
+
+def _digest(words: Iterable[str]) -> str:
     import hashlib
 
-    return hashlib.sha256(" ".join(_words(made)).encode()).hexdigest()[:8]
+    return hashlib.sha256(" ".join(words).encode()).hexdigest()[:8]
 
 
-def _words(node: ast.AST) -> Iterator[str]:
+def _words(node: ast.AST, is_left_out: Callable[[ast.AST], bool]) -> Iterator[str]:
     import ast
 
     if not (isinstance(node, ast.Call) and not node.args and not node.keywords):
@@ -261,10 +312,10 @@ def _words(node: ast.AST) -> Iterator[str]:
     hints = (getattr(node, "annotation", None), getattr(node, "returns", None))
     for part in ast.iter_child_nodes(node):
         is_statement = isinstance(part, ast.stmt) and not isinstance(part, ast.Return)
-        if part in hints or (is_statement and _does_nothing(part)):
+        if part in hints or (is_statement and is_left_out(part)):
             continue
         if not isinstance(part, ast.expr_context):
-            yield from _words(part)
+            yield from _words(part, is_left_out)
 
 
 def _classes(file: Path) -> dict[str, ast.ClassDef]:

@@ -140,7 +140,7 @@ class Submission:
             own = self.name_of(given)
             if not self._is_missing(self.algorithm, there) or self.algorithm in dict(self.found):
                 return self
-            if own not in there or is_given(self.file, own, EXERCISES / self.file.name):
+            if own not in there or self.is_as_given(given):
                 return self
             other = replace(self, found=(*self.found, (self.algorithm, own)))
             if proof:
@@ -302,6 +302,10 @@ class Submission:
     def has(self, algorithm: str) -> bool:
         """Return whether the exercise file has a class for this algorithm."""
         return self.name_of(algorithm) in self.algorithms()
+
+    def is_as_given(self, algorithm: str) -> bool:
+        """Return whether the class for this algorithm does what it did in the template."""
+        return is_given(self.file, self.name_of(algorithm), EXERCISES / self.file.name)
 
     def name_of(self, algorithm: str) -> str:
         """Return the name of the student's class for a published algorithm."""

@@ -83,14 +83,26 @@ def is_original(submission):
     return not re.search(r"RING_STEP|exercises\.exercise4", submission.text)
 
 
-def unless_it_has_heartbeats(judge):
-    """Spare a `TokenRing` with heartbeats: no time-out is right for every delay."""
+def only_sleeps(submission):
+    """Whether the class is the given one, with pauses to watch it."""
+    return "sleep(" in submission.source() and submission.is_as_given(submission.algorithm)
+
+
+def unless_it_depends_on_time(judge):
+    """Spare a class that is only slowed down, and a `TokenRing` with heartbeats.
+
+    No time-out is right for every delay.
+    """
 
     @wraps(judge)
     def as_given(submission):
         try:
             judge(submission)
         except Failed as failed:
+            if failed.expected != MutualExclusion.sentence and only_sleeps(submission):
+                raise NotYetImplemented(
+                    f"{submission.algorithm} is as given, but too slow to judge: remove `sleep`"
+                ) from None
             ring = replace(submission, algorithm=RING)
             if submission.algorithm != "TokenRing" or ring_of(ring) is ring:
                 raise
@@ -109,7 +121,7 @@ def unless_it_has_heartbeats(judge):
     given=True,
     hint="what lets a device enter before the one that is inside has left?",
 )
-@unless_it_has_heartbeats
+@unless_it_depends_on_time
 def test_never_two_are_inside(submission):
     """{algorithm}: at most one device is in the critical section (ME1)."""
     submission.runs(devices=(2, 3, 5), seeds=5, **LONG).satisfy(MutualExclusion)
@@ -123,7 +135,7 @@ def test_never_two_are_inside(submission):
     needs=[test_never_two_are_inside],
     hint="follow the request of the device that waits: who got it, and who never answered?",
 )
-@unless_it_has_heartbeats
+@unless_it_depends_on_time
 def test_everyone_gets_in(submission):
     """{algorithm}: every device that wants to enter gets in, again and again (ME2)."""
     submission.runs(devices=(2, 3, 5), seeds=4, max_rounds=300, max_time=30).satisfy(
@@ -138,7 +150,7 @@ def test_everyone_gets_in(submission):
     needs=[test_everyone_gets_in],
     hint="an old message may come after a newer one: does it undo what that one said?",
 )
-@unless_it_has_heartbeats
+@unless_it_depends_on_time
 def test_late_messages_do_no_harm(submission):
     """{algorithm}: everyone gets in, however late some of the messages are."""
     submission.runs(

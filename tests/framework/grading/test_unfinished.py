@@ -5,7 +5,7 @@ import pytest
 from emulators.grading import Submission
 from emulators.grading.suites import suite
 from emulators.runs.run import EXERCISES
-from emulators.todo import adds_nothing_to, open_parts
+from emulators.todo import adds_nothing_to, is_given, open_parts
 from tests.framework.grading.suites import Outcome, judging
 
 TEMPLATE = """
@@ -129,6 +129,35 @@ def test_a_copy_that_prints_more_is_no_solution(tmp_path):
         text.replace("if self._has_token:", "if self._has_token:\n# mine\n                print()")
     )
     assert adds_nothing_to(file, "Mine", EXERCISES / file.name) == "TokenRing"
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "given"),
+    [
+        ("_has_token", "holds_it", True),
+        ("if self._has_token:", "if self._has_token:\n                time.sleep(1)", True),
+        ("if self._has_token:", "if self._has_token:\n                self.visits += 1", True),
+        ("if self._has_token:", "if self._has_token:\n                if LOUD: print()", True),
+        ("if self._has_token:", "if self.holds_it:", False),
+        ("self._has_token = False", "self.holds_it = False", False),
+    ],
+    ids=["renamed", "sleeps", "counts", "prints", "reads another", "writes another"],
+)
+def test_a_class_that_is_only_studied_is_still_the_given_one(tmp_path, old, new, given):
+    file, template = tmp_path / "exercise4.py", EXERCISES / "exercise4.py"
+    file.write_text(template.read_text(encoding="utf-8").replace(old, new), encoding="utf-8")
+    assert is_given(file, "TokenRing", template) is given
+
+
+@pytest.mark.slow
+def test_a_given_class_that_sleeps_is_not_broken(tmp_path):
+    text = (EXERCISES / "exercise4.py").read_text(encoding="utf-8")
+    text = text.replace("if self._has_token:", "if self._has_token:\n                sleep(9)")
+    (tmp_path / "exercise4.py").write_text(f"{text}from time import sleep\n", encoding="utf-8")
+    made = judging(4, tmp_path, seeds=1)
+    verdict = made.verdict(made.cases["everyone_gets_in[TokenRing]"])
+    assert verdict.outcome is Outcome.NOT_YET_IMPLEMENTED
+    assert "remove `sleep`" in verdict.happened
 
 
 RING = """
