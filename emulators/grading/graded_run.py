@@ -207,6 +207,8 @@ class GradedRun:
 Judgement = str | Property | type[Property] | Callable[[GradedRun], "str | Violation | None"]
 """What a run is judged by: a property or its name as in `--check`, or a function that returns what
 is wrong, or nothing."""
+Repair = Callable[[list[Device]], None]
+"""What undoes a mistake in the devices before they run, so that the rest can be judged."""
 
 
 def graded_run(
@@ -215,6 +217,7 @@ def graded_run(
     record: Path | None = None,
     observers: Iterable[object] = (),
     recorder: RunRecorder | None = None,
+    repair: Repair | None = None,
 ) -> GradedRun:
     """Run a submission once; check properties during the run, and call judgements at its end.
 
@@ -242,6 +245,8 @@ def graded_run(
         effort.watch(made.emulator.statistics, made.emulator.scheduler.stop)
         if recorder is not None:
             recorder.watch(made.emulator)
+        if repair is not None:
+            repair(made.emulator.devices)
         result = made.go_as_part()
         for _, fault in result.faults:
             raise fault

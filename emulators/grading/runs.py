@@ -15,7 +15,7 @@ from emulators.errors import Failure, UsageError
 from emulators.explore.answer import Counterexample, Line
 from emulators.explore.explorer import explore
 from emulators.grading.evidence import LINES, evidence, replay_of
-from emulators.grading.graded_run import GradedRun, Judgement, graded_run, too_slow
+from emulators.grading.graded_run import GradedRun, Judgement, Repair, graded_run, too_slow
 from emulators.grading.suites import Case
 from emulators.grading.verdict import CouldNotRun, Evidence, Failed, NotYetImplemented
 from emulators.runs.config import UnknownAlgorithm, exercise_file
@@ -34,7 +34,8 @@ class Runs:
 
     `recording` is the file for the shortest one that fails; `shown`: it is the evidence. What fails
     in the function `judged_apart` does not count: a judgement says more exactly what is wrong.
-    The judgements in `always` are asked of every run, after the others.
+    The judgements in `always` are asked of every run, after the others. Runs with a `repair` have
+    no evidence: no command plays them again.
     """
 
     configs: list[RunConfig]
@@ -43,6 +44,7 @@ class Runs:
     shown: bool = True
     judged_apart: str = ""
     always: tuple[Judgement, ...] = ()
+    repair: Repair | None = None
 
     def __len__(self) -> int:
         return len(self.configs)
@@ -96,7 +98,7 @@ class Runs:
             guilty.reason,
             guilty.sentence,
             next(iter(warned), guilty.hint or usual),
-            evidence(run, context, self.recording) if self.shown else None,
+            evidence(run, context, self.recording) if self.shown and not self.repair else None,
         )
 
     # -- one run
@@ -106,7 +108,8 @@ class Runs:
     ) -> Iterator[GradedRun]:
         began, floods = time.process_time(), 0
         for number, config in enumerate(configs, start=1):
-            run = _run(config, (*judgements, *self.always), self.case, self.judged_apart)
+            asked = (*judgements, *self.always)
+            run = _run(config, asked, self.case, self.judged_apart, self.repair)
             slow = too_slow(number, began)
             run.violations += [slow] if slow is not None else []
             yield run
@@ -120,10 +123,11 @@ def _run(
     judgements: Sequence[Judgement],
     case: Case | None = None,
     judged_apart: str = "",
+    repair: Repair | None = None,
 ) -> GradedRun:
     gc.collect(0)  # what the run before has left
     try:
-        run = graded_run(config, judgements)
+        run = graded_run(config, judgements, repair=repair)
     except UnknownAlgorithm:  # a star import could have brought it
         raise NotYetImplemented(no_class(exercise_file(config), config.algorithm)) from None
     except UsageError as error:

@@ -31,6 +31,16 @@ def runs(submission, **options):
     return submission.runs(types=("async",), max_time=20 if stays else 200, **options)
 
 
+def termination(submission, *before):
+    """What asks for an end; nothing where this class has lost a point for that in a task before."""
+    if submission.name_of(submission.algorithm) in map(submission.name_of, before):
+        try:
+            runs(replace(submission, evidence=False), devices=(2, 3, 5, 10)).satisfy(Termination)
+        except Failed:
+            return []
+    return [Termination]
+
+
 # -- what is learnt
 
 
@@ -57,6 +67,9 @@ def everybody_learns_everything(run):
         missing = [other for other in others if not own[other] or own[other] - known]
         if missing:
             reason = f"device {index} never received the secret of {devices(missing)}"
+            for event, message in run.messages("undeliverable"):
+                why = f"device {event.device} sends to nobody: the destination is"
+                return run.wrong(f"{reason}; {why} {message.destination!r}")
             listens = any(event.device == index for event, _ in run.messages("receive"))
             is_told = any(message.destination == index for _, message in run.messages())
             why = "does not receive what is sent to it" if is_told else "is told nothing by anybody"
@@ -224,9 +237,9 @@ def test_fifty_devices(submission):
 
 @case("ImprovedGossip", task="2", hint="one device could collect all secrets first")
 def test_improved_everybody_knows_everything(submission):
-    """ImprovedGossip: every device learns every secret, and returns."""
+    """ImprovedGossip: every device learns every secret, and returns (asked once of a class)."""
     runs(submission, devices=(2, 3, 5, 10), seeds=10).satisfy(
-        everybody_learns_everything, NothingInvented, Termination
+        everybody_learns_everything, NothingInvented, *termination(submission, "Gossip")
     )
 
 
@@ -271,9 +284,10 @@ def test_the_ring_is_respected(submission):
     hint="news must go on around the ring: who has stopped before they came by?",
 )
 def test_everybody_on_the_ring_knows_everything(submission):
-    """RingGossip: every device learns every secret, and returns."""
+    """RingGossip: every device learns every secret, and returns (asked once of a class)."""
+    ends = termination(submission, "Gossip", "ImprovedGossip")
     runs(submission, devices=(2, 3, 4, 7, 12), seeds=10).satisfy(
-        everybody_learns_everything, NothingInvented, Termination
+        everybody_learns_everything, NothingInvented, *ends
     )
 
 

@@ -6,8 +6,13 @@ from collections import Counter
 from dataclasses import replace
 
 from emulators.check.deadlock_and_termination import Termination
-from emulators.check.property import attribute, table
-from emulators.course.gossip_and_routing_properties import ShortestRoutes, distances, ring_of
+from emulators.check.property import table
+from emulators.course.gossip_and_routing_properties import (
+    ShortestRoutes,
+    distances,
+    ring_of,
+    table_reader,
+)
 from emulators.grading import case
 from emulators.grading.graded_run import graded_run
 from emulators.grading.verdict import Failed, NotYetImplemented
@@ -31,9 +36,20 @@ def ring(devices):
     return {i: {(i - 1) % devices, (i + 1) % devices} for i in range(devices)}
 
 
-def ring_or_line(run):
-    """The ring; or the line, where the file has not closed it: a case of its own judges that."""
-    return line_of(run) if attribute(run.devices[0], "neighbors") == [1] else ring_of(run)
+def set_table(device, rows):
+    setattr(device, "_routing_table" if "_routing_table" in vars(device) else "routing_table", rows)
+
+
+def close_the_ring(devices):
+    """Give each device the neighbors that task 1 asks for, and rows for these if it has any."""
+    for device in devices:
+        own, right = vars(device).get("neighbors"), ring(len(devices)).get(device._id)
+        if own and right and isinstance(own, (list, tuple, set)):
+            device.neighbors = type(own)(sorted(right))
+            rows = table(device, "routing_table")
+            if all(isinstance(to, int) and rows.get(to) == (to, 1) for to in own):
+                others = {to: row for to, row in rows.items() if to not in own}
+                set_table(device, others | {to: (to, 1) for to in device.neighbors})
 
 
 def is_original(submission):
@@ -41,7 +57,7 @@ def is_original(submission):
     return not re.search(r"use_network|exercises\.exercise2", submission.text)
 
 
-def runs(submission, seeds, max_messages, **options):
+def runs(submission, seeds, max_messages, repair=None, **options):
     """Runs of a submission; few and short ones where a network of 4 is flooded already.
 
     One flood is as good as a hundred: a case of its own judges it.
@@ -50,11 +66,21 @@ def runs(submission, seeds, max_messages, **options):
         options["devices"] = (10,)
     try:
         few = submission.runs(types=("sync",), devices=(4,), seeds=1, **SHORT)
-        floods = the_tables_come_to_rest(next(iter(few)))
+        floods = the_tables_come_to_rest(next(iter(replace(few, repair=repair))))
     except Failed:  # the case says so, if it is about that
         floods = None
     most = {"seeds": 2, "max_messages": min(max_messages // 4, 4_000)} if floods else {}
-    return submission.runs(**{"seeds": seeds, "max_messages": max_messages, **options, **most})
+    made = submission.runs(**{"seeds": seeds, "max_messages": max_messages, **options, **most})
+    return replace(made, repair=repair)
+
+
+def ring_runs(submission, **options):
+    """Runs on the ring, also where a file has other neighbors: a case of its own judges that."""
+    made = runs(submission, **options, **SHORT)
+    first = made.configs[0]
+    if tables_go_around_the_ring(graded_run(replace(first, devices=max(4, first.devices)))):
+        return runs(submission, repair=close_the_ring, **options, **SHORT)
+    return made
 
 
 # -- judgements
@@ -95,8 +121,22 @@ def the_tables_come_to_rest(run):
     return run.wrong("more and more tables are sent, though nothing can change any more", *last)
 
 
-def says_complete(device):
+def reader(run):
+    """What gives the rows of a table the form (next hop, distance)."""
+    return table_reader(run.devices, ring(run.config.devices))
+
+
+def first_flags(device):
+    """Flags and counters of a new device, if the rule says yes with them: it may say so once."""
+    now = {name: value for name, value in vars(device).items() if isinstance(value, int)}
+    new = type(device)(device._id, device._number_of_devices, device._medium)
+    first = {name: getattr(new, name, False) for name in now}
+    return first if says_complete(device, first) else now
+
+
+def says_complete(device, flags):
     """What the rule says of the table. It may have a similar name, or be handed the table."""
+    vars(device).update(flags)
     alike = "(?i)table.*complet|^_?(is|check|routing)_?complet"
     names = [name for name in dir(type(device)) if re.search(alike, name)]
     if not names:
@@ -109,7 +149,7 @@ def says_complete(device):
     ]
     if len(wanted) > 1:
         raise NotYetImplemented("routing_table_complete shall have no parameter but self")
-    return rule(*[device.routing_table for _ in wanted])
+    return rule(*[table(device, "routing_table") for _ in wanted])
 
 
 def right_rows(run, device):
@@ -124,10 +164,12 @@ def right_rows(run, device):
 
 def complete_in_the_end(run):
     """When the tables are right, `routing_table_complete` says so."""
+    read = reader(run)
     for device in run.devices:
-        if detour(run, device._id, table(device, "routing_table")):  # no fault of the rule
-            device.routing_table = {**table(device, "routing_table"), **right_rows(run, device._id)}
-        if not says_complete(device):
+        rows = table(device, "routing_table")
+        if detour(run, device._id, read(rows)):  # no fault of the rule
+            set_table(device, rows | read(right_rows(run, device._id)))
+        if not says_complete(device, first_flags(device)):
             return (
                 f"device {device._id}: its table is complete, "
                 "but routing_table_complete() returns False"
@@ -137,14 +179,15 @@ def complete_in_the_end(run):
 
 def never_complete_too_early(run):
     """`routing_table_complete` says no while a distance is still wrong."""
+    read, flags = reader(run), [first_flags(device) for device in run.devices]
     for event, message in run.messages(of="RipMessage"):
         device = run.devices[event.device]
-        device.routing_table = message.table
+        set_table(device, message.table)
         missing = set(range(run.config.devices)) - set(message.table)
         # rule 2 of the original course counts all rows but one, where the device's own is one, too
         spared = missing if event.device in message.table and len(missing) == 1 else ()
-        wrong = detour(run, event.device, message.table, spared)
-        if wrong and says_complete(device):
+        wrong = detour(run, event.device, read(message.table), spared)
+        if wrong and says_complete(device, flags[event.device]):
             return run.wrong(f"{wrong}, and its rule says that the table is complete", event)
     return None
 
@@ -232,11 +275,11 @@ def nobody_returns_too_early(run):
     return None
 
 
-def routes_too_early(config):
+def routes_too_early(config, repair):
     """Whether a device fails for a missing row, but not as it merges: task 5 judges that."""
     return any(
         one.problem.startswith("KeyError") and one.place and one.place.function != "merge_tables"
-        for one in graded_run(config).failures[:1]
+        for one in graded_run(config, repair=repair).failures[:1]
     )
 
 
@@ -265,16 +308,17 @@ def test_the_devices_form_a_ring(submission):
 )
 def test_the_tables_are_right(submission):
     """In the end every table has the shortest ways, as breadth-first search finds them."""
-    right = (nobody_returns_too_early, ShortestRoutes(ring_or_line))
-    usual = runs(submission, devices=(3, 4, 7, 10), seeds=5, **SHORT)
-    late = runs(submission, types=("async",), devices=(10,), seeds=5, latency=(0, 0.5), **SHORT)
+    right = (nobody_returns_too_early, ShortestRoutes(ring_of))
+    usual = ring_runs(submission, devices=(3, 4, 7, 10), seeds=5)
+    late = ring_runs(submission, types=("async",), devices=(10,), seeds=5, latency=(0, 0.5))
     try:
         usual.satisfy(*right)
         late.satisfy(*right)
     except Failed as failed:
         if "KeyError" not in failed.happened:
             raise
-        others = [one for one in usual.configs + late.configs if not routes_too_early(one)]
+        configs = usual.configs + late.configs
+        others = [one for one in configs if not routes_too_early(one, usual.repair)]
         if not any(one.devices > 4 for one in others):  # smaller rings have little to merge
             raise
         replace(usual, configs=others).satisfy(*right)
@@ -289,7 +333,7 @@ def test_the_tables_are_right(submission):
 )
 def test_no_table_is_sent_without_a_change(submission):
     """No table is sent only because another one has come: it must have changed something."""
-    runs(submission, devices=(3, 10), seeds=5, **SHORT).satisfy(the_tables_come_to_rest)
+    ring_runs(submission, devices=(3, 10), seeds=5).satisfy(the_tables_come_to_rest)
 
 
 @case(
@@ -302,26 +346,22 @@ def test_no_table_is_sent_without_a_change(submission):
 )
 def test_the_rule_says_when_a_table_is_complete(submission):
     """`routing_table_complete` says yes when the table is complete."""
-    runs(submission, devices=(3, 4, 10), seeds=3, **SHORT).satisfy(complete_in_the_end)
+    ring_runs(submission, devices=(3, 4, 10), seeds=3).satisfy(complete_in_the_end)
 
 
 @case(
     "RipCommunication",
     bonus=True,
     task="4",
-    needs=[
-        test_the_rule_says_when_a_table_is_complete,
-        test_the_devices_form_a_ring,
-        test_the_tables_are_right,
-    ],
+    needs=[test_the_rule_says_when_a_table_is_complete, test_the_tables_are_right],
     parts=RULE,
     hint="rule 1 counts rows; what does rule 2 know of a ring?",
 )
 def test_the_rule_never_says_so_too_early(submission):
     """`routing_table_complete` says no while a distance is still wrong (rule 2)."""
-    runs(
-        submission, types=("async",), devices=(4, 5, 10), seeds=10, latency=(0, 0.5), **SHORT
-    ).satisfy(never_complete_too_early)
+    ring_runs(submission, types=("async",), devices=(4, 5, 10), seeds=10, latency=(0, 0.5)).satisfy(
+        never_complete_too_early
+    )
 
 
 @case(
@@ -334,7 +374,7 @@ def test_the_rule_never_says_so_too_early(submission):
 )
 def test_messages_reach_far_devices(submission):
     """A RoutableMessage goes over several links and arrives at its last node."""
-    made = runs(submission, devices=(4, 7, 10), seeds=5, **SHORT)
+    made = ring_runs(submission, devices=(4, 7, 10), seeds=5)
     made.satisfy(all_arrive)
     sent = 0
     for run in made:

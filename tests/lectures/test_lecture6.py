@@ -4,6 +4,7 @@ import re
 import sys
 from contextlib import redirect_stdout
 from dataclasses import replace
+from functools import partial
 from io import StringIO
 from random import Random
 
@@ -11,7 +12,7 @@ from emulators.check import consensus
 from emulators.check.property import field, frozen, has_flag, is_a
 from emulators.grading import case
 from emulators.grading.graded_run import result_in
-from emulators.grading.verdict import Failed
+from emulators.grading.verdict import Failed, NotYetImplemented
 from emulators.network.byzantine import Pretender, Stubborn, TwoFaced
 
 APART = {"judged_apart": "consensus_reached"}  # it raises where two decide differently
@@ -220,7 +221,7 @@ def test_king_keeps_what_all_propose(submission):
 
 @case(
     "King",
-    points=3,
+    points=2,
     task="1.3",
     needs=[test_king_agrees],
     hint="n/2 + f: how many of the votes for a value may be lies? At most one vote of each counts",
@@ -233,6 +234,12 @@ def test_king_agrees_though_a_device_lies(submission):
             honest(submission, consensus.Agreement, king),
             honest(submission, consensus.Decision, king),
         )
+
+
+@case("King", task="1.3", needs=[test_king_agrees_though_a_device_lies])
+def test_only_the_king_is_heard_in_its_round(submission):
+    """King: the honest devices agree though a liar speaks in the round of another king."""
+    few = few_values(submission)
     try:
         submission.runs(devices=(5, 6), seeds=20, network=pretender(4), **few, **ROUNDS).satisfy(
             honest(submission, consensus.Agreement, 4), honest(submission, consensus.Decision, 4)
@@ -531,10 +538,18 @@ def test_paxos_decides_among_many(submission):
 )
 def test_paxos_survives_a_crash(submission):
     """PAXOS: when one device of five fails, at any time, the others decide the same value."""
-    for network in (any_crashes, the_largest_crashes_early):
-        paxos_runs(submission, (5,), decide=True, seeds=8, network=network, **LONG).satisfy(
-            "one_value_chosen", "agreement", "validity", "termination"
-        )
+    runs = partial(paxos_runs, submission, (5,), decide=True, seeds=8, **LONG)
+    promised = ("one_value_chosen", "agreement", "validity", "termination")
+    try:
+        for network in (any_crashes, the_largest_crashes_early):
+            runs(network=network).satisfy(*promised)
+    except Failed as failed:
+        if failed.expected != consensus.Decision.sentence or not is_original(submission):
+            raise
+        runs(network={"crash": [{"device": 2, "at": "0r"}]}).satisfy(*promised)  # needs one try
+        raise NotYetImplemented(
+            f"the original course asks for no second try; when a proposer fails, {failed.happened}"
+        ) from None
 
 
 def any_crashes(devices, seed):

@@ -185,6 +185,24 @@ def test_a_right_solution_on_the_original_template_gets_all_points(lecture, chan
 
 
 @pytest.mark.slow
+def test_a_routing_table_may_be_private(tmp_path):
+    all_pass(on_original(2, tmp_path, lambda text: re.sub(r"\b(routing_table)\b", r"_\1", text)))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("name", "outcome"),
+    [("gives_up_after_one_try", Outcome.NOT_YET_IMPLEMENTED), ("waits_for_all", Outcome.FAILED)],
+)
+def test_the_original_paxos_needs_a_majority_but_no_second_try(name, outcome, tmp_path):
+    folder = next(one for one in mutants(6) if name in str(one)).write(tmp_path)
+    with (folder / "exercise6.py").open("a", encoding="utf-8") as file:
+        file.write("# a majority, as the original has it: ceil(len(acceptors) / 2)\n")
+    (case,) = (one for one in suite(6) if one.name == "paxos_survives_a_crash")
+    assert judged(case, Submission(6, folder, evidence=False)).outcome is outcome
+
+
+@pytest.mark.slow
 def test_miners_of_the_first_template_need_not_take_transactions(tmp_path):
     takes = """        elif isinstance(ingoing, TransactionMessage):
             self.blockchain.add_new_transaction(ingoing.transaction)
@@ -204,7 +222,7 @@ def test_a_variant_loses_the_points_of_its_mistake_only(lecture, variant, tmp_pa
         return text
 
     seeds = variant.get("seeds", SEEDS.get(lecture, 6))
-    found = on_original(lecture, tmp_path, mistaken, seeds, variant["fails"])
+    found = on_original(lecture, tmp_path, mistaken, seeds, variant.get("about", variant["fails"]))
     failed = {one.case.name: one.happened for one in found if one.outcome is Outcome.FAILED}
     assert sorted(failed) == sorted(variant["fails"])
     assert not failed or any(variant["reason"] in happened for happened in failed.values()), failed
