@@ -8,12 +8,14 @@ Then what is for this device or has passed it need not arrive, and the run need 
 
 import re
 from collections import Counter, defaultdict
+from functools import partial
 
 from emulators.check.describe_violations import devices as named
 from emulators.check.property import attribute, field, has_flag, is_a
 from emulators.course.gossip_and_routing_properties import NoLoops
 from emulators.grading import case
 from emulators.grading.verdict import Failed
+from emulators.network.byzantine import Liar
 
 LONG = {"max_rounds": 3000, "max_time": 300}  # one message a round is enough
 SHORT = {"max_rounds": 300, "max_time": 30}
@@ -29,20 +31,53 @@ def runs(submission, **options):
     """Runs of a submission; short ones where one does not end, as when a device is offline."""
     if "def handle_route_request" not in submission.text and submission.needs_devices(10, few=2):
         options["devices"] = {max(10, size) for size in options["devices"]}  # as its text has it
+    one = {"types": ("async",), "devices": (10,), "seeds": 1, "network": options.get("network")}
     try:
-        first = next(iter(submission.runs(types=("async",), devices=(10,), seeds=1, **SMALL)))
+        first = next(iter(submission.runs(**one, **SMALL)))
     except Failed:  # the case says so, if it is about that
         return submission.runs(**options)
     return submission.runs(**options if first.ended == "done" else {**options, **SHORT})
 
 
+class SendsRequestsOnce(Liar):
+    """A device of whose copies of a request only the first one gets to each neighbor."""
+
+    sent: frozenset = frozenset()
+
+    def sends(self, message):
+        """Return the message, unless it is a request that this neighbor was sent before."""
+        if "AodvRreqMessage" not in {base.__name__ for base in type(message).__mro__}:
+            return [message]
+        name = (message.destination, *ends_in(vars(message), partial(attribute, message)))
+        is_new = name not in self.sent
+        self.sent |= {name}
+        return [message] if is_new else []
+
+
+def without_flood(submission):
+    """Options for runs that lose the copies of an endless flood: it would hide all that works."""
+
+    def once(devices, seed):
+        return {"byzantine": [{"device": i, "class": SendsRequestsOnce} for i in range(devices)]}
+
+    try:
+        run = next(iter(submission.runs(types=("sync",), devices=(20,), seeds=1, **SMALL)))
+    except Failed:  # the case says so, if it is about that
+        return SMALL
+    return {**SMALL, "network": once} if floods_end(run) else SMALL
+
+
 def ends(event):
-    """The first and the last device that a message names, also by the names of the RFC."""
+    """The first and the last device that the message of an event names."""
+    return ends_in(event.subject[5], partial(field, event.subject))
+
+
+def ends_in(fields, read):
+    """The first and the last device in the fields of a message, also by the names of the RFC."""
 
     def end(published, words):
-        fields = event.subject[5]
         own = (name for name in fields if not re.search("seq|^_source$|^_destination$", name))
-        found = field(event.subject, published)
+        found = read(published)
         alike = (fields[name] for name in own if re.search(words, name))
         return next(alike, None) if found is None else found
 
@@ -283,6 +318,14 @@ def somebody_else_answers(run):
 # -- task 2
 
 
+def judge_requests(submission, judgement, **options):
+    """Demand a judgement of every run, and requests of some."""
+    asked = []
+    runs(submission, seeds=4, **options).satisfy(judgement, lambda run: asked.extend(requests(run)))
+    if not asked:  # in no run: in one, all data may be for its own sender
+        runs(submission, devices=(10,), seeds=1, **SMALL).satisfy(somebody_asks)
+
+
 @case(
     "AodvNode",
     task="2",
@@ -291,12 +334,7 @@ def somebody_else_answers(run):
 )
 def test_a_flood_ends(submission):
     """Requests are sent, and no device sends one on that it has seen: the flood ends."""
-    asked = []
-    runs(submission, devices=(5, 10, 20), seeds=4, **SMALL).satisfy(
-        floods_end, lambda run: asked.extend(requests(run))
-    )
-    if not asked:  # in no run: in one, all data may be for its own sender
-        runs(submission, devices=(10,), seeds=1, **SMALL).satisfy(somebody_asks)
+    judge_requests(submission, floods_end, devices=(5, 10, 20), **SMALL)
 
 
 @case(
@@ -305,11 +343,12 @@ def test_a_flood_ends(submission):
     task="2",
     parts=REQUEST,
     needs=[test_a_flood_ends],
+    anyway=True,
     hint="who gets a request for the first time sends it on to its neighbors",
 )
 def test_a_request_reaches_its_last_device(submission):
     """A route request goes from neighbor to neighbor until it reaches the device that it is for."""
-    runs(submission, devices=(2, 5, 10, 20), seeds=4, **SMALL).satisfy(requests_arrive)
+    judge_requests(submission, requests_arrive, devices=(2, 5, 10, 20), **without_flood(submission))
 
 
 # -- task 3
@@ -324,8 +363,9 @@ def test_a_request_reaches_its_last_device(submission):
 )
 def test_all_data_arrives(submission):
     """The data of every device arrives, whatever the network looks like."""
-    runs(submission, devices=(2, 5, 10, 20), seeds=6, **SMALL).satisfy(all_data_arrives)
-    slow = runs(submission, types=("async",), devices=(10,), seeds=6, latency=(0, 0.5), **SMALL)
+    calm = without_flood(submission)
+    runs(submission, devices=(2, 5, 10, 20), seeds=6, **calm).satisfy(all_data_arrives)
+    slow = runs(submission, types=("async",), devices=(10,), seeds=6, latency=(0, 0.5), **calm)
     slow.satisfy(all_data_arrives)
 
 
@@ -337,13 +377,14 @@ def test_all_data_arrives(submission):
 )
 def test_every_device_sends_to_its_neighbors_only(submission):
     """No message goes to a device that is out of range."""
-    runs(submission, devices=(5, 10, 20), seeds=4, **SMALL).satisfy("neighbors_only")
+    calm = without_flood(submission)
+    runs(submission, devices=(5, 10, 20), seeds=4, **calm).satisfy("neighbors_only")
 
 
 @case(
     "AodvNode",
     task="3",
-    needs=[test_all_data_arrives],
+    needs=[test_all_data_arrives, test_a_flood_ends],
     hint="a run ends when all data has arrived; is a piece of data lost, or sent twice?",
 )
 def test_the_run_ends_by_itself(submission):
@@ -360,7 +401,7 @@ def test_the_run_ends_by_itself(submission):
     bonus=True,
     points=2,
     task="4",
-    needs=[test_all_data_arrives],
+    needs=[test_all_data_arrives, test_a_flood_ends],
     hint="a reply arrives late: is what it says newer, or nearer, than what is known?",
 )
 def test_no_route_leads_in_a_circle(submission):
