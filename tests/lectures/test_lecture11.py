@@ -156,12 +156,13 @@ def test_a_put_ends_at_the_owner(submission):
     task="3",
     parts=GET,
     needs=[test_a_put_ends_at_the_owner],
+    anyway=True,
     hint="who asked first: is that the one from which the message came?",
 )
 def test_the_client_finds_all_data(submission):
     """The client finds all that it has stored."""
     runs(submission, devices=(4, 5, 10, 20), seeds=4, **ALONE).satisfy(
-        *about_gets(submission), the_client_gets_answers
+        *about_gets(submission), the_client_gets_answers, everything_is_stored, puts_come_near
     )
 
 
@@ -207,7 +208,7 @@ def test_device_1_joins(submission):
     bonus=True,
     points=1,
     task="4",
-    needs=[test_device_1_joins],
+    needs=[test_device_1_joins, test_a_put_ends_at_the_owner],
     hint="what does device 1 own from now on, and who had it until now?",
 )
 def test_data_moves_to_the_new_node(submission):
