@@ -347,14 +347,18 @@ def _in_memory(reducer: Any) -> Counts:
 class WordCounts(Property):
     """Property that the result files contain the right number for each word of the books.
 
-    `books` and `results` are folders relative to the project. Reads files, writes none.
+    `books` and `results` are folders relative to the project. Reads files, writes none. Unless
+    it is `exact`, any number will do for a word of the books.
     """
 
     name = "word_counts"
     sentence = "Every word of every book is counted, and counted once."
 
-    def __init__(self, books: str = "ex9data/books", results: str = "ex9data/results") -> None:
+    def __init__(
+        self, books: str = "ex9data/books", results: str = "ex9data/results", exact: bool = True
+    ) -> None:
         super().__init__()
+        self._exact = exact
         self._folder = books
         self._results = results
         self._began = time.time() - 0.01  # the clock of a file system is coarse
@@ -423,6 +427,8 @@ class WordCounts(Property):
         wrong = sorted(
             word for word in expected.keys() | counted.keys() if counted[word] != expected[word]
         )
+        if not self._exact:
+            wrong = sorted(expected.keys() ^ counted.keys())
         if wrong:
             word = max(wrong, key=lambda one: abs(counted[one] - expected[one]))
             self.violated(

@@ -11,8 +11,8 @@ from contextlib import contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 
-from emulators.check.property import attribute, carried
-from emulators.course.gfs_and_mapreduce_properties import independent_count, words_of
+from emulators.check.property import attribute, carried, is_a
+from emulators.course.gfs_and_mapreduce_properties import WordCounts, independent_count, words_of
 from emulators.grading import case
 from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
 from emulators.todo import UNTOUCHED, open_parts
@@ -308,6 +308,7 @@ def test_every_word_is_counted_once(submission):
     task="4",
     parts=VISITS,
     needs=[test_the_shuffle_gives_each_word_its_partition],
+    anyway=True,
     hint="no other device may look into the disk of a mapper",
 )
 def test_words_travel_by_visits_only(submission):
@@ -316,19 +317,53 @@ def test_words_travel_by_visits_only(submission):
         runs(mappers=(2, 5), seeds=2, **LONG).satisfy(words_come_by_visits)
 
 
+def every_answer_comes_once(run):
+    """Every reducer gets one answer of each mapper, and then says once that it is done."""
+    mappers = sorted(told(run, "MapTaskMessage"))
+    steps = {reducer: [] for reducer in told(run, "ReduceTaskMessage")}
+    for event in run.trace.of("send", "receive"):
+        if event.device not in steps:
+            continue
+        if event.envelope.sender in mappers:
+            steps[event.device].append(event.envelope.sender)
+        elif is_a(event.subject, "ReducingDoneMessage"):
+            steps[event.device].append(MASTER)
+    for reducer, partners in steps.items():
+        if sorted(partners[:-1]) + partners[-1:] != [*mappers, MASTER]:
+            return f"reducer {reducer} does not report after one answer of each mapper"
+    return None
+
+
+def do_the_whole_job(submission, runs):
+    """Demand right counts; of a file that miscounts in any case, all answers and all words."""
+    try:
+        runs.satisfy("word_counts")
+    except Failed:
+        try:
+            test_every_word_is_counted_once(replace(submission, evidence=False))
+        except Failed:
+            settings = runs.configs[0].settings
+            books = settings.get("BOOKS_FOLDER", "ex9data/books")
+            folder = settings.get("RESULTS_FOLDER", "ex9data/results")
+            runs.satisfy(WordCounts(books, folder, exact=False), every_answer_comes_once)
+        else:
+            raise
+
+
 @case(
     "MapReduceNetwork",
     points=2,
     task="4",
-    needs=[test_every_word_is_counted_once],
+    needs=[test_the_shuffle_gives_each_word_its_partition, test_every_word_is_counted_once],
+    anyway=True,
     hint="which message can reach a reducer before its ReduceTaskMessage?",
 )
 def test_messages_may_overtake_each_other(submission):
-    """The counts are right though messages overtake each other by far."""
+    """It does the job no harm when messages overtake each other by far."""
     source = submission.text
     in_turn = {} if "NUMBER_OF_PARTITIONS" in source else {"fifo": True}  # what a master says
     with job(submission) as runs:
-        runs(mappers=(2, 5), seeds=10, **in_turn, **OVERTAKING).satisfy("word_counts")
+        do_the_whole_job(submission, runs(mappers=(2, 5), seeds=10, **in_turn, **OVERTAKING))
 
 
 @case(
@@ -350,17 +385,18 @@ def test_the_books_are_counted(submission):
     "MapReduceNetwork",
     points=2,
     task="5",
-    needs=[test_every_word_is_counted_once],
+    needs=[test_the_shuffle_gives_each_word_its_partition, test_every_word_is_counted_once],
+    anyway=True,
     hint="where does your code know how many mappers or reducers there are, or which?",
 )
 def test_any_number_of_mappers_and_reducers(submission):
-    """The counts are right with any number of reducers, and with more mappers than books."""
+    """Other numbers of reducers do the job no harm, nor do more mappers than books."""
     for reducers in COUNTS:
         with job(submission, NUMBER_OF_PARTITIONS=reducers) as runs:
             if "NUMBER_OF_PARTITIONS" not in submission.text:
-                runs(mappers=(1, 4), seeds=2, **LONG).satisfy("word_counts")
+                do_the_whole_job(submission, runs(mappers=(1, 4), seeds=2, **LONG))
                 return
-            runs(devices=(12, 20), seeds=2, **LONG).satisfy("word_counts")
+            do_the_whole_job(submission, runs(devices=(12, 20), seeds=2, **LONG))
 
 
 # -- bonus: backup tasks
