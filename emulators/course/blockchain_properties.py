@@ -7,9 +7,11 @@ published classes: a device with a ``blockchain`` is a miner; blocks have ``inde
 
 from __future__ import annotations
 
+import dis
 from collections import Counter
 from collections.abc import Sequence
 from itertools import pairwise
+from types import FunctionType
 from typing import TYPE_CHECKING, Any
 
 from emulators.check.describe_violations import listed
@@ -32,14 +34,36 @@ def attacks(device: Any) -> bool:
     return any(word in names for word in ("attack", "malicious", "evil"))
 
 
+def _role(miner: Any) -> tuple[type, dict[str, bool]]:
+    """Return what a miner was made as: its class, and the flags that no later method sets."""
+    flags = {name: value for name, value in vars(miner).items() if isinstance(value, bool)}
+    for kind in type(miner).__mro__:
+        for name, method in vars(kind).items():
+            if flags and name != "__init__" and isinstance(method, FunctionType):
+                for step in dis.get_instructions(method):
+                    if step.opname == "STORE_ATTR":
+                        flags.pop(step.argval, None)
+    return type(miner), flags
+
+
+def miners_of(run: Simulation) -> list[Any]:
+    """Return the devices that have a chain."""
+    return [one for one in run.devices if hasattr(attribute(one, "blockchain"), "chain")]
+
+
 def chains(run: Simulation) -> dict[int, Chain]:
     """Return the chain of each miner that does not attack.
 
-    Where many miners are all of a class of attackers, the last one is honest: the class misbehaves
-    below some index.
+    Attackers have the small indices. So where names do not tell miners apart, those are honest that
+    have the role of the last one; of many alike in a class of attackers, only the last one is.
     """
-    miners = [one for one in run.devices if hasattr(attribute(one, "blockchain"), "chain")]
+    miners = miners_of(run)
     honest = [one for one in miners if not attacks(one)]
+    if miners and len(honest) in (0, len(miners)):
+        given = [one for one in miners if type(one).__name__ == "BlockchainMiner"]
+        usual = _role((given or miners)[-1])
+        alike = [one for one in miners if _role(one) == usual]
+        honest = alike if len(alike) < len(miners) else honest
     if not honest and len(miners) >= _MANY_MINERS and not has_flag(miners[-1], "attacker"):
         honest = miners[-1:]
     return {one._id: list(attribute(one, "blockchain").chain) for one in honest}
@@ -267,7 +291,7 @@ class NoTransactionLost(_IgnoresLastMessages):
             for device in run.devices
             for one in getattr(attribute(device, "blockchain"), "unconfirmed_transactions", ())
         }
-        attackers = {device._id for device in run.devices if attacks(device)} - {*chains(run)}
+        attackers = {device._id for device in miners_of(run)} - {*chains(run)}
         for text in sorted(self.sent):
             sent = self._events[text]
             if sent[3][3] in attackers:

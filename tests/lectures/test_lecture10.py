@@ -18,9 +18,10 @@ from emulators.course.blockchain_properties import (
     chains,
     difficulty,
     flaw,
+    miners_of,
 )
 from emulators.grading import case
-from emulators.grading.verdict import Failed
+from emulators.grading.verdict import Failed, NotPassed
 from emulators.kernel.time_units import ROUND
 from emulators.network.byzantine import Liar
 
@@ -64,6 +65,16 @@ def about_transactions(submission, judgements):
     return () if is_first else judgements
 
 
+def has_both_sides(submission, size=20):
+    """Whether there are attackers and honest miners among so many devices."""
+    start = submission.runs(types=("sync",), devices=(size,), seeds=1, max_rounds=1)
+    try:
+        run = next(iter(start))
+    except NotPassed:  # the case says so, if it is about that
+        return False
+    return 0 < len(chains(run)) < len(miners_of(run))
+
+
 def runs(submission, *, begins_late=False, **options):
     """Runs of a submission in which no two transactions are the same.
 
@@ -75,6 +86,9 @@ def runs(submission, *, begins_late=False, **options):
         late = {"pause": [{"device": 0, "from": "0r", "to": f"{seed}r"}]} if begins_late else {}
         return {"byzantine": [{"device": one, "class": Counting} for one in clients], **late}
 
+    if min(options["devices"]) > 2 and has_both_sides(submission):  # of few, all may attack
+        sizes = [size for size in options["devices"] if has_both_sides(submission, size)]
+        options["devices"] = sizes or [10 if has_both_sides(submission, 10) else 20]
     if is_original(submission):  # its clients ask for the chain all the time: slow runs
         options["seeds"] = min(options["seeds"], 5)
         rounds = min(LONG["max_rounds"], ALL_ROUNDS // max(options["devices"]))
@@ -246,6 +260,8 @@ def nothing_forged_is_taken(run):
 def test_one_miner_alone_puts_everything_into_its_chain(submission):
     """One miner alone finds valid blocks, and puts each transaction into one."""
     kept = about_transactions(submission, ("no_transaction_lost",))
+    if has_both_sides(submission):  # the only miner attacks
+        kept = ()
     satisfy(runs(submission, devices=(2,), seeds=5, **LONG), "valid_chains", *kept)
 
 
@@ -506,7 +522,8 @@ def test_a_majority_rewrites_history(submission):
     constants = {"FRACTION_OF_ATTACKERS": ATTACKERS, "TRANSACTIONS_PER_CLIENT": 30}
     there = {name: constants[name] for name in constants if name in source}
     dropped = []
-    with submission.or_built_into("BlockchainNetwork", "attack") as own:
+    words = "" if has_both_sides(submission.or_improved("BlockchainNetwork")) else "attack"
+    with submission.or_built_into("BlockchainNetwork", words) as own:
         own.runs(devices=(10,), seeds=3, settings=there, **LONG).satisfy(
             "valid_chains", lambda run: dropped.append(rewritten_blocks(run))
         )
