@@ -116,6 +116,11 @@ def silent_servers(heartbeats: dict[int, list[int]], now: int) -> set[int]:
     return {one for one, times in heartbeats.items() if now - times[-1] > 2 * longest}
 
 
+def wording(result: Any) -> str:
+    """Return an answer without its numbers."""
+    return re.sub(r"\d+", "", result) if isinstance(result, str) else repr(result)
+
+
 def _is_ok(result: Any) -> bool:
     """Return whether an answer says that a record is stored, in whichever words."""
     text = str(result).lower()
@@ -131,7 +136,8 @@ class Acknowledged(Property):
     Fidge and Mattern say whether it can know. In the end it must be in every replica. An ``ok``
     that names no record answers a request of its client that is stored, if there is one, or else
     the oldest. A server that has failed is no replica any more: one that has crashed, or whose
-    heartbeats have stopped, or that has returned though nobody told it to quit.
+    heartbeats have stopped, or that has returned though nobody told it to quit. `also_ok` has the
+    `wording` of other answers that mean ok.
     """
 
     name = "acknowledged_stored"
@@ -139,8 +145,9 @@ class Acknowledged(Property):
     vacuous = ("stored", "no client was told ok")
     safety = True
 
-    def __init__(self) -> None:
+    def __init__(self, also_ok: Sequence[str] = ()) -> None:
         super().__init__()
+        self._also_ok = also_ok
         self.servers: dict[Any, tuple[int, ...]] = {}
         self.open: dict[int, list[tuple[Any, Any]]] = {}
         self.records: set[Any] = set()
@@ -167,8 +174,10 @@ class Acknowledged(Property):
             self.servers[field(envelope, "chunkhandle")] = tuple(servers)
         elif is_a(envelope, "RecordAppendReqMessage"):
             self._ask(event)
-        elif is_a(envelope, "RecordAppendRspMessage") and _is_ok(field(envelope, "result")):
-            self._answer(event)
+        elif is_a(envelope, "RecordAppendRspMessage"):
+            result = field(envelope, "result")
+            if _is_ok(result) or wording(result) in self._also_ok:
+                self._answer(event)
 
     def on_crash(self, event: RawEvent) -> None:
         """Note that a server has failed."""

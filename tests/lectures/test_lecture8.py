@@ -11,11 +11,13 @@ from itertools import combinations
 from emulators.check.describe_violations import devices as named
 from emulators.check.property import attribute, carried, field, is_a
 from emulators.course.gfs_and_mapreduce_properties import (
+    Acknowledged,
     chunks,
     content,
     in_one_line,
     is_heartbeat,
     silent_servers,
+    wording,
 )
 from emulators.grading import case
 from emulators.grading.verdict import Failed
@@ -249,6 +251,18 @@ def records_are_appended(run):
     return None
 
 
+def acknowledged_stored(submission):
+    """That property, for a file's own ok: the only answer that clients get where all goes well."""
+    run = next(iter(runs(submission, types=("sync",), devices=(7,), seeds=1, **LONG)))
+    answers = {
+        wording(attribute(message, "result"))
+        for _, message in run.messages(of="RecordAppendRspMessage")
+        if message.destination in asked(run)
+    }
+    goes_well = len(answers) == 1 and not every_replica_has_all(run)
+    return Acknowledged(also_ok=[*answers] if goes_well else [])
+
+
 def something_is_stored(run):
     """The records of the clients are on the replicas."""
     return None if any(found for *_, found in contents(run)) else "no replica has any record"
@@ -293,8 +307,9 @@ def test_all_replicas_have_the_same_order(submission):
 )
 def test_ok_means_stored_everywhere(submission):
     """A client is told ok when all replicas have its record, and not before."""
-    runs(submission, **SOME, seeds=5).satisfy("acknowledged_stored", who_is_left_has_all)
-    runs(submission, devices=(10,), seeds=5, **OVERTAKING).satisfy("acknowledged_stored")
+    stored = acknowledged_stored(submission)
+    runs(submission, **SOME, seeds=5).satisfy(stored, who_is_left_has_all)
+    runs(submission, devices=(10,), seeds=5, **OVERTAKING).satisfy(stored)
 
 
 @case(
