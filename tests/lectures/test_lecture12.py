@@ -8,13 +8,14 @@ Then what is for this device or has passed it need not arrive, and the run need 
 
 import re
 from collections import Counter, defaultdict
+from dataclasses import replace
 from functools import partial
 
 from emulators.check.describe_violations import devices as named
 from emulators.check.property import attribute, field, has_flag, is_a
 from emulators.course.gossip_and_routing_properties import NoLoops
 from emulators.grading import case
-from emulators.grading.verdict import Failed
+from emulators.grading.verdict import Failed, NotYetImplemented
 from emulators.network.byzantine import Liar
 
 LONG = {"max_rounds": 3000, "max_time": 300}  # one message a round is enough
@@ -46,7 +47,7 @@ class SendsRequestsOnce(Liar):
 
     def sends(self, message):
         """Return the message, unless it is a request that this neighbor was sent before."""
-        if "AodvRreqMessage" not in {base.__name__ for base in type(message).__mro__}:
+        if "AodvRreqMessage" not in classes(message):
             return [message]
         name = (message.destination, *ends_in(vars(message), partial(attribute, message)))
         is_new = name not in self.sent
@@ -54,17 +55,31 @@ class SendsRequestsOnce(Liar):
         return [message] if is_new else []
 
 
+class SendsNoReplies(SendsRequestsOnce):
+    """A device whose replies are lost, too."""
+
+    def sends(self, message):
+        """Return the message, unless it is a reply or a copy of a request."""
+        return [] if "AodvRrepMessage" in classes(message) else super().sends(message)
+
+
+def classes(message):
+    """The names of the classes of a message."""
+    return {base.__name__ for base in type(message).__mro__}
+
+
+def everybody(kind):
+    """A scenario: all devices are of this kind."""
+    return lambda size, seed: {"byzantine": [{"device": i, "class": kind} for i in range(size)]}
+
+
 def without_flood(submission):
     """Options for runs that lose the copies of an endless flood: it would hide all that works."""
-
-    def once(devices, seed):
-        return {"byzantine": [{"device": i, "class": SendsRequestsOnce} for i in range(devices)]}
-
     try:
         run = next(iter(submission.runs(types=("sync",), devices=(20,), seeds=1, **SMALL)))
     except Failed:  # the case says so, if it is about that
         return SMALL
-    return {**SMALL, "network": once} if floods_end(run) else SMALL
+    return {**SMALL, "network": everybody(SendsRequestsOnce)} if floods_end(run) else SMALL
 
 
 def ends(event):
@@ -202,16 +217,22 @@ def in_reach(run, first, offline):
     return set() if first in offline else {*found}
 
 
-def requests_arrive(run):
-    """Every route request reaches its last device, unless another one answers in its place."""
+def lost_requests(run):
+    """The requests that do not reach their last device, and that nobody answers."""
     heard = routed(run, "receive", "AodvRreqMessage")
     known = {(first, last) for event, first, last in heard if event.device == last}
     known |= {one[1:] for one in routed(run, "send", "AodvRrepMessage")}
-    missing = [one for one in requests(run) if one[1:] not in known]
-    for event, first, last in without_reason(run, missing, deaf_to=MESSAGES[:1]):
-        return run.wrong(
-            f"the request of {first} for {last} does not reach device {last}", event, at_end=True
-        )
+    return [one for one in requests(run) if one[1:] not in known]
+
+
+def requests_arrive(run):
+    """Every route request reaches its last device, unless another one answers in its place."""
+    for event, first, last in without_reason(run, lost_requests(run), deaf_to=MESSAGES[:1]):
+        reason = f"the request of {first} for {last} does not reach device {last}"
+        if early := sorted(returned(run)):
+            reason += f"; {named(early)} ended without a QuitMessage"
+        hint = "does handle_ingoing return True in every other case?" if early else ""
+        return run.wrong(reason, event, hint=hint, at_end=True)
     return None
 
 
@@ -348,7 +369,15 @@ def test_a_flood_ends(submission):
 )
 def test_a_request_reaches_its_last_device(submission):
     """A route request goes from neighbor to neighbor until it reaches the device that it is for."""
-    judge_requests(submission, requests_arrive, devices=(2, 5, 10, 20), **without_flood(submission))
+    sizes = (2, 5, 10, 20)
+    try:
+        judge_requests(submission, requests_arrive, devices=sizes, **without_flood(submission))
+    except Failed as failed:  # what goes wrong with a reply is the matter of task 3
+        alone = {**SMALL, "devices": sizes, "network": everybody(SendsNoReplies)}
+        try:
+            judge_requests(replace(submission, evidence=False), lost_requests, **alone)
+        except Failed:
+            raise failed from None
 
 
 # -- task 3
@@ -373,12 +402,17 @@ def test_all_data_arrives(submission):
     "AodvNode",
     task="3",
     needs=[test_a_request_reaches_its_last_device],
+    anyway=True,
     hint="a route has many hops; what is told by `source` is one of them only",
 )
 def test_every_device_sends_to_its_neighbors_only(submission):
     """No message goes to a device that is out of range."""
-    calm = without_flood(submission)
-    runs(submission, devices=(5, 10, 20), seeds=4, **calm).satisfy("neighbors_only")
+    kinds = set()
+    runs(submission, devices=(5, 10, 20), seeds=4, **without_flood(submission)).satisfy(
+        "neighbors_only", lambda run: kinds.update(one[1] for one in sent(run))
+    )
+    if kinds <= {"AodvRreqMessage"}:
+        raise NotYetImplemented("no device sends a reply or data to another one")
 
 
 @case(
