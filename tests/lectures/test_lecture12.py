@@ -15,7 +15,7 @@ from emulators.check.describe_violations import devices as named
 from emulators.check.property import attribute, field, has_flag, is_a
 from emulators.course.gossip_and_routing_properties import NoLoops
 from emulators.grading import case
-from emulators.grading.verdict import Failed, NotYetImplemented
+from emulators.grading.verdict import CouldNotRun, Failed
 from emulators.network.byzantine import Liar
 
 LONG = {"max_rounds": 3000, "max_time": 300}  # one message a round is enough
@@ -412,7 +412,7 @@ def test_every_device_sends_to_its_neighbors_only(submission):
         "neighbors_only", lambda run: kinds.update(one[1] for one in sent(run))
     )
     if kinds <= {"AodvRreqMessage"}:
-        raise NotYetImplemented("no device sends a reply or data to another one")
+        raise CouldNotRun("no device sends a reply or data to another one")
 
 
 @case(
