@@ -125,7 +125,9 @@ def _chord(kind: Callable[[int], Property]) -> Callable[[Constants], Property]:
 
 def _word_counts(constants: Constants) -> Property:
     folders = {"books": constants.get("BOOKS_FOLDER"), "results": constants.get("RESULTS_FOLDER")}
-    return WordCounts(**{name: one for name, one in folders.items() if isinstance(one, str)})
+    return WordCounts(
+        exact=True, **{name: one for name, one in folders.items() if isinstance(one, str)}
+    )
 
 
 _ELECTION = _by_name(_plain(EveryoneKnows), _plain(OneLeader), _plain(RightLeader))
