@@ -116,6 +116,11 @@ def silent_servers(heartbeats: dict[int, list[int]], now: int) -> set[int]:
     return {one for one, times in heartbeats.items() if now - times[-1] > 2 * longest}
 
 
+def wording(result: Any) -> str:
+    """Return an answer without its numbers."""
+    return re.sub(r"\d+", "", result) if isinstance(result, str) else repr(result)
+
+
 def _is_ok(result: Any) -> bool:
     """Return whether an answer says that a record is stored, in whichever words."""
     text = str(result).lower()
@@ -131,7 +136,8 @@ class Acknowledged(Property):
     Fidge and Mattern say whether it can know. In the end it must be in every replica. An ``ok``
     that names no record answers a request of its client that is stored, if there is one, or else
     the oldest. A server that has failed is no replica any more: one that has crashed, or whose
-    heartbeats have stopped, or that has returned though nobody told it to quit.
+    heartbeats have stopped, or that has returned though nobody told it to quit. `also_ok` has the
+    `wording` of other answers that mean ok.
     """
 
     name = "acknowledged_stored"
@@ -139,8 +145,9 @@ class Acknowledged(Property):
     vacuous = ("stored", "no client was told ok")
     safety = True
 
-    def __init__(self) -> None:
+    def __init__(self, also_ok: Sequence[str] = ()) -> None:
         super().__init__()
+        self._also_ok = also_ok
         self.servers: dict[Any, tuple[int, ...]] = {}
         self.open: dict[int, list[tuple[Any, Any]]] = {}
         self.records: set[Any] = set()
@@ -167,8 +174,10 @@ class Acknowledged(Property):
             self.servers[field(envelope, "chunkhandle")] = tuple(servers)
         elif is_a(envelope, "RecordAppendReqMessage"):
             self._ask(event)
-        elif is_a(envelope, "RecordAppendRspMessage") and _is_ok(field(envelope, "result")):
-            self._answer(event)
+        elif is_a(envelope, "RecordAppendRspMessage"):
+            result = field(envelope, "result")
+            if _is_ok(result) or wording(result) in self._also_ok:
+                self._answer(event)
 
     def on_crash(self, event: RawEvent) -> None:
         """Note that a server has failed."""
@@ -347,14 +356,18 @@ def _in_memory(reducer: Any) -> Counts:
 class WordCounts(Property):
     """Property that the result files contain the right number for each word of the books.
 
-    `books` and `results` are folders relative to the project. Reads files, writes none.
+    `books` and `results` are folders relative to the project. Reads files, writes none. Unless
+    it is `exact`, any number will do for a word of the books.
     """
 
     name = "word_counts"
     sentence = "Every word of every book is counted, and counted once."
 
-    def __init__(self, books: str = "ex9data/books", results: str = "ex9data/results") -> None:
+    def __init__(
+        self, books: str = "ex9data/books", results: str = "ex9data/results", exact: bool = True
+    ) -> None:
         super().__init__()
+        self._exact = exact
         self._folder = books
         self._results = results
         self._began = time.time() - 0.01  # the clock of a file system is coarse
@@ -423,6 +436,8 @@ class WordCounts(Property):
         wrong = sorted(
             word for word in expected.keys() | counted.keys() if counted[word] != expected[word]
         )
+        if not self._exact:
+            wrong = sorted(expected.keys() ^ counted.keys())
         if wrong:
             word = max(wrong, key=lambda one: abs(counted[one] - expected[one]))
             self.violated(
