@@ -41,6 +41,8 @@ if TYPE_CHECKING:
 VERDICT = 10.0
 """Seconds after which a search without a verdict is given up. To make a conflict smaller may take
 half as long again."""
+_MOST_SHOWN = 30
+"""Operations in the picture of a conflict."""
 _TURN = 500
 """Steps that one key is searched before the next has its turn."""
 
@@ -448,7 +450,7 @@ def _conflict(
         before = _until(other, end)
         if fails(before):
             part, end = other, _first_misfit(before, fails)
-    return tuple(_smallest(_until(part, end), specification, fails))
+    return tuple(_smallest(_until(part, end), specification, fails, deadline))
 
 
 def _first_misfit(part: list[Operation], fails: Callable[[Sequence[Operation]], bool]) -> int:
@@ -470,6 +472,7 @@ def _smallest(
     operations: list[Operation],
     specification: SequentialSpecification,
     fails: Callable[[Sequence[Operation]], bool],
+    deadline: float,
 ) -> list[Operation]:
     """Remove operations from a history as long as it remains not linearizable.
 
@@ -478,24 +481,26 @@ def _smallest(
     """
     operations = list(_relevant(operations, specification))
     things = _values_of_operations(operations, specification)
+
+    def about(some: list[Hashable]) -> list[Operation]:
+        kept = set(some)
+        return [one for one in operations if things[one.start] in kept]
+
     if things:
-        kept = _reduced(
-            list(dict.fromkeys(things.values())),
-            lambda some: fails([one for one in operations if things[one.start] in some]),
-        )
-        operations = [one for one in operations if things[one.start] in kept]
+        values = list(dict.fromkeys(things.values()))
+        operations = about(_reduced(values, lambda some: fails(about(some)), deadline))
     reads = [one for one in operations if one.name in specification.reads]
     others = [one for one in operations if one.name not in specification.reads]
-    reads = _reduced(reads, lambda some: fails(others + some))
+    reads = _reduced(reads, lambda some: fails(others + some), deadline)
     return sorted(others + reads, key=lambda one: one.start)
 
 
-def _reduced(parts: list[Any], fails: Callable[[list[Any]], bool]) -> list[Any]:
+def _reduced(parts: list[Any], fails: Callable[[list[Any]], bool], deadline: float) -> list[Any]:
     """Return a part of the operations that still fails, found by removing ever smaller groups."""
     size = max(1, len(parts) // 2)
     while True:
         place = 0
-        while place < len(parts):
+        while place < len(parts) and time.monotonic() < deadline:
             rest = parts[:place] + parts[place + size :]
             if fails(rest):
                 parts = rest
@@ -568,10 +573,14 @@ HINT = "find out, along the messages, who answered the last operation and what i
 
 def explain(conflict: Sequence[Operation]) -> str:
     """Return in words, with a timeline, why operations cannot be put into an order."""
-    last = max(conflict, key=lambda one: -1 if one.end is None else one.end)
+    shown = sorted(conflict, key=lambda one: -1 if one.end is None else one.end)[-_MOST_SHOWN:]
+    last, picture = shown[-1], textwrap.indent(timeline(shown), "    ")
+    if len(shown) < len(conflict):
+        return (
+            f"no order of {len(conflict):,} operations, up to {last} of client {last.client}, "
+            f"agrees with their times and results; the last {len(shown)}:\n{picture}"
+        )
     why = f"no order of these {len(conflict)} operations agrees with their times and results"
     if len(conflict) == 1:
         why = "nothing that came before can have led to this answer"
-    return f"{last} of client {last.client} does not fit: {why}\n" + textwrap.indent(
-        timeline(conflict), "    "
-    )
+    return f"{last} of client {last.client} does not fit: {why}\n{picture}"

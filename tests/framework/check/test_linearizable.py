@@ -6,8 +6,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from benchmarks import linearizable as long
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.check.linearizable import Linearizable, linearize
+from emulators.check.linearizable import Linearizable, explain, linearize
 from emulators.check.property import CannotTell
 from emulators.check.sequential_objects import (
     Counter,
@@ -261,3 +262,9 @@ def test_equal_histories_at_other_times_are_one_state():
     fork = one.fork()
     fork.on_respond(("respond", 9, 1, None))
     assert fork.state() != one.state()
+
+
+def test_a_long_history_has_its_verdict_though_there_is_no_time_to_shorten_the_conflict():
+    verdict = linearize(long.spoilt(long.history(10_000)), patience=0)
+    assert not verdict.linearizable
+    assert len(explain(verdict.conflict)) < 10_000
