@@ -107,8 +107,16 @@ class Agreement(Consensus):
                 self.violated(
                     f"device {device} decides {value!r}, device {other} has decided {first!r}",
                     *self.told(decided[0], (device, value)),
-                    hint=f"see what device {device} had not heard, or had counted differently",
+                    hint=self._hint(device, other),
                 )
+
+    def _hint(self, device: int, other: int) -> str:
+        if not self.faulty:
+            return f"see what device {device} had not heard, or had counted differently"
+        return (
+            f"compare what devices {device} and {other} heard from faulty {devices(self.faulty)}: "
+            "was one sure too soon, or did it not wait for the round that settles it?"
+        )
 
 
 class Validity(Consensus):
@@ -183,8 +191,8 @@ class ByzantineIntegrity(Consensus):
                     f"device {device} decides {value!r}, although {devices(proposers)} proposed "
                     f"{next(iter(proposed))!r}",
                     *self.told((device, value)),
-                    hint=f"count the votes that device {device} had: how many lies outweigh the "
-                    "rest?",
+                    hint=f"count the votes that device {device} had: "
+                    + ("how many lies outweigh the rest?" if self.faulty else "for which values?"),
                 )
 
     def _proposed(self) -> tuple[set[int], set[Hashable]]:

@@ -207,7 +207,7 @@ def test_king_agrees(submission):
     hint="n - f equal votes are more than n/2 + f",
 )
 def test_king_keeps_what_all_propose(submission):
-    """King: what all propose, they decide, though some devices lie (byzantine integrity)."""
+    """King: what all propose, they decide, though some devices lie."""
     few = few_values(submission)
     for king in (0, 1, 4):
         submission.runs(devices=(5, 9), seeds=20, network=liar(king), **few, **ROUNDS).satisfy(
