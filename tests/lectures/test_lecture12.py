@@ -383,6 +383,12 @@ def test_a_request_reaches_its_last_device(submission):
 # -- task 3
 
 
+def excuse_exceptions(run):
+    """Leave the exceptions of a run to the case about the data, which has the same runs."""
+    if not run.hangs:
+        run.failures = [one for one in run.failures if "NotImplementedError" in one.problem]
+
+
 @case(
     "AodvNode",
     points=3,
@@ -409,7 +415,7 @@ def test_every_device_sends_to_its_neighbors_only(submission):
     """No message goes to a device that is out of range."""
     kinds = set()
     runs(submission, devices=(5, 10, 20), seeds=4, **without_flood(submission)).satisfy(
-        "neighbors_only", lambda run: kinds.update(one[1] for one in sent(run))
+        "neighbors_only", excuse_exceptions, lambda run: kinds.update(one[1] for one in sent(run))
     )
     if kinds <= {"AodvRreqMessage"}:
         raise CouldNotRun("no device sends a reply or data to another one")
