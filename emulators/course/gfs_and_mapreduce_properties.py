@@ -357,7 +357,7 @@ class WordCounts(Property):
     """Property that the result files contain the right number for each word of the books.
 
     `books` and `results` are folders relative to the project. Reads files, writes none. Unless
-    it is `exact`, any number will do for a word of the books.
+    it is `exact`, any number will do for a word of the books, and those in `excused` may lack.
     """
 
     name = "word_counts"
@@ -371,6 +371,7 @@ class WordCounts(Property):
         self._folder = books
         self._results = results
         self._began = time.time() - 0.01  # the clock of a file system is coarse
+        self.excused: set[str] = set()
         self.job: list[str] = []
         self.dealt: set[str] = set()
         self.reducers: set[int] = set()
@@ -437,7 +438,7 @@ class WordCounts(Property):
             word for word in expected.keys() | counted.keys() if counted[word] != expected[word]
         )
         if not self._exact:
-            wrong = sorted(expected.keys() ^ counted.keys())
+            wrong = sorted((expected.keys() ^ counted.keys()) - self.excused)
         if wrong:
             word = max(wrong, key=lambda one: abs(counted[one] - expected[one]))
             self.violated(

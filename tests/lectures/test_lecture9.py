@@ -234,6 +234,24 @@ def why_not(sent, reducer, mapper):
     return ": the master sends it nothing but its task" if sent.count((MASTER, reducer)) < 2 else ""
 
 
+def lost_before(run):
+    """The words that the shuffle has lost, or that lie where their reducer has got no answer.
+
+    Other cases judge that. Where no word is left, none is excused.
+    """
+    mappers, reducers = told(run, "MapTaskMessage"), told(run, "ReduceTaskMessage")
+    links = {(event.envelope.sender, event.device) for event in run.trace.of("receive")}
+    left = {
+        word
+        for mapper, reducer in links
+        if mapper in mappers and reducer in reducers
+        for key in stored(run.devices[mapper]).get(reducers[reducer].my_partition, ())
+        for word in words_of(key)
+    }
+    words = job_of(run).keys()
+    return words - left if words & left else set()
+
+
 def words_come_by_visits(run):
     """The words go from mappers to reducers by messages, and not through the master."""
     words = job_of(run)
@@ -249,8 +267,8 @@ def words_come_by_visits(run):
         for text in texts(event)
     }
     everything = " ".join(brought)
-    for word in words:
-        if word not in brought and word not in everything:
+    for word in sorted(words.keys() - brought - lost_before(run)):
+        if word not in everything:
             return f"no message brings the word {word!r} to a reducer"
     return None
 
@@ -317,9 +335,9 @@ def test_words_travel_by_visits_only(submission):
         runs(mappers=(2, 5), seeds=2, **LONG).satisfy(words_come_by_visits)
 
 
-def every_answer_comes_once(run):
-    """Every reducer gets one answer of each mapper, and then says once that it is done."""
-    mappers = sorted(told(run, "MapTaskMessage"))
+def steps_of_reducers(run):
+    """For each reducer, in their order: the mappers that answer, and the master for a report."""
+    mappers = told(run, "MapTaskMessage")
     steps = {reducer: [] for reducer in told(run, "ReduceTaskMessage")}
     for event in run.trace.of("send", "receive"):
         if event.device not in steps:
@@ -328,33 +346,59 @@ def every_answer_comes_once(run):
             steps[event.device].append(event.envelope.sender)
         elif is_a(event.subject, "ReducingDoneMessage"):
             steps[event.device].append(MASTER)
-    for reducer, partners in steps.items():
-        if sorted(partners[:-1]) + partners[-1:] != [*mappers, MASTER]:
-            return f"reducer {reducer} does not report after one answer of each mapper"
-    return None
+    return steps
+
+
+def no_further_harm(settings):
+    """The judgement of a file that miscounts in any case, for all runs of one case."""
+    books = settings.get("BOOKS_FOLDER", "ex9data/books")
+    any_counts = WordCounts(books, settings.get("RESULTS_FOLDER", "ex9data/results"), exact=False)
+    left_out = set()
+
+    def judgement(run):
+        """A reducer reports once, after one answer to each visit, with all the words it got."""
+        mappers = told(run, "MapTaskMessage").keys()
+        links = {(event.device, event.subject[3]) for event in run.trace.of("send")}
+        for reducer, partners in steps_of_reducers(run).items():
+            visited = sorted(one for one in mappers if {(reducer, one), (one, reducer)} & links)
+            left_out.add(len(mappers) - len(visited))  # the same in all runs, or they do harm
+            if sorted(partners[:-1]) + partners[-1:] != [*visited, MASTER] or len(left_out) > 1:
+                return f"reducer {reducer} does not report after one answer of each mapper"
+        counts = any_counts.fork()
+        counts.excused = lost_before(run)
+        for event in run.trace.of("send"):
+            counts.on_send(event)
+        counts.end(run)
+        return counts.violation
+
+    return judgement
 
 
 def do_the_whole_job(submission, runs):
-    """Demand right counts; of a file that miscounts in any case, all answers and all words."""
+    """Demand right counts; of a file that miscounts in any case, that it does no worse."""
     try:
         runs.satisfy("word_counts")
     except Failed:
         try:
             test_every_word_is_counted_once(replace(submission, evidence=False))
-        except Failed:
-            settings = runs.configs[0].settings
-            books = settings.get("BOOKS_FOLDER", "ex9data/books")
-            folder = settings.get("RESULTS_FOLDER", "ex9data/results")
-            runs.satisfy(WordCounts(books, folder, exact=False), every_answer_comes_once)
+        except (Failed, CouldNotRun):
+            runs.satisfy(no_further_harm(runs.configs[0].settings))
         else:
             raise
+
+
+THE_JOB = [
+    test_the_shuffle_gives_each_word_its_partition,
+    test_reducers_visit_the_mappers,
+    test_every_word_is_counted_once,
+]
 
 
 @case(
     "MapReduceNetwork",
     points=2,
     task="4",
-    needs=[test_the_shuffle_gives_each_word_its_partition, test_every_word_is_counted_once],
+    needs=THE_JOB,
     anyway=True,
     hint="which message can reach a reducer before its ReduceTaskMessage?",
 )
@@ -385,7 +429,7 @@ def test_the_books_are_counted(submission):
     "MapReduceNetwork",
     points=2,
     task="5",
-    needs=[test_the_shuffle_gives_each_word_its_partition, test_every_word_is_counted_once],
+    needs=THE_JOB,
     anyway=True,
     hint="where does your code know how many mappers or reducers there are, or which?",
 )
