@@ -7,11 +7,15 @@ published classes: a device with a ``blockchain`` is a miner; blocks have ``inde
 
 from __future__ import annotations
 
-import dis
+import ast
+import inspect
+import re
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from functools import lru_cache
 from itertools import pairwise
-from types import FunctionType
+from types import CodeType, FunctionType
 from typing import TYPE_CHECKING, Any
 
 from emulators.check.describe_violations import listed
@@ -23,6 +27,14 @@ if TYPE_CHECKING:
 
 Chain = Sequence[Any]
 _MANY_MINERS = 5
+_ATTACK = re.compile(
+    r"(?i)attack|malicious|evil|cheat|rogue|honest|selfish|collu[ds]|adversar"
+    r"|(secret|private|hidden)_?(chain|fork)|- ?[56]\b|range\(5\)|\[0?:[^\]\n]*-(?! ?1\])"
+)
+"""Signs of an attack in code: a name for it, or that the last blocks of a chain are cut off."""
+_HARMLESS = re.compile(r"(?i)print|(\b|_)log|debug|sleep|create_genesis")
+_INDEX = {"index", "_id"}
+_PURE = {"index", "number_of_devices", "int", "len", "round", "range", "ceil", "floor", "max"}
 
 
 def attacks(device: Any) -> bool:
@@ -34,16 +46,90 @@ def attacks(device: Any) -> bool:
     return any(word in names for word in ("attack", "malicious", "evil"))
 
 
-def _role(miner: Any) -> tuple[type, dict[str, bool]]:
-    """Return what a miner was made as: its class, and the flags that no later method sets."""
-    flags = {name: value for name, value in vars(miner).items() if isinstance(value, bool)}
-    for kind in type(miner).__mro__:
-        for name, method in vars(kind).items():
-            if flags and name != "__init__" and isinstance(method, FunctionType):
-                for step in dis.get_instructions(method):
-                    if step.opname == "STORE_ATTR":
-                        flags.pop(step.argval, None)
-    return type(miner), flags
+@lru_cache(maxsize=256)
+def _parsed(code: CodeType) -> ast.AST:
+    """Return the syntax tree of a method, or an empty one where its text is not known."""
+    try:
+        text = inspect.getsource(code)
+        return ast.parse(f"if True:\n{text}" if text[0].isspace() else text)
+    except (OSError, SyntaxError):
+        return ast.Pass()
+
+
+def _is_harmless(node: ast.AST) -> bool:
+    """Return whether code is about printing, sleeping, or who makes the genesis block."""
+    if isinstance(node, ast.If):
+        begins = isinstance(node.body[0], ast.Expr) and "genesis" in ast.unparse(node.body[0])
+        return begins or all(map(_is_harmless, node.body + node.orelse))
+    if isinstance(node, ast.Expr) and isinstance(node.value, ast.Call):
+        return bool(_HARMLESS.search(ast.unparse(node.value.func)))
+    return isinstance(node, ast.FunctionDef) and bool(_HARMLESS.search(node.name))
+
+
+def _walk(node: ast.AST) -> Iterator[ast.AST]:
+    """Yield the nodes of a syntax tree in the order of the text, without harmless code."""
+    if not _is_harmless(node):
+        yield node
+        for child in ast.iter_child_nodes(node):
+            yield from _walk(child)
+
+
+def _attributes(tree: ast.AST, use: type = ast.Load) -> set[str]:
+    """Return the attributes of ``self`` that code reads, or sets."""
+    found = (one for one in _walk(tree) if isinstance(one, ast.Attribute))
+    return {
+        one.attr
+        for one in found
+        if isinstance(one.ctx, use) and getattr(one.value, "id", "") == "self"
+    }
+
+
+@lru_cache(maxsize=16)
+def _switches(kind: str, methods: tuple[CodeType, ...]) -> list[tuple[CodeType, str, str]]:
+    """Return what may turn on an attack in a class: flags, and comparisons of the own index.
+
+    Each is a method, an expression that no run changes, and the local name that it gets, if any.
+    """
+    if not _ATTACK.search("\n".join([kind, *(ast.unparse(_parsed(one)) for one in methods)])):
+        return []
+    later = [one for one in methods if one.co_name != "__init__"]
+    changing = {"blockchain"}.union(*(_attributes(_parsed(one), ast.Store) for one in later))
+
+    def is_fixed(value: ast.AST) -> bool:
+        calls = (ast.unparse(one.func) for one in ast.walk(value) if isinstance(one, ast.Call))
+        return {one.split(".")[-1] for one in calls} <= _PURE and not _attributes(value) & changing
+
+    found = []
+    for method in later:
+        flags = _attributes(_parsed(method)) - changing
+        found += [(method, f"vars(self).get({flag!r}) is True", "") for flag in flags]
+        for node in _walk(_parsed(method)):
+            match node:
+                case ast.Assign(targets=[ast.Name(id=name)], value=value) if is_fixed(value):
+                    found.append((method, ast.unparse(value), name))
+                case ast.Compare() if _attributes(node) & _INDEX and is_fixed(node):
+                    found.append((method, ast.unparse(node), ""))
+    return found
+
+
+def _role(miner: Any) -> tuple[type, list[bool]]:
+    """Return what a miner was made as: its class, and how the switches of an attack stand."""
+    scopes = {
+        method.__code__: {**method.__globals__, "self": miner}
+        for kind in type(miner).__mro__
+        if not kind.__module__.startswith("emulators.")
+        for member in vars(kind).values()
+        if isinstance(method := getattr(member, "fget", member), FunctionType)
+    }
+    positions = []
+    for method, expression, name in _switches(type(miner).__name__, tuple(scopes)):
+        with suppress(Exception):  # it depends on a message, or on another local variable
+            value = eval(expression, scopes[method])
+            if name:
+                scopes[method][name] = value
+            else:
+                positions.append(bool(value))
+    return type(miner), positions
 
 
 def miners_of(run: Simulation) -> list[Any]:

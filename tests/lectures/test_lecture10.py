@@ -525,7 +525,10 @@ def test_a_majority_rewrites_history(submission):
     words = "" if has_both_sides(submission.or_improved("BlockchainNetwork")) else "attack"
     with submission.or_built_into("BlockchainNetwork", words) as own:
         own.runs(devices=(10,), seeds=3, settings=there, **LONG).satisfy(
-            "valid_chains", lambda run: dropped.append(rewritten_blocks(run))
+            "valid_chains",
+            "longest_chain",
+            no_shorter_chain_goes_on,
+            lambda run: dropped.append(rewritten_blocks(run)),
         )
         if max(dropped) < REWRITTEN:
             raise Failed(f"an honest miner has dropped {max(dropped)} blocks at most, in 6 runs")
