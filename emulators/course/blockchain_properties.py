@@ -85,13 +85,17 @@ def _attributes(tree: ast.AST, use: type = ast.Load) -> set[str]:
 
 
 @lru_cache(maxsize=16)
-def _switches(kind: str, methods: tuple[CodeType, ...]) -> list[tuple[CodeType, str, str]]:
+def _shows_attack(kind: str, methods: tuple[CodeType, ...]) -> bool:
+    """Return whether the name of a class or the code of its methods has a sign of an attack."""
+    return bool(_ATTACK.search("\n".join([kind, *(ast.unparse(_parsed(one)) for one in methods)])))
+
+
+@lru_cache(maxsize=16)
+def _switches(methods: tuple[CodeType, ...]) -> list[tuple[CodeType, str, str]]:
     """Return what may turn on an attack in a class: flags, and comparisons of the own index.
 
     Each is a method, an expression that no run changes, and the local name that it gets, if any.
     """
-    if not _ATTACK.search("\n".join([kind, *(ast.unparse(_parsed(one)) for one in methods)])):
-        return []
     later = [one for one in methods if one.co_name != "__init__"]
     changing = {"blockchain"}.union(*(_attributes(_parsed(one), ast.Store) for one in later))
 
@@ -112,8 +116,8 @@ def _switches(kind: str, methods: tuple[CodeType, ...]) -> list[tuple[CodeType, 
     return found
 
 
-def _role(miner: Any) -> tuple[type, list[bool]]:
-    """Return what a miner was made as: its class, and how the switches of an attack stand."""
+def _role(miner: Any) -> tuple[type, list[bool]] | None:
+    """Return a miner's class and how the switches of its attack stand; None if it has no attack."""
     scopes = {
         method.__code__: {**method.__globals__, "self": miner}
         for kind in type(miner).__mro__
@@ -121,8 +125,10 @@ def _role(miner: Any) -> tuple[type, list[bool]]:
         for member in vars(kind).values()
         if isinstance(method := getattr(member, "fget", member), FunctionType)
     }
+    if not _shows_attack(type(miner).__name__, tuple(scopes)):
+        return None
     positions = []
-    for method, expression, name in _switches(type(miner).__name__, tuple(scopes)):
+    for method, expression, name in _switches(tuple(scopes)):
         with suppress(Exception):  # it depends on a message, or on another local variable
             value = eval(expression, scopes[method])
             if name:
