@@ -299,7 +299,8 @@ def last_of(envelope: RawEnvelope) -> Any:
 class Delivery(Property):
     """Property that every message which is routed over several hops reaches its destination.
 
-    A message that is still on a link when the run is over may arrive yet.
+    A message that is still on a link when the run is over may arrive yet. Each device that sends
+    a message without having received an equal one is owed an arrival, however often it repeats it.
     """
 
     name = "delivery"
@@ -311,48 +312,62 @@ class Delivery(Property):
         self._key = key
         self._last = last
         self.on_links: dict[Hashable, int] = {}
-        self.arrived: set[Hashable] = set()
-        self._events: dict[Hashable, RawEvent] = {}
+        self.missing: Counter[Hashable] = Counter()
+        self.had: set[tuple[Hashable, int]] = set()
+        self._stuck: dict[Hashable, list[RawEvent]] = {}
 
     def on_send(self, event: RawEvent) -> None:
         """Note that a message is sent over a link."""
-        key = self._key(event[3])
-        if key is not None:
-            self.on_links[key] = self.on_links.get(key, 0) + 1
-            self._events[key] = event
+        key = self._count(event, 1)
+        if key is None:
+            return
+        self.missing[key] += (key, event[2]) not in self.had
+        self.had.add((key, event[2]))
+        stuck = self._stuck.setdefault(key, [event])
+        for at, one in enumerate(stuck):
+            if (one[0], one[2]) == ("receive", event[2]):
+                del stuck[at]
+                break
 
     def on_duplicate(self, event: RawEvent) -> None:
         """Note a duplicate on a link."""
-        key = self._key(event[3])
-        if key is not None:
-            self.on_links[key] = self.on_links.get(key, 0) + 1
+        self._count(event, 1)
 
     def on_receive(self, event: RawEvent) -> None:
         """Note that a message has arrived at the end of a link."""
-        key = self._key(event[3])
-        if key is not None:
-            self.on_links[key] = self.on_links.get(key, 0) - 1
-            self._events[key] = event
-            if event[2] == self._last(event[3]):
-                self.arrived.add(key)
+        key = self._count(event, -1)
+        if key is None:
+            return
+        self.had.add((key, event[2]))
+        if event[2] == self._last(event[3]):
+            self.missing[key] = max(0, self.missing[key] - 1)
+        else:
+            self._stuck.setdefault(key, []).append(event)
 
     def on_lose(self, event: RawEvent) -> None:
         """Note that a message was lost on a link."""
+        key = self._count(event, -1)
+        if key is not None:
+            envelope = event[3]
+            self._stuck.setdefault(key, []).append(("send", envelope[7], envelope[2], envelope))
+
+    def _count(self, event: RawEvent, change: int) -> Hashable:
+        """Change the number of copies of a message on the links; return its key, or None."""
         key = self._key(event[3])
         if key is not None:
-            self.on_links[key] = self.on_links.get(key, 0) - 1
+            self.on_links[key] = self.on_links.get(key, 0) + change
+        return key
 
     def end(self, run: Simulation) -> None:
         """Report messages that did not reach their destination."""
-        for key, count in self.on_links.items():
-            if key in self.arrived or count > 0:
-                continue
-            last = self._events[key]
-            self.violated(
-                f"a message for device {self._last(last[3])} came as far as device {last[2]}",
-                last,
-                hint=f"what did device {last[2]} do with it?",
-            )
+        for key, count in self.missing.items():
+            if count > max(0, self.on_links[key]):
+                last = self._stuck[key][-1]
+                self.violated(
+                    f"a message for device {self._last(last[3])} came as far as device {last[2]}",
+                    last,
+                    hint=f"what did device {last[2]} do with it?",
+                )
 
 
 class NoLoops(Property):

@@ -62,6 +62,17 @@ def hops(*ways):
     return [hop(kind, *link, n) for n, link in enumerate(links) for kind in ("send", "receive")]
 
 
+def test_a_lost_message_is_not_made_up_for_by_an_equal_one_of_another_device():
+    for ways in [(0, 1), (3, 2)], [(3, 2), (0, 1)], [(0, 1), (3, 1, 2)]:
+        assert verdict(asked("delivery", 12), hops(*ways)).endswith("came as far as device 1")
+    assert not verdict(asked("delivery", 12), hops((0, 1, 2), (3, 1, 2)))
+
+
+def test_a_message_that_is_repeated_or_flooded_has_to_arrive_only_once():
+    assert not verdict(asked("delivery", 12), hops((0, 1), (0, 3, 2)))
+    assert not verdict(asked("delivery", 12), hops((0, 1, 2), (1, 3)))
+
+
 def test_equal_messages_are_in_a_loop_only_if_one_goes_around():
     straight = [(0, 1, 2)] * 5
     assert not verdict(asked("no_loops", 12), hops(*straight, (1, 2), (0, 1, 0, 1, 2)))
