@@ -79,7 +79,7 @@ class SourceLocations(Observer):
     def __init__(self) -> None:
         self._round = 0
         self._seen: dict[Any, Seen] = {}
-        self._theirs: dict[CodeType, bool] = {}
+        self._theirs: dict[str, bool] = {}  # by file: the hash of code is slow
         self.on_send = self.on_receive = self.on_call = self._remember
         self.on_ask = self.on_enter = self.on_leave = self.on_log = self._remember
 
@@ -93,15 +93,12 @@ class SourceLocations(Observer):
     def student_line(self, frame: FrameType | None) -> tuple[CodeType, int] | None:
         """Return the innermost line that is the student's."""
         while frame is not None:
-            code = frame.f_code
-            theirs = self._theirs.get(code)
+            file = frame.f_code.co_filename
+            theirs = self._theirs.get(file)
             if theirs is None:
-                file = code.co_filename
-                theirs = self._theirs[code] = not is_framework_file(file) and not is_library_file(
-                    file
-                )
+                theirs = self._theirs[file] = not (is_framework_file(file) or is_library_file(file))
             if theirs:
-                return code, frame.f_lineno
+                return frame.f_code, frame.f_lineno
             frame = frame.f_back
         return None
 

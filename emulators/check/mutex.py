@@ -196,7 +196,8 @@ class EntryOrder(Property):
         Where a search gives equal messages one number, what is known is what all of them carry.
         """
         serial, clock = event[3][1], self.clocks[event[2]]
-        self.stamps[serial] = tuple(map(min, clock, self.stamps.get(serial, clock)))
+        other = self.stamps.get(serial)
+        self.stamps[serial] = tuple(clock if other is None else map(min, clock, other))
 
     def on_duplicate(self, event: RawEvent) -> None:
         """Attach the vector clock of the message to its duplicate."""
@@ -214,7 +215,9 @@ class EntryOrder(Property):
         stamp = self.stamps.pop(event[3][1], None)
         if stamp is not None:
             clock = self.clocks[event[2]]
-            clock[:] = map(max, clock, stamp)
+            for device, count in enumerate(stamp):  # a loop takes less time than calls of max()
+                if count > clock[device]:
+                    clock[device] = count
 
     def on_ask(self, event: RawEvent) -> None:
         """Note the vector clock at which a device asks for the critical section."""
