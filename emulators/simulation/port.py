@@ -19,7 +19,14 @@ from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Task
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
-from emulators.trace.events import IMMUTABLE, RawEnvelope, copy_message_fields, new, open_envelope
+from emulators.trace.events import (
+    IMMUTABLE,
+    RawEnvelope,
+    copy_fields,
+    copy_message_fields,
+    new,
+    open_envelope,
+)
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -148,7 +155,7 @@ class Port:
             fields, plain = message.__dict__.copy(), True
             for value in fields.values():  # a loop takes less time than a call
                 if type(value) not in IMMUTABLE:
-                    fields, plain = copy_message_fields(message), False
+                    fields, plain = copy_fields(fields), False
                     break
         else:
             fields, plain = simulation.checked_copy(self.index, message), False

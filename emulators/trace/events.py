@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import copy
 from collections.abc import Callable, Iterator
-from enum import Enum
+from enum import EnumMeta
 from typing import Any, NamedTuple
 
 from emulators.errors import StudentError, describe
@@ -99,10 +99,11 @@ def copy_message_fields(message: MessageStub) -> dict[str, Any]:
 def copy_fields(fields: dict[str, Any]) -> dict[str, Any]:
     """Return a deep copy of fields; two that refer to the same object share its copy."""
     memo: dict[int, Any] = {}
-    return {
-        name: value if type(value) in IMMUTABLE else _copied_field(name, value, memo)
-        for name, value in fields.items()
-    }
+    copied = fields.copy()
+    for name, value in fields.items():
+        if type(value) not in IMMUTABLE and not isinstance(type(value), EnumMeta):
+            copied[name] = _copied_field(name, value, memo)
+    return copied
 
 
 def _copied_field(name: str, value: Any, memo: dict[int, Any]) -> Any:
@@ -125,8 +126,6 @@ def _copied_field(name: str, value: Any, memo: dict[int, Any]) -> Any:
 
 def _copied(value: Any, memo: dict[int, Any]) -> Any:
     kind = type(value)
-    if kind in IMMUTABLE:
-        return value
     if id(value) in memo:
         return memo[id(value)]
     if kind in _FLAT and _is_flat(value):
@@ -136,8 +135,6 @@ def _copied(value: Any, memo: dict[int, Any]) -> Any:
         return result
     if kind in _PLAIN_TYPES:
         return _PLAIN_TYPES[kind](value)
-    if isinstance(value, Enum):
-        return value
     return copy.deepcopy(value, memo)
 
 

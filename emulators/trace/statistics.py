@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable
+from enum import Enum
 from typing import Any
 
 from emulators.kernel.time_units import seconds
@@ -191,6 +192,8 @@ def estimated_size(value: Any, depth: int = 0) -> int:
         return known
     if isinstance(value, (str, bytes, bytearray)):
         return len(value)
+    if isinstance(value, Enum):
+        return _SIZES[int]
     if depth > _MOST_DEPTH:
         return 0
     if isinstance(value, dict):

@@ -1,5 +1,7 @@
 """What is counted: messages, bytes, rounds, inboxes, in all, per device and per type."""
 
+from enum import Enum
+
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.making import Note, device, run
 
@@ -63,3 +65,8 @@ def test_a_value_has_the_size_of_a_compact_encoding():
     endless = [1]
     endless.append(endless)
     assert total(endless) > total([1])
+
+
+def test_a_member_of_an_enum_has_the_size_of_a_number_whatever_its_name():
+    kinds = Enum("Kind", "GO A_REQUEST_WITH_A_LONG_NAME")
+    assert {total(kind) for kind in kinds} == {total(1)}
