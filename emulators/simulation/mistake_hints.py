@@ -8,8 +8,9 @@ import os
 import re
 import sys
 from collections import deque
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from copy import copy
+from functools import lru_cache
 from pathlib import Path
 from types import FrameType, ModuleType, NoneType
 from typing import TYPE_CHECKING, Any
@@ -299,9 +300,9 @@ _TYPE_AND_TEXT = re.compile(r"\btype\(([\w.]+)\)\s*(?:==|!=|is)\s*['\"](\w+)['\"
 _WITH_CLASS = re.compile(r"\b(\w+)\s*(?:==|!=|is)\s*(?:not\s+)?([A-Z]\w*)\b")
 
 
-def slips(kinds: Iterable[type], messages: type) -> Iterator[Failure]:
-    """Return a warning for each line of the devices' files that forgets the ``()`` of a method, or
-    compares a message with a class or its type with a text.
+def slips(kinds: Collection[type], messages: type) -> Iterator[Failure]:
+    """Return a warning for each line of the devices' files that forgets the ``()`` of a method,
+    throws a result away, or compares a message with a class or its type with a text.
     """
     files = {
         run.__code__.co_filename: run.__globals__
@@ -313,6 +314,9 @@ def slips(kinds: Iterable[type], messages: type) -> Iterator[Failure]:
             continue
         lines = linecache.getlines(file)
         text = "".join(lines)
+        for holder, number, problem, hint in _lost_results(text):
+            if any(base.__name__ == holder for kind in kinds for base in kind.__mro__):
+                yield _slip(file, number, problem, hint)
         for number, line in enumerate(lines, start=1):
             code = line.partition("#")[0]
             if (method := _NOT_CALLED.match(code)) is not None:
@@ -327,6 +331,57 @@ def slips(kinds: Iterable[type], messages: type) -> Iterator[Failure]:
                     continue
             meant = f"isinstance({found[1]}, {found[2]})"
             yield _slip(file, number, f"{found[0]}: they are never equal", meant)
+
+
+_IN_PLACE = {
+    "union": "update",
+    "intersection": "intersection_update",
+    "difference": "difference_update",
+    "sorted": "sort",
+}
+"""Functions that return a new collection, and the methods that change the old one."""
+
+
+@lru_cache(maxsize=8)
+def _lost_results(text: str) -> list[tuple[str, int, str, str]]:
+    """Return the calls in a file whose result is lost by mistake: class, line, problem and hint."""
+    if not re.search(rf"(?m)^[ \t]+(\S+\.)?({'|'.join(_IN_PLACE)}|wait_for_message)\(", text):
+        return []  # most files need not be parsed
+    try:
+        classes = [one for one in ast.parse(text).body if isinstance(one, ast.ClassDef)]
+    except SyntaxError:
+        return []
+    return [
+        (holder.name, statement.lineno, *words)
+        for holder in classes
+        for node in ast.walk(holder)
+        for block in (getattr(node, "body", None), getattr(node, "orelse", None))
+        if isinstance(block, list)
+        for at, statement in enumerate(block)
+        if (words := _lost_result(statement, block[at + 1 : at + 2], text))
+    ]
+
+
+def _lost_result(
+    statement: ast.stmt, following: list[ast.stmt], text: str
+) -> tuple[str, str] | None:
+    """Return problem and hint for a statement that loses the result of its call, or None.
+
+    A device may wait for a message that says nothing; it errs if it then looks for that message.
+    """
+    if not (isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Call)):
+        return None
+    name = ast.unparse(statement.value.func).rpartition(".")[2]
+    if f"def {name}(" in text:
+        return None
+    if name in _IN_PLACE:
+        right = f"assign it, or change the collection itself with .{_IN_PLACE[name]}(…)"
+        return f"{name}(…) changes nothing, and its result is thrown away", right
+    then = "".join(map(ast.unparse, following)) if name == "wait_for_message" else ""
+    if re.match(r".*\.receive(_all)?\(", then):
+        problem = "wait_for_message() takes a message out of the inbox, and it is thrown away"
+        return problem, "keep it, as in message = self.medium.wait_for_message()"
+    return None
 
 
 def swapped_addresses(index: int, message: object, when: Callable[[], str]) -> Iterator[Failure]:

@@ -91,6 +91,9 @@ MISTAKES = [
     ("in self.medium.ids", "in range(self.medium.ids)", "a list needs no range()"),
     ("self.medium.send(", "medium.send(", "write self.medium"),
     ("for_next_round()", "for_next_round", "self.medium.wait_for_next_round does nothing"),
+    (UNION, "self._secrets.union(message.secrets)", "the collection itself with .update(…)"),
+    (UNION, "sorted(message.secrets)", "sorted(…) changes nothing"),
+    ("message = ", "self.medium.wait_for_message()\n            message = ", "it is thrown away"),
     (UNION, "message.type", "isinstance(message, GossipMessage) tells"),
     (LOOK, "if type(message) != 'GossipMessage':", "try: isinstance(message, GossipMessage)"),
     (LOOK, "if not message == GossipMessage:", "try: isinstance(message, GossipMessage)"),
@@ -109,6 +112,19 @@ def test_a_mistake_is_named(tmp_path, network, right, wrong, words):
 @pytest.mark.parametrize("network", ["sync", "async"])
 def test_the_right_program_is_told_nothing(tmp_path, network):
     answer = run(tmp_path, SEND, SEND, "--seed", 1, "--type", network, "--check", "deadlock")
+    assert (answer.status, answer.err) == (0, "")
+
+
+@pytest.mark.parametrize(
+    ("right", "other"),
+    [
+        (UNION, "self._secrets = (\n    self._secrets.union(message.secrets)\n)"),
+        (f"while {LOOP}", "self.medium.wait_for_message()\n        while False"),
+        ("class Gossip(", "class Unused:\n    sorted([])\n\nclass Gossip("),
+    ],
+)
+def test_no_result_is_called_lost_that_is_used_or_not_needed(tmp_path, right, other):
+    answer = run(tmp_path, right, other, "--seed", 1)
     assert (answer.status, answer.err) == (0, "")
 
 
