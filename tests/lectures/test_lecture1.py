@@ -237,7 +237,7 @@ def test_fifty_devices(submission):
 
 @case("ImprovedGossip", task="2", hint="one device could collect all secrets first")
 def test_improved_everybody_knows_everything(submission):
-    """ImprovedGossip: every device learns every secret, and returns (asked once of a class)."""
+    """ImprovedGossip: every device learns every secret, and returns."""
     runs(submission, devices=(2, 3, 5, 10), seeds=10).satisfy(
         everybody_learns_everything, NothingInvented, *termination(submission, "Gossip")
     )
@@ -284,7 +284,7 @@ def test_the_ring_is_respected(submission):
     hint="news must go on around the ring: who has stopped before they came by?",
 )
 def test_everybody_on_the_ring_knows_everything(submission):
-    """RingGossip: every device learns every secret, and returns (asked once of a class)."""
+    """RingGossip: every device learns every secret, and returns."""
     ends = termination(submission, "Gossip", "ImprovedGossip")
     runs(submission, devices=(2, 3, 4, 7, 12), seeds=10).satisfy(
         everybody_learns_everything, NothingInvented, *ends

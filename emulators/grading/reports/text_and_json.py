@@ -87,13 +87,14 @@ _HEADINGS = {
     Outcome.FAILED: "Failed",
     Outcome.FRAMEWORK_ERROR: "Faults of the framework, and of nobody else: please report them",
 }
-_SENTENCE = 76
+_SENTENCE = " " * 19
+"""Indentation of the sentence of a case, after its result and points."""
 
 
 def line(verdict: Verdict, stream: TextIO) -> str:
     """Return the line of one case: its result, its points and its sentence."""
     word, color = _MARKS[verdict.outcome]
-    sentence = textwrap.shorten(verdict.case.sentence, _SENTENCE, placeholder=" …")
+    sentence = "\n".join(wrapped(verdict.case.sentence, _SENTENCE, _SENTENCE)).lstrip()
     return f"  {colored(f'{word:<8}', color, stream)}{points_of(verdict):>7}  {sentence}"
 
 

@@ -12,6 +12,7 @@ import pytest
 from emulators.errors import UsageError
 from emulators.grading.reports.course_platforms import FORMS, write
 from emulators.grading.verdict import Outcome
+from tests.framework.commands import command
 from tests.framework.grading.submitting import handed_in, report
 
 
@@ -166,3 +167,9 @@ def test_the_page_is_whole_and_asks_for_nothing_from_elsewhere(failed):
     assert "prefers-color-scheme: dark" in text
     assert not [one for one in page.attributes if one[0] in ("src", "href")]
     assert "the devices say <b>&" in page.text
+
+
+def test_the_list_of_cases_has_a_long_sentence_whole(tmp_path):
+    (tmp_path / "exercise12.py").write_text("")
+    listed = command("grade", "--lecture", 12, "--exercises", tmp_path).out
+    assert "until it reaches the device that it is for." in " ".join(listed.split())
