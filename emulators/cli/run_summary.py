@@ -97,7 +97,7 @@ def _verdict(result: Result) -> Iterator[str]:
         failed = {one.device for one in result.failures if one.fatal and one.device is not None}
         if failed and emulator.stopped_by in ("time", "failure"):
             have = "has" if len(failed) == 1 else "have"
-            yield f"Stopped: {devices(failed)} {have} failed, and the others still wait"
+            yield f"Stopped: {devices(failed)} {have} failed, and the others did not end"
     elif not (result.violations or result.departure or result.todos):
         yield "Finished"
     if result.violations:
