@@ -413,12 +413,14 @@ def check_damage(config: RunConfig, recorded: Recorded) -> None:
 # -- in steps
 
 
-def in_steps(config: RunConfig, *, quiet: bool = True) -> tuple[RunConfig, Stepper]:
+def in_steps(
+    config: RunConfig, *, quiet: bool = True, source_lines: bool = True
+) -> tuple[RunConfig, Stepper]:
     """Return a stepper for a run, and the configuration with its random seed.
 
     A configuration of a sync or async run is taken as such a run seen step by step. Unless it is
-    `quiet`, every message is printed when it is stepped over for the first time.
-    Raises `UsageError` as `prepared` does.
+    `quiet`, every message is printed when it is stepped over for the first time. Without
+    `source_lines` a violation names no lines of code. Raises `UsageError` as `prepared` does.
     """
     check(config)
     seed = draw_seed() if config.seed is None else config.seed
@@ -445,7 +447,7 @@ def in_steps(config: RunConfig, *, quiet: bool = True) -> tuple[RunConfig, Stepp
             quiet=quiet,
             reports=False,
             limits=config.limits,
-            observers=[*observers, *witnesses],
+            observers=[*observers, *witnesses] if source_lines else observers,
             scheduler=scheduler,
             actions=actions,
             steps=None,
@@ -535,6 +537,7 @@ def open_recording(
     *,
     quiet: bool = True,
     checks: tuple[str, ...] = (),
+    source_lines: bool = True,
 ) -> tuple[RunConfig, Stepper]:
     """Return a stepper for a recorded run, at the end of the recording."""
     recorded = read_recording(path, exercises)
@@ -544,7 +547,7 @@ def open_recording(
         config = replace(config, decisions=tuple(taken))
     recorded.close()
     with without_output():
-        config, stepper = in_steps(config, quiet=quiet)
+        config, stepper = in_steps(config, quiet=quiet, source_lines=source_lines)
         if config.steps is not None:
             stepper.go_to(config.steps)
         else:

@@ -542,11 +542,15 @@ class RunThread(QObject):
         config, folder = self.config, self.config.exercises
         with self.output.capture():
             if path is None:
-                config, stepper = in_steps(replace(config, checks=_checks(config)))
+                config, stepper = in_steps(
+                    replace(config, checks=_checks(config)), source_lines=False
+                )
             else:
                 with contextlib.closing(read_recording(Path(path), folder)) as recorded:
                     own = config if self._checked else config_of(recorded.header, folder)
-                config, stepper = open_recording(Path(path), folder, checks=_checks(own))
+                config, stepper = open_recording(
+                    Path(path), folder, checks=_checks(own), source_lines=False
+                )
         self._leave()
         if self._loaded:
             self.stepper.close()
