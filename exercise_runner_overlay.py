@@ -1,6 +1,6 @@
 """Opens the start window: ``python3 exercise_runner_overlay.py``.
 
-The first start installs what is needed. Everything else is in emulators/gui.
+The first start installs what is needed. Everything else is in emulators/window.
 """
 
 import os

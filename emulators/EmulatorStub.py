@@ -9,6 +9,8 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
+    from emulators.Device import Device
+    from emulators.kernel.scheduler import Scheduler
     from emulators.MessageStub import MessageStub
 
 _local = threading.local()
@@ -26,6 +28,12 @@ def set_active_emulator(emulator: EmulatorStub | None) -> EmulatorStub | None:
     return before
 
 
+def repeats_first_release() -> bool:
+    """Return whether the active emulator repeats a recording by the rules of the first release."""
+    emulator = active_emulator()
+    return emulator is not None and emulator.first_release
+
+
 def _page() -> Any:
     """Return the module that writes pages; a run in a script never loads it."""
     return import_module("emulators.page.export_formats")
@@ -41,7 +49,14 @@ class EmulatorStub:
     first_release = False
     """Whether a recording of the first release is repeated that needs the rules of that release:
     the text of a message has no fields, liars change only `value`, no round passes while a device
-    sleeps, and a run in steps rounds timeouts down and keeps its way to wait over a swap."""
+    sleeps, and a run in steps rounds timeouts down and keeps its way to wait over a swap. Two
+    faults are repeated, too: a false polling error after a swap, and a message that two threads
+    receive under a schedule."""
+    second_release = False
+    """Whether a recording of the second release is repeated that holds a fault of that release: a
+    KeyError when a device asks for the critical section, enters it and sends at one time."""
+    scheduler: Scheduler | None = None
+    """The scheduler that runs the tasks of the devices."""
 
     # -- for scripts
 
@@ -147,3 +162,12 @@ class EmulatorStub:
     def todo(self, text: str, file: str, line: int) -> None:
         """Record that a part of an exercise is not implemented yet."""
         raise NotImplementedError
+
+    # -- for properties
+
+    def device_at(self, index: int) -> Device | None:
+        """Return the device with an index, or None if it does not run here."""
+        return None
+
+    def report_call(self, name: str, value: Any) -> None:
+        """Record a call between the running device and its application."""

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable
 from typing import Any
 from weakref import WeakKeyDictionary
 
-from emulators.EmulatorStub import active_emulator
+from emulators.EmulatorStub import repeats_first_release
 
 _ADDRESSES = ("source", "destination")
 _LONGEST = 60
@@ -75,7 +75,7 @@ class MessageStub:
             if name.lstrip("_") not in (*_ADDRESSES, "sender")
         ]
         route = f"{type(self).__name__} {self._source} -> {self._destination}"
-        if not fields or getattr(active_emulator(), "first_release", False):
+        if not fields or repeats_first_release():
             return route
         return f"{route}: {', '.join(fields)}"
 

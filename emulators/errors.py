@@ -194,7 +194,8 @@ class Failure:
     """Report of what went wrong in a device, or in the whole run if `device` is None.
 
     `when` is the round or the virtual time, as text. A device goes on after a failure that is not
-    `fatal`. `summary` is the first line of the report, where there is a better one.
+    `fatal`. `summary` is the first line of the report, where there is a better one. What is `ours`
+    is a fault of the framework or of an observer, and of no device.
     """
 
     device: int | None
@@ -206,6 +207,7 @@ class Failure:
     details: list[str] = field(default_factory=list)
     fatal: bool = True
     summary: str = ""
+    ours: bool = False
 
     @property
     def headline(self) -> str:
@@ -213,7 +215,7 @@ class Failure:
         if self.summary:
             return self.summary
         who = "The run" if self.device is None else f"Device {self.device}"
-        return f"{who} failed {self.when}: {self.problem}"
+        return f"{who} failed {self.when}".rstrip() + f": {self.problem}"
 
     @property
     def text(self) -> str:

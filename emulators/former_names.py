@@ -26,6 +26,8 @@ FORMER = {
     "check.snapshot": "course.bank_snapshot_properties",
     "check.words": "check.describe_violations",
     "console.command_line": "cli.main",
+    "console.screen": "cli.terminal_output",
+    "grading.plugin": "grading.pytest_plugin",
     "grading.schedules": "grading.runs",
     "exercise_overlay": "cli.terminal_output",
     "gui.app": "window.app",
@@ -35,6 +37,7 @@ FORMER = {
     "kernel.tasks": "kernel.scheduler",
     "limits": "kernel.time_units",
     "monitor.actions": "monitor.lost_token_recovery",
+    "monitor.endpoint": "monitor.zeromq_sockets",
     "monitor.errors": "monitor.distributed_monitor",
     "monitor.protocol": "monitor.suzuki_kasami",
     "monitor.timing": "monitor.lost_token_recovery",
@@ -44,9 +47,12 @@ FORMER = {
     "stepping.stepper": "runs.stepper",
     "table": "cli.terminal_output",
     "trace.log": "trace.recording",
-    "untimed": "kernel.decisions",
+    "untimed": "kernel.decisions simulation.untimed",
 }
-_NAMES = {f"emulators.{old}": f"emulators.{new}" for old, new in FORMER.items()}
+"""By former name: the modules that have its contents now."""
+_RENAMED = {"import_zmq": "zmq_module", "ScheduleOptions": "Plan"}
+"""What had another name in such a module."""
+_NAMES = {f"emulators.{old}": new.split() for old, new in FORMER.items()}
 _PACKAGES = {name.rpartition(".")[0] for name in _NAMES}
 
 
@@ -64,9 +70,10 @@ class FormerNames:
 
     def exec_module(self, module):  # type: ignore[no-untyped-def]
         """Copy the contents of the renamed module into the one with the former name."""
-        if module.__name__ in _NAMES:
-            now = vars(import_module(_NAMES[module.__name__]))
+        for successor in _NAMES.get(module.__name__, ()):
+            now = vars(import_module(f"emulators.{successor}"))
             vars(module).update({name: now[name] for name in now if name[:2] != "__"})
+            vars(module).update({old: now[new] for new, old in _RENAMED.items() if new in now})
 
 
 sys.meta_path.append(FormerNames())

@@ -1,10 +1,12 @@
-"""User input: reading text files, and errors in options and files.
+"""User input: errors in options and files, and the text of files.
 
 This is apart from `emulators/errors.py` so that the command line starts fast.
 """
 
 from __future__ import annotations
 
+import os
+import sys
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
@@ -18,28 +20,18 @@ class UsageError(Exception):
     """Error in the command line or in an input file: one line of text, and exit status 2."""
 
 
-def read_text(path: Path, what: str) -> str:
-    """Return the content of a text file, with the line ends of any system.
-
-    Raises `UsageError`, which calls the file by its purpose, `what`.
-    """
-    try:
-        content = path.read_bytes()
-    except OSError as error:
-        raise UsageError(f"cannot read the {what} {path}: {error.strerror}") from None
-    try:
-        text = decode_text(content)
-    except UnicodeDecodeError as error:
-        line = content.count(b"\n", 0, error.start) + 1
-        raise UsageError(f"{path}, line {line} is not UTF-8: save the file as UTF-8") from None
-    return text.replace("\r\n", "\n").replace("\r", "\n")
+def warn(text: str) -> None:
+    """Say that an input has no effect, or another one than its user expects."""
+    print(f"Warning: {text}", file=sys.stderr)
 
 
 def write_text(path: Path, text: str, encoding: str = "utf-8") -> None:
-    """Write a text file, and create its folders. Raises `UsageError` if that fails."""
+    """Write a text file whole, and create its folders. Raises `UsageError` if that fails."""
+    from emulators.files import write_whole
+
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(text, encoding=encoding)
+        write_whole(path, text.replace("\n", os.linesep).encode(encoding))
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None
 

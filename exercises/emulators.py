@@ -3,7 +3,6 @@
 `import emulators` in such a file finds this module first, because both are in one folder.
 """
 
-import importlib
 import os
 import sys
 
@@ -11,7 +10,10 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(HERE)
 sys.path[:] = [ROOT, *(one for one in sys.path if os.path.abspath(one) != HERE), HERE]
 sys.modules.pop("emulators", None)
-importlib.import_module("emulators")  # the framework itself
+for name in getattr(sys, "stdlib_module_names", ()):  # a file here that hides one of Python
+    if os.path.dirname(getattr(sys.modules.get(name), "__file__", None) or "") == HERE:
+        del sys.modules[name]
+__import__("emulators")  # the framework itself
 
 if __name__ == "__main__":  # python -m emulators, typed in this folder
     from emulators.__main__ import main

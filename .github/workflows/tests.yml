@@ -36,13 +36,13 @@ jobs:
           python-version: ${{ matrix.python }}
           allow-prereleases: true
 
-      - name: Install what Qt and the tests of the window need
+      - name: Install what Qt, the tests of the window and isolated grading need
         if: runner.os == 'Linux'
         run: |
           sudo apt-get update -qq
           sudo apt-get install -y --no-install-recommends \
             libegl1 libgl1 libxkbcommon0 libdbus-1-3 libfontconfig1 libxcb-cursor0 \
-            libxcb-icccm4 libxcb-keysyms1 libxcb-shape0 libxkbcommon-x11-0 xvfb xdotool
+            libxcb-icccm4 libxcb-keysyms1 libxcb-shape0 libxkbcommon-x11-0 xvfb xdotool bubblewrap
 
       - name: The first start installs what it needs and runs the example
         run: python exercise_runner.py --lecture 0 --algorithm PingPong --type async --devices 3

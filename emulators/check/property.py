@@ -283,7 +283,7 @@ def _reporting(name: str, member: Any, running: set[tuple[str, int, int]]) -> An
 
         def getter(self: Any) -> Any:
             value = read(self)
-            emulator: Any = active_emulator()
+            emulator = active_emulator()
             if emulator is not None:
                 emulator.report_call(name, value)
             return value
@@ -294,8 +294,8 @@ def _reporting(name: str, member: Any, running: set[tuple[str, int, int]]) -> An
 
     @functools.wraps(member)
     def method(self: Any, *arguments: Any, **named: Any) -> Any:
-        emulator: Any = active_emulator()
-        call = (name, id(self), id(emulator and emulator.scheduler.task()))
+        emulator = active_emulator()
+        call = (name, id(self), id(emulator and emulator.scheduler and emulator.scheduler.task()))
         is_inner = call in running or (isinstance(self, Device) and not _is_outermost(self))
         if is_inner or emulator is None:
             return member(self, *arguments, **named)
@@ -316,9 +316,7 @@ def _reporting(name: str, member: Any, running: set[tuple[str, int, int]]) -> An
 
 def _is_outermost(device: Device) -> bool:
     """Return whether an object is a device of the run, not a layer inside one."""
-    emulator: Any = device._medium._emulator
-    port = getattr(emulator, "ports", {}).get(device._id)
-    return port is not None and port.device is device
+    return device._medium._emulator.device_at(device._id) is device
 
 
 # -- what a property may look at beyond events

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-import argparse
 import os
-import shutil
 from collections.abc import Iterator
 from pathlib import Path
 
-from emulators.cli.run_options import Parser, path
+from emulators.cli.option_types import path
+from emulators.cli.parser import Parser, confirm, simple_parser
+from emulators.files import write_whole
 from emulators.network.scenario import SCENARIOS
-from emulators.start.file_locations import INSTALLED, ORIGINALS, PROGRAM, command
+from emulators.start.file_locations import INSTALLED, ORIGINALS, command
 from emulators.usage_error import UsageError
 
 _FILES = (
@@ -25,7 +25,8 @@ _FILES = (
 
 def main(arguments: list[str]) -> int:
     """Run the command `new`: copy missing exercise files; existing ones remain unchanged."""
-    folder: Path = parser().parse_args(arguments).folder
+    options = parser().read(arguments)
+    folder: Path = options.folder
     if not INSTALLED:
         raise UsageError(f"new: the exercises are in {ORIGINALS} already")
     copied = kept = 0
@@ -36,17 +37,23 @@ def main(arguments: list[str]) -> int:
                 kept += 1
                 continue
             target.parent.mkdir(parents=True, exist_ok=True)
-            shutil.copyfile(source, target)
+            write_whole(target, source.read_bytes())
             copied += 1
     except OSError as error:
-        raise UsageError(f"new: cannot write {error.filename}: {error.strerror}") from None
-    print(f"{copied} new files in {folder.resolve()}; {kept} were there and stay as they are")
-    print("  docs        the texts of the lectures, with tasks and hints")
-    print("  exercises   the files of the lectures, to work in")
-    print("  ex9data     the books of lecture 9")
-    print("  networks    examples of hostile networks, for --network")
+        raise UsageError(
+            f"new: cannot write {error.filename or folder}: {error.strerror}"
+        ) from None
+    confirm(
+        options, f"{copied} new files in {folder.resolve()}; {kept} were there and stay as they are"
+    )
+    confirm(options, "  docs        the texts of the lectures, with tasks and hints")
+    confirm(options, "  exercises   the files of the lectures, to work in")
+    confirm(options, "  ex9data     the books of lecture 9")
+    confirm(options, "  networks    examples of hostile networks, for --network")
     there = "" if folder.resolve() == Path.cwd() else f"cd {folder}, then "
-    print(f"Begin with: {there}{command()} --lecture 0 --algorithm PingPong --type async")
+    confirm(
+        options, f"Begin with: {there}{command()} --lecture 0 --algorithm PingPong --type async"
+    )
     return 0
 
 
@@ -61,12 +68,11 @@ def _files_to_copy() -> Iterator[tuple[Path, Path]]:
         yield file, Path("networks", file.name)
 
 
-def parser() -> argparse.ArgumentParser:
+def parser() -> Parser:
     """Return the parser for the command-line options of `new`."""
-    made = Parser(
-        prog=f"{PROGRAM} new",
-        allow_abbrev=False,
-        description="Copies lectures, exercises, books and examples of networks into a folder. "
+    made = simple_parser(
+        "new",
+        "Copies lectures, exercises, books and examples of networks into a folder. "
         "No file that exists is changed.",
     )
     made.add_argument(

@@ -11,7 +11,6 @@ import shutil
 import subprocess
 import sys
 import tarfile
-import tempfile
 import webbrowser
 import zipfile
 from collections.abc import Iterator
@@ -20,9 +19,11 @@ from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 
-from emulators.cli.run_options import Parser, path
+from emulators.cli.option_types import path
+from emulators.cli.parser import Parser, confirm, simple_parser
 from emulators.course.lectures import LECTURES
 from emulators.Device import Device
+from emulators.files import temporary_folder, write_whole
 from emulators.grading import suites
 from emulators.Medium import Medium
 from emulators.page.export_formats import run_again, write
@@ -49,18 +50,20 @@ _MARK = "course.json"
 
 def main(arguments: list[str]) -> int:
     """Write the site, and show it in a browser if that was asked for."""
-    options = _parser().parse_args(arguments)
+    options = _parser().read(arguments)
     if options.folder is None and not options.open:
         raise UsageError(f"site needs a folder, as in: {PROGRAM} site my-course; or --open")
-    with tempfile.TemporaryDirectory() as temporary:
-        folder: Path = options.folder or Path(temporary, "site")
+    with temporary_folder() as temporary:
+        folder: Path = options.folder or temporary / "site"
         _check(folder)
         try:
             size = write_site(folder)
         except OSError as error:
             where = error.filename or folder
             raise UsageError(f"cannot write {where}: {error.strerror or error}") from None
-        print(f"The course is in {folder.resolve()}: {size / 1e6:.1f} MB for any web server")
+        confirm(
+            options, f"The course is in {folder.resolve()}: {size / 1e6:.1f} MB for any web server"
+        )
         return _serve(folder) if options.open else 0
 
 
@@ -73,15 +76,15 @@ def _check(folder: Path) -> None:
 
 def write_site(folder: Path) -> int:
     """Write all files of the site, and return how many bytes they have."""
-    with tempfile.TemporaryDirectory() as temporary:
-        python = _fetch_python(Path(temporary))
+    with temporary_folder() as temporary:
+        python = _fetch_python(temporary)
         folder.mkdir(parents=True, exist_ok=True)
         (folder / _MARK).touch()  # so that the folder is known again if this is interrupted
         for name in _PLAIN:
-            shutil.copyfile(python / name, folder / name)
+            _copy(python / name, folder / name)
         lock = json.loads((python / "pyodide-lock.json").read_text("utf-8"))
         lock["packages"] = {}  # none is fetched later
-        (folder / "pyodide-lock.json").write_text(json.dumps(lock), "utf-8")
+        _write_json(folder / "pyodide-lock.json", lock)
         _compress((python / "pyodide.asm.wasm").read_bytes(), folder / "pyodide.asm.wasm.xz")
         _compress(_stored(python / "python_stdlib.zip"), folder / "python_stdlib.zip.xz")
         framework = io.BytesIO()
@@ -90,10 +93,10 @@ def write_site(folder: Path) -> int:
                 content = _stored(file) if file.suffix == ".zip" else file.read_bytes()
                 archive.writestr(zipfile.ZipInfo(name), content)
         _compress(framework.getvalue(), folder / "framework.zip.xz")
-    shutil.copytree(Path(PACKAGE, "page", "site"), folder, dirs_exist_ok=True)
+    shutil.copytree(Path(PACKAGE, "page", "site"), folder, copy_function=_copy, dirs_exist_ok=True)
     pictures = Path(ORIGINALS, "docs", "lectures", "pictures")
     if pictures.is_dir():
-        shutil.copytree(pictures, folder / "pictures", dirs_exist_ok=True)
+        shutil.copytree(pictures, folder / "pictures", copy_function=_copy, dirs_exist_ok=True)
     example, _ = run_again(RunConfig(lecture=0, algorithm="PingPong", type="async", seed=7))
     write(example, folder / "example.html")
     return _write_course(folder)
@@ -157,7 +160,15 @@ def _stored(archive: Path) -> bytes:
 
 
 def _compress(content: bytes, target: Path) -> None:
-    target.write_bytes(lzma.compress(content, check=lzma.CHECK_CRC32, preset=9))
+    write_whole(target, lzma.compress(content, check=lzma.CHECK_CRC32, preset=9))
+
+
+def _copy(source: Path | str, target: Path | str) -> None:
+    write_whole(Path(target), Path(source).read_bytes())
+
+
+def _write_json(target: Path, value: object) -> None:
+    write_whole(target, json.dumps(value).encode())
 
 
 def _write_course(folder: Path) -> int:
@@ -185,9 +196,9 @@ def _write_course(folder: Path) -> int:
     for other in others:
         digest.update(other.read_bytes())
     course = {"version": digest.hexdigest()[:16], "lectures": lectures, "names": _names()}
-    (folder / _MARK).write_text(json.dumps(course), "utf-8")
+    _write_json(folder / _MARK, course)
     files = ["./", _MARK, *(other.relative_to(folder).as_posix() for other in others)]
-    (folder / "files.json").write_text(json.dumps(files), "utf-8")
+    _write_json(folder / "files.json", files)
     return sum(one.stat().st_size for one in (*others, folder / _MARK))
 
 
@@ -234,9 +245,9 @@ def _serve(folder: Path) -> int:
 
 
 def _parser() -> Parser:
-    parser = Parser(
-        prog=f"{PROGRAM} site",
-        description="Writes the course as static files: lectures, an editor, and Python in the "
+    parser = simple_parser(
+        "site",
+        "Writes the course as static files: lectures, an editor, and Python in the "
         "browser. Any web server can serve them; nothing of what a student writes leaves the page.",
     )
     parser.add_argument("folder", type=path, nargs="?", metavar="FOLDER", help="a new folder")

@@ -4,20 +4,28 @@ from __future__ import annotations
 
 import argparse
 import contextlib
-import json
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import replace
-from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
+from emulators import input_limits
+from emulators.blame import raise_if_ours
+from emulators.cli.listing import print_if_asked
+from emulators.cli.option_types import natural_number, positive_number, seconds
 from emulators.cli.options_to_config import config_from
-from emulators.cli.run_options import Parser, seconds
-from emulators.cli.run_options import parser as options_of_run
+from emulators.cli.parser import Parser, add_budget, add_record, warn_of_ignored, write_json
+from emulators.cli.run_options import (
+    OF_ONE_RUN,
+    UNUSED_BY_MANY,
+    add_options_of_run,
+    check_options_of_many,
+)
 from emulators.cli.terminal_output import progress_bar
 from emulators.course.lectures import LECTURES
 from emulators.course.property_registry import promised, properties_of
 from emulators.errors import listed
+from emulators.explore import budget
 from emulators.explore.answer import (
     BOUNDED,
     UNKNOWN,
@@ -37,60 +45,81 @@ from emulators.network.scenario import byzantine_devices
 from emulators.runs.run import RunConfig, check, prepared
 from emulators.runs.stepper import without_output
 from emulators.simulation.untimed import Bounds
-from emulators.start.file_locations import PROGRAM, command
+from emulators.start.file_locations import command
 from emulators.trace.events import Observer, RawEvent
 from emulators.usage_error import UsageError, closest_match
 
-_OF_A_RUN = (
-    *("record", "replay", "gui", "remote", "check_determinism", "pace", "list", "latency"),
-    *("max_rounds", "max_time", "max_messages"),
-)
+if TYPE_CHECKING:
+    from emulators.cli.parser import Options
+
+_REFUSED = (*OF_ONE_RUN, "latency", "max_rounds", "max_messages")
 _BUDGET = 60.0
 """Real seconds of a search, unless more are given."""
 
 
-def parser() -> argparse.ArgumentParser:
+def parser() -> Parser:
     """Return the parser for the command-line options of `explore`."""
-    made = Parser(
-        prog=f"{PROGRAM} explore",
-        description="Searches all schedules of an algorithm for one that violates a property.",
-        epilog="--lecture, --algorithm, --devices, --fifo, --check, --set, --exercises and --seed "
-        "are those of a run. Exit status: 0 nothing violated, 1 violated, 2 wrong input, "
-        "3 cannot tell, 130 interrupted.",
-        allow_abbrev=False,
+    whole = Parser(
+        "explore",
+        "Searches all schedules of an algorithm for one that violates a property.",
+        "0 nothing is violated; 1 a run violates a property; 3 cannot tell",
     )
+    made = add_options_of_run(
+        whole,
+        "the search",
+        (*_REFUSED, *UNUSED_BY_MANY, "max_time"),
+        type="async, or sync for rounds (default: what the algorithm is made for)",
+        seed="seed of the random runs",
+        checks="a property, as in mutual_exclusion; all: those of the algorithm; or a condition "
+        "over devices (default: deadlock)",
+        quiet="the answer only: no progress bar, and no steps of a run that was found",
+        record="write a run that was found to a file; also --save, --out",
+        html="write a page that plays a run that was found",
+    )
+    _add_search(made)
+    return whole
+
+
+def _add_search(made: Options) -> None:
+    add_budget(made, "real time that it may take (default: 60)", type=seconds, default=_BUDGET)
     made.add_argument("--strategy", default="auto", metavar="NAME", help=", ".join(STRATEGIES))
-    made.add_argument("--depth", type=_count, metavar="D", help="moves in a row")
-    made.add_argument("--states", type=_count, metavar="N", help="different states")
+    made.add_argument("--depth", type=positive_number, metavar="D", help="at most D moves in a row")
     made.add_argument(
-        "--budget", type=seconds, default=_BUDGET, metavar="SECONDS", help="real time (60)"
+        "--states", type=positive_number, metavar="N", help="at most N different states"
     )
     made.add_argument(
         "--jobs",
-        type=_count,
+        type=positive_number,
         default=1,
         metavar="K",
         help="processes of a breadth-first search (1)",
     )
     made.add_argument(
         "--entries",
-        type=_count,
+        type=positive_number,
         default=2,
         metavar="N",
         help="how often each device has work to do in the critical section (2)",
     )
     made.add_argument("--eager", action="store_true", help="every device wants to enter at once")
     made.add_argument(
-        "--draws", type=_count, default=4, metavar="N", help="alternatives of a random draw (4)"
+        "--draws",
+        type=positive_number,
+        default=4,
+        metavar="N",
+        help="alternatives of a random draw (4)",
     )
     for name, what in _FAULTS.items():
-        made.add_argument(f"--{name}", type=_number, default=0, metavar="N", help=what)
+        dest = f"most_{name}"
+        made.add_argument(
+            f"--{name}", dest=dest, type=natural_number, default=0, metavar="N", help=what
+        )
     made.add_argument(
         "--byzantine",
         type=_devices,
         default=(),
         metavar="DEVICES",
-        help="devices that may lie to each other one, as in 0,2",
+        help="devices that may tell each device something else, as in 0,2",
     )
     made.add_argument(
         "--symmetric",
@@ -107,8 +136,6 @@ def parser() -> argparse.ArgumentParser:
     made.add_argument(
         "--schedule", metavar="STEPS", help="this one schedule only, as a search has printed it"
     )
-    made.add_argument("--save", type=Path, metavar="FILE", help="where a violating run is written")
-    return made
 
 
 _CONDITIONS = {
@@ -123,12 +150,6 @@ _FAULTS = {
 }
 
 
-def _number(text: str) -> int:
-    if not text.isdecimal():
-        raise argparse.ArgumentTypeError(f"{text!r} is not a whole number from 0 up")
-    return int(text)
-
-
 def _devices(text: str) -> tuple[int, ...]:
     parts = [part.strip() for part in text.split(",")]
     if not all(part.isdecimal() for part in parts):
@@ -136,40 +157,61 @@ def _devices(text: str) -> tuple[int, ...]:
     return tuple(dict.fromkeys(map(int, parts)))
 
 
-def _count(text: str) -> int:
-    number = _number(text)
-    if number < 1:
-        raise argparse.ArgumentTypeError(f"{number} is not positive")
-    return number
-
-
 def main(arguments: list[str]) -> int:
     """Run the command `explore`: search for a violation, print the answer, return the exit
     status.
     """
-    own, others = parser().parse_known_args(arguments)
-    options = options_of_run().parse_args(others)
+    options = parser().read(arguments)
+    if not options.list and print_if_asked(options):
+        return 0
     if options.html is not None:
         from emulators.cli.export import with_page
 
-        own.checks, own.exercises, own.json = [], options.exercises, options.json
-        kept = own.save is not None
-        return with_page(own, options.html, lambda: _explore(arguments, own, options, kept), "save")
-    return _explore(arguments, own, options)
+        kept = options.record is not None
+        return with_page(options, options.html, lambda: _explore(arguments, options, kept))
+    return _explore(arguments, options)
 
 
-def _explore(
-    arguments: list[str], own: argparse.Namespace, options: argparse.Namespace, kept: bool = True
-) -> int:
+def _explore(arguments: list[str], options: argparse.Namespace, kept: bool = True) -> int:
     """Search for a violation, print the answer, and return the exit status.
 
     Without `kept` the recording is temporary, and the answer does not name it.
     """
-    question = _search_options(own, options)
-    steps = None if own.schedule is None else parse_schedule(own.schedule)
+    with budget.limited(options.budget if options.schedule is None else None):
+        question = _search_options(options)
+        answer = _answer(question, options)
+    if answer.interrupted and not (answer.moves or answer.walks or options.json):
+        raise KeyboardInterrupt
+    example = answer.counterexample
+    if example is not None:  # for the page of the run
+        known = properties_of(question.config.lecture, question.config.algorithm)
+        options.checks = [name for name in known if name == example.violation.property]
+        example.recording = example.recording if kept else None
+    if not options.json:
+        print(
+            *lines(answer, not options.quiet), *_what_to_type(arguments, answer, question), sep="\n"
+        )
+        if _can_be_repeated(example) and example and example.schedule and options.schedule is None:
+            print(_schedule(arguments, example.schedule))
+    write_json(options, as_dict(answer))
+    if example is not None and example.unsaved:
+        print(f"Not saved: {example.unsaved}", file=sys.stderr)
+        return 1
+    return status(answer)
+
+
+def _can_be_repeated(example: Counterexample | None) -> bool:
+    """Return whether one run shows a violation, and not only the graph of all states."""
+    return example is not None and example.violation.property not in GRAPH_CHECKS
+
+
+def _answer(question: SearchOptions, options: argparse.Namespace) -> Answer:
+    """Search, or follow the one schedule; say what would have prevented a violation."""
+    steps = None if options.schedule is None else parse_schedule(options.schedule)
     config = question.config
     explorer = Explorer(question)  # refuses unknown properties before anything is printed
-    if not options.json:
+    is_talking = not (options.json or options.quiet)
+    if is_talking:
         needed = " (--type async: without)" if options.type is None else ""
         rounds = f" in rounds{needed}" if question.in_rounds else ""
         print(
@@ -178,40 +220,28 @@ def _explore(
             flush=True,
         )
     if steps is None:
-        with contextlib.closing(_Bar(not options.json)) as bar:
+        with contextlib.closing(_Bar(is_talking)) as bar:
             answer = _judged_by_a_run(question, Explorer(question, bar).answer())
     else:
         answer = explorer.follow(steps)
     example = answer.counterexample
-    again = example is not None and example.violation.property not in GRAPH_CHECKS
-    if example is not None and again and not question.in_rounds:
+    if example is not None and _can_be_repeated(example) and not question.in_rounds:
         prevention = preventing_delay(example, question.random_run_checks)
         example.change = "" if prevention is None else prevention.change
-    if example is not None:  # for the page of the run
-        known = properties_of(question.config.lecture, question.config.algorithm)
-        own.checks = [name for name in known if name == example.violation.property]
-        example.recording = example.recording if kept else None
-    if options.json:
-        print(json.dumps(as_dict(answer), indent=2))
-    else:
-        for line in (*lines(answer), *_what_to_type(arguments, answer, question)):
-            print(line)
-        if example is not None and again and example.schedule and steps is None:
-            print(_schedule(arguments, example.schedule))
-    if example is not None and example.unsaved:
-        print(f"Not saved: {example.unsaved}", file=sys.stderr)
-        return 1
-    return status(answer)
+    return answer
 
 
 class _LastSend(Observer):
-    """Observer that keeps the time of the last message of a run."""
+    """Observer that keeps the time of the last message of a run, and stops it with the budget."""
 
     time = 0
+    stop: Callable[[str], object] = str
 
     def on_send(self, event: RawEvent) -> None:
         """Note the time."""
         self.time = event[1]
+        if budget.is_grace_over():
+            self.stop("interrupted")
 
 
 def _judged_by_a_run(question: SearchOptions, answer: Answer) -> Answer:
@@ -232,7 +262,11 @@ def _judged_by_a_run(question: SearchOptions, answer: Answer) -> Answer:
         without_output(),
         prepared(config, quiet=True, record=question.save, observers=[sent]) as made,
     ):
+        sent.stop = made.emulator.scheduler.stop
         result = made.go()
+    raise_if_ours(result.failures)
+    if result.ended == "interrupted":
+        return replace(answer, unjudged=[])
     found = result.violations
     # The limit of a run says nothing about devices that count in silence, or were seen to end.
     is_silent = 2 * sent.time < made.emulator.scheduler.now and not made.emulator.standstill
@@ -246,10 +280,18 @@ def _judged_by_a_run(question: SearchOptions, answer: Answer) -> Answer:
     return replace(answer, verdict=VIOLATED, because=[], unjudged=[], counterexample=example)
 
 
+def _of_search() -> argparse.ArgumentParser:
+    """Return a parser that takes the options of the search out of a command line."""
+    only = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
+    _add_search(only)
+    add_record(only, "")
+    return only
+
+
 def _command_of_run(arguments: list[str], config: RunConfig) -> str:
     """Return the command line of the ordinary run that has judged the end."""
-    _, typed = parser().parse_known_args(arguments)
-    given = options_of_run().parse_args(typed)
+    _, typed = _of_search().parse_known_args(arguments)
+    given = parser().parse_args(typed)
     kind = [] if given.type else ["--type", config.type]
     seed = [] if given.seed is not None else ["--seed", str(config.seed or 0)]
     return command(*typed, *kind, *seed)
@@ -270,7 +312,10 @@ def _what_to_type(arguments: list[str], answer: Answer, question: SearchOptions)
 
 def _schedule(arguments: list[str], schedule: str) -> str:
     """Return the command line that runs one schedule."""
-    asked, searched = [], {"--save", "--budget", "--strategy", "--states", "--depth"}
+    asked, searched = (
+        [],
+        {"--record", "--save", "--out", "--budget", "--time", "--strategy", "--states", "--depth"},
+    )
     words = iter(arguments)
     for word in words:
         if word in searched:
@@ -290,43 +335,51 @@ def status(answer: Answer) -> int:
     return 3 if answer.verdict == UNKNOWN else 0
 
 
-def _search_options(own: argparse.Namespace, options: argparse.Namespace) -> SearchOptions:
-    for name in _OF_A_RUN:
-        if getattr(options, name, None):
-            raise UsageError(f"--{name.replace('_', '-')} is of a run, not of a search")
-    if own.save is not None and not own.save.parent.is_dir():
-        raise UsageError(f"cannot write {own.save}: there is no folder {own.save.parent}")
-    if own.strategy not in STRATEGIES:
-        hint = closest_match(own.strategy, STRATEGIES)
+def _search_options(options: argparse.Namespace) -> SearchOptions:
+    if options.max_time:
+        raise UsageError("--max-time is for the clock of one run; --budget limits a search")
+    check_options_of_many(options, "a search", _REFUSED, UNUSED_BY_MANY)
+    if options.schedule is not None:
+        warn_of_ignored(options, ("budget", "strategy", "depth", "states"), "with --schedule")
+    if options.record is not None and not options.record.parent.is_dir():
         raise UsageError(
-            f"--strategy: there is no {own.strategy!r}; there are {', '.join(STRATEGIES)}"
+            f"cannot write {options.record}: there is no folder {options.record.parent}"
+        )
+    if options.strategy not in STRATEGIES:
+        hint = closest_match(options.strategy, STRATEGIES)
+        raise UsageError(
+            f"--strategy: there is no {options.strategy!r}; there are {', '.join(STRATEGIES)}"
             + (f"; did you mean {hint}?" if hint else "")
         )
     config = config_from(options, None, "explore")
     checks = tuple(name for text in config.checks for name in split_checks(text))
-    with_faults = own.losses or own.duplicates or own.crashes or own.timeouts
+    with_faults = (
+        options.most_losses or options.most_duplicates or options.most_crashes or options.timeouts
+    )
     rounds = LECTURES[config.lecture].needs_rounds(config.algorithm) and not with_faults
     usual = "sync" if rounds else "async"
     given: dict[str, Any] = {"type": options.type or usual, "checks": ()}
     config = type(config)(**{**vars(config), **given})
     check(config)
-    config = with_byzantine_devices(config, own.byzantine)
+    input_limits.at_most(config.devices, input_limits.SEARCHED_DEVICES, "devices for a search")
+    input_limits.at_most(options.jobs, input_limits.PROCESSES, "processes in --jobs")
+    config = with_byzantine_devices(config, options.byzantine)
     return SearchOptions(
         config,
         checks=checks,
-        strategy=own.strategy,
-        depth=own.depth,
-        states=own.states,
-        seconds=own.budget,
-        bounds=Bounds(own.entries, own.eager, own.draws),
-        faults=Faults(own.losses, own.duplicates, own.crashes),
-        timeouts=own.timeouts,
-        jobs=own.jobs,
-        save=own.save,
-        goals=tuple(own.goal),
-        prunes=tuple(own.prune),
-        stages=tuple(own.stage),
-        symmetric=own.symmetric,
+        strategy=options.strategy,
+        depth=options.depth,
+        states=options.states,
+        seconds=options.budget,
+        bounds=Bounds(options.entries, options.eager, options.draws),
+        faults=Faults(options.most_losses, options.most_duplicates, options.most_crashes),
+        timeouts=options.timeouts,
+        jobs=options.jobs,
+        save=options.record,
+        goals=tuple(options.goal),
+        prunes=tuple(options.prune),
+        stages=tuple(options.stage),
+        symmetric=options.symmetric,
     )
 
 

@@ -5,19 +5,19 @@ from __future__ import annotations
 import argparse
 import os
 import sys
-import tempfile
 from collections.abc import Callable
 from pathlib import Path
 
-from emulators.cli.run_options import Parser, path
-from emulators.page.export_formats import FORMATS, check_path, recorded_data, svg, write
-from emulators.start.file_locations import PROGRAM
-from emulators.usage_error import UsageError
+from emulators.cli.option_types import path
+from emulators.cli.parser import Parser, confirm, simple_parser
+from emulators.files import temporary_folder
+from emulators.page.export_formats import FORMATS, check_path, left_out, recorded_data, svg, write
+from emulators.usage_error import UsageError, warn
 
 
 def main(arguments: list[str]) -> int:
     """Export a run; return 1 if the program does something else than the recording."""
-    options = _parser().parse_args(arguments)
+    options = _parser().read(arguments)
     check_path(options.to, *FORMATS, ".png")
     data, divergence = recorded_data(options.recording, options.exercises)
     try:
@@ -28,31 +28,27 @@ def main(arguments: list[str]) -> int:
             os.environ["QT_QPA_PLATFORM"] = "offscreen"  # a picture needs no display
             from emulators.window.app import write_png
 
-            write_png(svg(data), options.to)
+            warnings = [write_png(svg(data), options.to), left_out(data, options.to)]
         else:
-            write(data, options.to)
+            warnings = [write(data, options.to)]
     except OSError as error:
         raise UsageError(f"cannot write {options.to}: {error.strerror}") from None
-    print(f"Written: {options.to}")
+    confirm(options, f"Written: {options.to}")
+    for warning in filter(None, warnings):
+        warn(warning)
     if divergence:
         print(f"Up to here only: {divergence}", file=sys.stderr)
     return 1 if divergence else 0
 
 
-def with_page(
-    options: argparse.Namespace, page: Path, command: Callable[[], int], record: str = "record"
-) -> int:
-    """Call `command`, write the run that it records as an HTML page; return the exit status.
-
-    `record` is the option for the file in which the command records the run.
-    """
+def with_page(options: argparse.Namespace, page: Path, command: Callable[[], int]) -> int:
+    """Call `command`, write the run that it records as an HTML page; return the exit status."""
     check_path(page, ".html")
-    with tempfile.TemporaryDirectory() as folder:
-        if getattr(options, record) is None:
-            setattr(options, record, Path(folder, "run.jsonl"))
+    with temporary_folder() as folder:
+        recording = options.record = options.record or folder / "run.jsonl"
+        before = _identity(recording)
         status = command()
-        recording = getattr(options, record)
-        if not recording.is_file():
+        if _identity(recording) in (None, before):
             print(f"No run to show, so {page} was not written", file=sys.stderr)
             return status
         data, divergence = recorded_data(recording, options.exercises, tuple(options.checks))
@@ -67,12 +63,18 @@ def with_page(
     return status
 
 
+def _identity(file: Path) -> tuple[int, int] | None:
+    """Return a value that changes when a file is written; None if there is none."""
+    return (file.stat().st_ino, file.stat().st_mtime_ns) if file.is_file() else None
+
+
 def _parser() -> Parser:
     formats = "; ".join(f"{ending}  {text}" for ending, (text, _) in FORMATS.items())
-    parser = Parser(
-        prog=f"{PROGRAM} export",
-        description="Writes a recorded run as a file that others can open.",
-        epilog=f"The ending of the file says what it is: {formats}; .png  the same as .svg",
+    parser = simple_parser(
+        "export",
+        "Writes a recorded run as a file that others can open.",
+        "0 done; 1 the program no longer does what was recorded",
+        f"The ending of the file says what it is: {formats}; .png  the same as .svg.",
     )
     parser.add_argument("recording", type=path, metavar="RECORDING", help="made with --record FILE")
     parser.add_argument("--to", type=path, required=True, metavar="FILE", help="as in run.html")

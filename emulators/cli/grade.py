@@ -3,18 +3,29 @@
 from __future__ import annotations
 
 import argparse
+import contextlib
 import re
 import sys
-import tempfile
 from collections.abc import Iterable
 from importlib.util import find_spec
 from pathlib import Path
 from typing import Any, NoReturn
 
-from emulators.cli.run_options import Parser, path, positive_number, whole_number
+from emulators.cli.closed_pipe import outlive_reader
+from emulators.cli.option_types import number_of_seeds, path, positive_number, whole_number
+from emulators.cli.parser import (
+    Parser,
+    add_budget,
+    add_json,
+    add_quiet,
+    add_record,
+    confirm,
+    warn_of_ignored,
+)
 from emulators.cli.terminal_output import last_words, progress_bar, say
 from emulators.course.lectures import LECTURES
 from emulators.errors import UsageError
+from emulators.files import temporary_folder
 from emulators.grading.batch import isolated_process as box
 from emulators.grading.batch.gradebook import Class, note, write_table
 from emulators.grading.batch.gradebook import table as table_of_class
@@ -28,44 +39,57 @@ from emulators.grading.reports.course_platforms import FOR_OTHERS, FORMS, write
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, known_suites, names_for, suite
 from emulators.grading.verdict import CouldNotRun, Outcome
+from emulators.input_limits import LONGEST_TIME
 from emulators.runs.run import EXERCISES
-from emulators.start.file_locations import PROGRAM
 from emulators.start.required_packages import PACKAGES
 from emulators.usage_error import missing_folder
 
 
 def main(arguments: list[str]) -> int:
     """Run the command `grade`; return 1 if a case failed or could not run."""
-    options = parser().parse_args(arguments)
+    options = parser().read(arguments)
+    outlive_reader()
     if options.lecture is None:
         raise UsageError(f"--lecture is missing; there are suites for {known_suites()}")
-    if options.mutants:
-        return table(options.lecture, options.seeds)
-    if options.mutant_seeds:
-        return write_seeds(options.lecture)
+    if options.mutants or options.mutant_seeds:
+        used = {"lecture", "mutants", "seeds"} if options.mutants else {"lecture", "mutant_seeds"}
+        warn_of_ignored(options, [one for one in options.typed if one not in used], "for mutants")
+        return (
+            table(options.lecture, options.seeds)
+            if options.mutants
+            else write_seeds(options.lecture)
+        )
     _check_options(options)
     if options.submissions is not None:
         return grade_many(options)
     if not options.exercises.is_dir():
         raise missing_folder(options.exercises)
-    if any(getattr(options, form) for form in FOR_OTHERS):
-        report = grade_apart(options)
-    else:
-        with last_words(say):
-            report = grade(options)
-    for text in terminal.rest(report, sys.stdout):
-        print(text)
-    for form in FORMS:
-        if getattr(options, form) is not None:
-            write(report, form, getattr(options, form))
+    with contextlib.redirect_stdout(sys.stderr if options.json else sys.stdout):
+        if any(getattr(options, form) for form in FOR_OTHERS):
+            report = grade_apart(options)
+        else:
+            with last_words(say):
+                report = grade(options)
+        for text in () if options.json else terminal.rest(report, sys.stdout):
+            print(text)
+    if options.json:
+        print(FORMS["json"](report).rstrip())
+    for form, file in _files(options).items():
+        write(report, form, file)
     return report.status
+
+
+def _files(options: argparse.Namespace) -> dict[str, Path]:
+    """Return the files to write, by the name of their form."""
+    asked = {form: getattr(options, "json_file" if form == "json" else form) for form in FORMS}
+    return {form: file for form, file in asked.items() if file is not None}
 
 
 def grade(options: argparse.Namespace) -> Report:
     """Test a submission, and print the verdict of each case at once."""
     cases = suite(options.lecture)
     submission = Submission(
-        options.lecture, options.exercises, seeds=options.seeds, out=options.out
+        options.lecture, options.exercises, seeds=options.seeds, out=options.record
     )
     try:
         file = submission.file
@@ -73,14 +97,16 @@ def grade(options: argparse.Namespace) -> Report:
             submission = submission.named(asked(options, cases, submission.algorithms()))
     except CouldNotRun as error:
         raise UsageError(str(error)) from None
-    print(f"Grading lecture {options.lecture}, {LECTURES[options.lecture].title}: {file}")
+    confirm(
+        options, f"Grading lecture {options.lecture}, {LECTURES[options.lecture].title}: {file}"
+    )
     judging = Judging(cases, submission)
     if words := judging.submission.remark:
         print(words)
     verdicts = []
     for verdict in judging.verdicts():
         verdicts.append(verdict)
-        print(terminal.line(verdict, sys.stdout), flush=True)
+        confirm(options, terminal.line(verdict, sys.stdout))
     return Report(submission, tuple(verdicts))
 
 
@@ -97,7 +123,7 @@ def grade_apart(options: argparse.Namespace) -> Report:
     cases = suite(options.lecture)
     entry = read(options.exercises, f"{LECTURES[options.lecture].file}.py")
     names = asked(options, cases, [])
-    limits = Limits(options.cpu, options.time, options.memory)
+    limits = Limits(options.cpu, options.budget, options.memory)
     job = Job(options.lecture, entry, options.seeds, limits, names=tuple(names.items()))
     prepare([entry])
     record = judge(job)
@@ -105,53 +131,48 @@ def grade_apart(options: argparse.Namespace) -> Report:
         sys.exit(f"{note(record)}; no file was written: give the command again")
     report = record.report([one for one in cases if not names or one.algorithm in names])
     for verdict in report.verdicts:
-        print(terminal.line(verdict, sys.stdout))
+        confirm(options, terminal.line(verdict, sys.stdout))
     if words := note(record):
         print(f"\n{words}")
     return report
 
 
-def parser() -> argparse.ArgumentParser:
+def parser() -> Parser:
     """Return the parser for the command-line options of `grade`."""
     made = Parser(
-        prog=f"{PROGRAM} grade",
-        allow_abbrev=False,
-        description="Grades the exercise files of a lecture.",
-        epilog="Exit status: 0 nothing failed, 1 something failed or could not run, 2 wrong input.",
+        "grade",
+        "Grades the exercise files of a lecture.",
+        "0 nothing failed (in a class: everybody has a grade, even if it is 0); "
+        "1 a case failed or could not run (in a class: somebody has no grade)",
     )
-    made.add_argument("--lecture", type=whole_number, metavar="N", help="number of the lecture")
-    made.add_argument(
-        "--exercises",
-        type=path,
-        metavar="DIR",
-        default=EXERCISES,
-        help="folder of the exercise files",
-    )
-    made.add_argument(
+    made.allow_abbrev = False
+    own = made.add_argument_group("your own solution")
+    own.add_argument("--lecture", type=whole_number, metavar="N", help="number of the lecture")
+    own.add_argument(
         "--algorithm",
         action="append",
         metavar="NAME",
         help="judge this one only, or several; a class of another name takes the place of the "
         "published one, as in Gossip=MyGossip",
     )
-    made.add_argument("--mutants", action="store_true", help="for authors of test suites")
-    made.add_argument(
-        "--mutant-seeds", action="store_true", help="write to each mutant a seed that catches it"
-    )
-    made.add_argument(
-        "--seeds", type=positive_number, metavar="N", help="how many runs of each test"
-    )
-    made.add_argument(
-        "--out",
-        type=path,
-        metavar="DIR",
-        default=Path("grading"),
-        help="folder for the recordings of what failed (default: grading)",
-    )
-    _add_many(made.add_argument_group("many submissions"))
-    files = made.add_argument_group("files")
+    folder = "folder of the exercise files"
+    own.add_argument("--exercises", type=path, metavar="DIR", default=EXERCISES, help=folder)
+    own.add_argument("--seeds", type=number_of_seeds, metavar="N", help="runs of each test")
+    recordings = "folder for the recordings of failed runs (default: grading)"
+    add_record(own, recordings, "DIR", default=Path("grading"))
+    add_quiet(own, "no line for each case: what went wrong, and the points")
+    made.add_help_option(own)
+    files = made.add_argument_group("reports")
+    add_json(files, "the verdicts")
     for form, what in _FORMS_IN_WORDS.items():
         files.add_argument(f"--{form}", type=path, metavar="FILE", help=what)
+    _add_many(made.add_argument_group("a whole class"))
+    _add_limits(made.add_argument_group("limits of each submission, in a class or for a platform"))
+    authors = made.add_argument_group("for authors of test suites")
+    authors.add_argument("--mutants", action="store_true", help="which case catches which mutant")
+    authors.add_argument(
+        "--mutant-seeds", action="store_true", help="write to each mutant a seed that catches it"
+    )
     return made
 
 
@@ -162,18 +183,25 @@ def _add_many(group: argparse._ArgumentGroup) -> None:
     jobs = "at a time (default, and at most: one for each core)"
     group.add_argument("--jobs", type=positive_number, metavar="N", help=jobs)
     group.add_argument("--cluster", metavar="ADDRESS", help="spread over a Dask cluster")
-    limits = Limits()
-    for name, most, what in (
-        ("cpu", limits.cpu, "seconds of processor time"),
-        ("time", limits.wall, "real seconds"),
-        ("memory", limits.memory, "MB of memory"),
+
+
+def _add_limits(group: argparse._ArgumentGroup) -> None:
+    usual = Limits()
+    add_budget(group, f"real time (default: {usual.wall})", type=_limit, default=usual.wall)
+    for name, unit, most, what in (
+        ("cpu", "SECONDS", usual.cpu, "processor time"),
+        ("memory", "MB", usual.memory, "memory"),
     ):
-        words = f"{what} of each submission (default: {most})"
-        group.add_argument(f"--{name}", type=positive_number, default=most, metavar="N", help=words)
+        words = f"{what} (default: {most})"
+        group.add_argument(f"--{name}", type=_limit, default=most, metavar=unit, help=words)
+
+
+def _limit(text: str) -> int:
+    """Convert the text of an option to a limit; no system takes one beyond a billion."""
+    return min(positive_number(text), LONGEST_TIME)
 
 
 _FORMS_IN_WORDS = {
-    "json": "the verdicts as JSON",
     "junit": "as JUnit XML, for a build server",
     "gradescope": "as results.json of Gradescope",
     "classroom": "as the result of an autograder of GitHub Classroom",
@@ -221,8 +249,8 @@ def write_seeds(lecture: int) -> int:
 
 def _seed(mutant: Mutant) -> int | None:
     cases = suite(mutant.lecture)
-    with tempfile.TemporaryDirectory() as name:
-        folder = mutant.write(Path(name))
+    with temporary_folder() as name:
+        folder = mutant.write(name)
         tried = [*((seed, _RunsOnly) for seed in (mutant.seed, *_SEEDS)), (1, Submission)]
         caught = (seed for seed, kind in tried if not mutant.missed(cases, folder, seed, kind))
         return next(caught, None)
@@ -245,10 +273,8 @@ def _of(lecture: int) -> list[Mutant]:
 
 def _line(mutant: Mutant, seeds: int | None) -> bool:
     """Print the result of each case for a mutant; return whether the intended cases catch it."""
-    with tempfile.TemporaryDirectory() as folder:
-        submission = Submission(
-            mutant.lecture, mutant.write(Path(folder)), seeds=seeds, evidence=False
-        )
+    with temporary_folder() as folder:
+        submission = Submission(mutant.lecture, mutant.write(folder), seeds=seeds, evidence=False)
         judging = Judging(suite(mutant.lecture), submission)
         outcomes = {one.case.name: one.outcome for one in judging.verdicts()}
     meant = {name: ("[", "]") if name in mutant.caught_by else (" ", " ") for name in judging.cases}
@@ -273,14 +299,14 @@ def grade_many(options: argparse.Namespace) -> int:
     """Run the command for a whole class; return 0 if every submission got a grade."""
     gradebook = options.gradebook or Path("grades.csv")
     results = options.results or gradebook.with_suffix(".results")
-    limits = Limits(options.cpu, options.time, options.memory)
+    limits = Limits(options.cpu, options.budget, options.memory)
     cases = suite(options.lecture)
     graded = Class(options.lecture, options.submissions, results, options.seeds, limits)
     jobs = graded.jobs()
     count = min(options.jobs or len(jobs), cores(), len(jobs))  # more would only wait in turn
     _announce(options, [job.entry for job in jobs], count)
     try:
-        with progress_bar(total=len(jobs), unit=" submissions") as bar:
+        with progress_bar(not options.quiet, total=len(jobs), unit=" submissions") as bar:
             records = graded.grade(jobs, count, options.cluster, lambda record: bar.update())
     except KeyboardInterrupt:
         box.end_all()
@@ -313,17 +339,29 @@ def prepare(entries: list[Entry]) -> None:
 
 def _announce(options: argparse.Namespace, entries: list[Entry], count: int) -> None:
     where = f"the cluster at {options.cluster}" if options.cluster else f"{count} at a time"
-    print(f"Grading lecture {options.lecture}, {len(entries)} submissions, {where}")
+    confirm(options, f"Grading lecture {options.lecture}, {len(entries)} submissions, {where}")
     if not options.cluster:
         prepare(entries)
 
 
 def _check_options(options: argparse.Namespace) -> None:
-    """Raise `UsageError` for options that exclude each other."""
-    alone = ("algorithm", *FORMS)
+    """Raise `UsageError` for options that exclude each other; warn of those without an effect."""
+    alone = ("algorithm", *FORMS, "json_file")
     many = ("gradebook", "results", "jobs", "cluster")
-    wrong = [name for name in (alone if options.submissions else many) if getattr(options, name)]
+    wrong = [
+        name.removesuffix("_file")
+        for name in (alone if options.submissions else many)
+        if getattr(options, name)
+    ]
     if wrong and options.submissions:
         raise UsageError(f"--{wrong[0]} is for one submission; --gradebook and --results for many")
     if wrong:
         raise UsageError(f"--{wrong[0]} is for many submissions: --submissions DIR is missing")
+    if options.submissions is not None:
+        warn_of_ignored(options, ("exercises", "record"), "with --submissions")
+        warn_of_ignored(options, ["jobs"] if options.cluster else [], "on a cluster")
+    elif any(getattr(options, form) for form in FOR_OTHERS):
+        warn_of_ignored(options, ("record",), "for a platform, which gets no recordings")
+    else:
+        where = "here: it is for --submissions, --gradescope and --classroom"
+        warn_of_ignored(options, ("cpu", "budget", "memory"), where)

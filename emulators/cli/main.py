@@ -5,41 +5,12 @@ from __future__ import annotations
 import errno
 import sys
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from emulators import input_limits
+from emulators.cli.commands import COMMANDS
 from emulators.start.file_locations import PROGRAM, command
 from emulators.usage_error import UsageError
-
-if TYPE_CHECKING:
-    from pathlib import Path
-
-_COMMANDS: dict[str, str] = {
-    "run": "",
-    "grade": "grade",
-    "sweep": "sweep",
-    "game": "run_replication_game",
-    "explore": "explore",
-    "export": "export",
-    "keys": "run_processes:make_keys",
-    "join": "run_processes:join_recordings",
-    "bank": "",
-    "setup": "",
-    "new": "copy_exercises",
-    "site": "course_website",
-}
-"""The commands, each with the module beside this one, and its function if that is not `main`."""
-
-
-_HELP = {
-    "bank": """Examples:
-  {0} --type async --devices 6
-  {0} exercises/bank.txt
-
-Runs the finished bank of lecture 13, each node in a process of its own. With a FILE it does what
-that script says. Options of a run may follow.""",
-    "setup": "{0}\n\nInstalls the packages of all commands, so that later no network is needed.",
-}
-"""The help of commands without options of their own."""
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -48,12 +19,16 @@ def main(arguments: Sequence[str] | None = None) -> int:
     try:
         if arguments is None:
             _answer_interrupts()
+            _prepare_process()
         status = _main(given, arguments is None)
         if sys.stdout is not None:
             sys.stdout.flush()
         return status
     except UsageError as error:
-        print(f"{PROGRAM}: {error}", file=sys.stderr)
+        print(f"{PROGRAM}: {_one_line(str(error))}", file=sys.stderr)
+        return 2
+    except MemoryError:
+        print(f"{PROGRAM}: there is not enough memory for this; try a smaller run", file=sys.stderr)
         return 2
     except KeyboardInterrupt:
         print("Interrupted", file=sys.stderr)
@@ -61,13 +36,33 @@ def main(arguments: Sequence[str] | None = None) -> int:
     except BrokenPipeError:
         _silence_stdout()
         return 1
-    except OSError as error:
-        if error.errno not in _OF_THE_MACHINE:
-            raise
+    except Exception as error:
+        return _explain(error)
+
+
+def _explain(error: Exception) -> int:
+    """Say what an unexpected exception means, and return the exit status."""
+    from emulators.start.obstacles import unloadable
+
+    if isinstance(error, OSError) and error.errno in _OF_THE_MACHINE:
         where = f" {error.filename}" if error.filename else " the output"
         print(f"{PROGRAM}: cannot write{where}: {error.strerror}", file=sys.stderr)
         _silence_stdout()
         return 1
+    if reason := unloadable(error):
+        print(reason, file=sys.stderr)
+        return 2
+    if sys.flags.dev_mode:  # python -X dev: whoever mends it wants the traceback
+        raise error
+    from emulators.blame import fault
+
+    print(fault(error), file=sys.stderr)
+    return 1
+
+
+def _one_line(text: str, most: int = 1200) -> str:
+    """Return an error without the middle of a very long input that it quotes."""
+    return text if len(text) <= most else f"{text[: most // 4]} … {text[-most // 4 :]}"
 
 
 _OF_THE_MACHINE = (errno.ENOSPC, errno.EDQUOT, errno.EROFS, errno.EIO)
@@ -82,14 +77,6 @@ def _answer_interrupts() -> None:
         signal.signal(signal.SIGINT, signal.default_int_handler)
     if hasattr(signal, "pthread_sigmask"):
         signal.pthread_sigmask(signal.SIG_UNBLOCK, {signal.SIGINT})
-
-
-def _end_quietly_with_a_closed_pipe() -> None:
-    """End without an error message when a pipe such as `| head` is closed."""
-    import signal
-
-    if hasattr(signal, "SIGPIPE"):
-        signal.signal(signal.SIGPIPE, signal.SIG_DFL)
 
 
 def _print_even_without_a_console() -> None:
@@ -126,45 +113,51 @@ def _silence_stdout() -> None:
 
 
 def _main(given: list[str], arguments_of_process: bool) -> int:
+    for argument in given:
+        most = input_limits.ARGUMENT_CHARACTERS
+        input_limits.at_most(len(argument), most, "characters in one argument")
+        input_limits.check_digits(argument, "the command line")
     if given in ([], ["-h"], ["--help"], ["help"]):
         return _show_the_way()
-    return _run_command(["--help"] if given == ["--help", "all"] else given, arguments_of_process)
+    if given == ["--help", "all"]:
+        given = ["--help"]
+    name, *options = ["run", *given] if given[0].startswith("-") else given
+    if name not in COMMANDS:
+        raise _unknown(name)
+    if name == "run":
+        return _run(options, arguments_of_process)
+    module, _, function = COMMANDS[name].home.partition(":")
+    status: int = getattr(_module_of(module, arguments_of_process), function or "main")(options)
+    return status
 
 
-def _run_command(given: list[str], arguments_of_process: bool) -> int:
-    if given and not given[0].startswith("-"):
-        if given[0] not in _COMMANDS:
-            from emulators.cli.run_options import parser, suggestion
+def _unknown(name: str) -> UsageError:
+    from emulators.cli.run_options import parser
+    from emulators.cli.suggestions import suggestion
 
-            known = [*_COMMANDS, *parser()._option_string_actions]
-            meant = suggestion(given[0], known)
-            hint = f"Did you mean {meant}?" if meant else f"{command('--help')} shows what there is"
-            raise UsageError(f"no command {given[0]!r}. {hint}")
-        name, *given = given
-        if name in _HELP and given in (["-h"], ["--help"]):
-            print(_HELP[name].format(command(name)))
-            return 0
-        if name == "setup":
-            return _install_all_packages(given)
-        if _COMMANDS[name]:
-            return _do(name, given, arguments_of_process)
-        if name == "bank":
-            given = _options_of_bank(given)
+    meant = suggestion(name, [*COMMANDS, *parser()._option_string_actions])
+    hint = f"Did you mean {meant}?" if meant else f"{command('--help')} shows what there is"
+    return UsageError(f"no command {name!r}. {hint}")
+
+
+def _run(given: list[str], arguments_of_process: bool) -> int:
+    """Print a list, for which no package has to be installed, or run an algorithm."""
+    from emulators.cli import listing
+
     if given == ["--list"]:  # what is mostly asked for without options needs no parser of them
-        return _list()
+        listing.print_lectures()
+        return 0
     from emulators.cli.run_options import parser
 
-    options = parser().parse_args(given)
-    if options.list:
-        return _list(options.exercises, options.lecture)
-    if options.checks == ["list"]:
-        return _list_properties(options.lecture, options.algorithm)
+    options = parser().read(given)
+    if listing.print_if_asked(options):
+        return 0
     status: int = _module_of("run", arguments_of_process).run(options)
     return status
 
 
 def _show_the_way() -> int:
-    """Print an overview of the main commands, each with an example; return exit status 0."""
+    """Print examples to begin with, and a line for each command; return exit status 0."""
     gossip = ("--lecture", 1, "--algorithm", "Gossip")
     ways = {
         "Run an algorithm": command("--lecture", 0, "--algorithm", "PingPong"),
@@ -172,21 +165,15 @@ def _show_the_way() -> int:
         "Would my solution pass?": command("grade", "--lecture", 1),
         "Try all orders of messages": command("explore", *gossip),
         "Lectures and algorithms": command("--list"),
-        "All options": command("--help", "all"),
     }
     print("Distributed algorithms in a simulated network\n")
     for what, typed in ways.items():
         print(f"  {what:<28}{typed}")
-    print(f"\nOther commands: {', '.join(name for name in _COMMANDS if name != 'run')}")
-    print(f"Options of one: {command('grade', '--help')}")
+    print("\nCommands:")
+    for name, described in COMMANDS.items():
+        print(f"  {name:<9}{described.purpose}")
+    print(f"\nThe options of a command: {command('run', '--help')}")
     return 0
-
-
-def _do(command: str, given: list[str], arguments_of_process: bool) -> int:
-    module, _, function = _COMMANDS[command].partition(":")
-    run = getattr(_module_of(module, arguments_of_process), function or "main")
-    status: int = run(given)
-    return status
 
 
 def _module_of(name: str, arguments_of_process: bool) -> Any:
@@ -199,7 +186,6 @@ def _module_of(name: str, arguments_of_process: bool) -> Any:
 
     if not arguments_of_process:
         return import_module(f"emulators.cli.{name}")
-    _prepare_process()
     gc.disable()
     module = import_module(f"emulators.cli.{name}")
     gc.freeze()
@@ -207,45 +193,10 @@ def _module_of(name: str, arguments_of_process: bool) -> Any:
     return module
 
 
-def _options_of_bank(given: list[str]) -> list[str]:
-    """Return the options of a run for ``bank [FILE]``; further ones may follow the file."""
-    import os
-
-    from emulators.start.file_locations import PACKAGE
-
-    program = os.path.join(PACKAGE, "course", "finished_bank")
-    run = ["--exercises", program, "--lecture", "13", "--algorithm", "Bank", "--type", "process"]
-    has_script = given and not given[0].startswith("-")
-    return [*run, "--quiet", *(["--script"] if has_script else []), *given]
-
-
-def _install_all_packages(given: list[str]) -> int:
-    """Run the command `setup`: install all packages, so that later no network is needed."""
-    from emulators.start.bootstrap import ensure
-
-    if given:
-        raise UsageError(f"setup takes no options: {given[0]}")
-    ensure("all")
-    print(f"The packages of all commands are installed for {sys.executable}")
-    return 0
-
-
 def _prepare_process() -> None:
+    from emulators.cli.closed_pipe import end_with_reader
+
     _print_even_without_a_console()
-    _end_quietly_with_a_closed_pipe()
+    end_with_reader()
     _print_whatever_the_encoding()
     _show_colors()
-
-
-def _list(exercises: Path | None = None, lecture: int | None = None) -> int:
-    from emulators.course.lectures import print_list
-
-    print_list(exercises, lecture)
-    return 0
-
-
-def _list_properties(lecture: int | None, algorithm: str | None) -> int:
-    from emulators.course.property_registry import print_properties
-
-    print_properties(lecture, algorithm)
-    return 0

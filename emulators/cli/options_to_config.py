@@ -8,14 +8,15 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from emulators.cli.run_options import suggestion
+from emulators.cli.suggestions import suggestion
 from emulators.course.lectures import LECTURES
 from emulators.errors import UsageError
+from emulators.input_limits import read_text
 from emulators.network.scenario import Network, network_from_options
 from emulators.runs.config import usual_devices
 from emulators.runs.run import EXERCISES, RunConfig, config_of, digest
 from emulators.start.file_locations import command
-from emulators.usage_error import read_text
+from emulators.usage_error import warn
 
 if TYPE_CHECKING:
     from emulators.trace.recording import Recorded
@@ -80,6 +81,8 @@ def _with_script(path: Path, given: dict[str, Any]) -> dict[str, Any]:
         scripted = [one.number for one in LECTURES.values() if one.needs_of_script]
         raise UsageError(f"--script: only lecture {', '.join(map(str, scripted))} has scripts")
     text = read_text(path, "script")
+    if not any(line.partition("#")[0].strip() for line in text.splitlines()):
+        warn(f"the script {path} has no commands")
     settings = {**given.get("settings", {}), "SCRIPT": text or "\n"}
     return {"devices": lecture.needs_of_script(text), **given, "settings": settings}
 
@@ -90,6 +93,8 @@ def _network(
     """Return the network that the command-line options describe, or None."""
     kind = given.get("type") or ("sync" if recorded is None else recorded.header.type)
     rounds = given.pop("latency", None) if kind == "sync" else None
+    if options.network is not None and not Network.load(options.network):
+        warn(f"the scenario {options.network} changes nothing: the network is a reliable one")
     return network_from_options(
         options.network,
         options.topology,

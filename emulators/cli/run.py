@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.check.election import leader_of
 from emulators.cli.options_to_config import config_from, prepare_data
+from emulators.cli.parser import warn_of_ignored
 from emulators.cli.run_summary import announce, print_all, print_json, status
 from emulators.cli.terminal_output import (
     FoldedOutput,
@@ -24,8 +25,8 @@ from emulators.cli.terminal_output import (
     speaking,
 )
 from emulators.errors import UsageError
+from emulators.files import temporary_folder
 from emulators.kernel.decisions import ReplayDiverged, draw_seed
-from emulators.network.scenario import print_scenarios
 from emulators.runs.config import REAL
 from emulators.runs.run import EXERCISES, RunConfig, check, check_damage, prepared, read_recording
 from emulators.stdlib.loader import capture_output
@@ -38,10 +39,8 @@ if TYPE_CHECKING:
 
 def run(options: argparse.Namespace) -> int:
     """Run an algorithm with the options that were typed; return the exit status."""
-    if options.network == "list":
-        print_scenarios()
-        return 0
     _check_together(options)
+    _warn_of_unused(options)
     if options.html is None:
         return _run_in_its_way(options)
     from emulators.cli.export import with_page
@@ -84,18 +83,22 @@ def _run_in_its_way(options: argparse.Namespace) -> int:
 
 
 _WITHOUT = {
-    "check_determinism": ("record", "replay", "html", "json", "gui", "pace", "log", "checks"),
+    "check_determinism": (
+        *("record", "replay", "html", "json", "json_file", "gui", "pace", "log", "checks"),
+    ),
     "json": ("gui", "pace"),
+    "json_file": ("gui",),
 }
 """Options that mean nothing beside another one."""
 
 
 def _check_together(options: argparse.Namespace) -> None:
     """Raise `UsageError` for options that exclude each other."""
+    typed = {**options.typed, "json": "--json"}
     for name, others in _WITHOUT.items():
         for other in others:
             if getattr(options, name) and getattr(options, other):
-                raise UsageError(f"--{_typed(other)} cannot be combined with --{_typed(name)}")
+                raise UsageError(f"{typed[other]} cannot be combined with {typed[name]}")
     zeromq = options.type == "zeromq" or options.replay
     if not zeromq and (options.hosts is not None or options.index is not None):
         raise UsageError("--hosts FILE and --index I belong together, with --type zeromq")
@@ -105,8 +108,16 @@ def _check_together(options: argparse.Namespace) -> None:
         raise UsageError("--remote is for stepping: add --type stepping")
 
 
-def _typed(name: str) -> str:
-    return "check" if name == "checks" else name.replace("_", "-")
+def _warn_of_unused(options: argparse.Namespace) -> None:
+    """Warn of options that have no effect in this kind of run."""
+    if options.replay:
+        warn_of_ignored(options, ("hosts", "index"), "in a replay")
+    if options.check_determinism:
+        warn_of_ignored(options, ("show_all", "remote"), "with --check-determinism")
+    elif options.gui or options.type == "stepping":
+        warn_of_ignored(options, ("log",), "in a run with steps")
+    elif options.json:
+        warn_of_ignored(options, ("show_all",), "with --json")
 
 
 # -- the run
@@ -270,10 +281,8 @@ def _check_determinism(config: RunConfig) -> int:
 
 def first_difference(config: RunConfig) -> str:
     """Run twice with the same seed; return in words where the runs differ, or an empty text."""
-    from tempfile import TemporaryDirectory
-
-    with TemporaryDirectory() as folder:
-        first, second = Path(folder) / "first", Path(folder) / "second"
+    with temporary_folder() as folder:
+        first, second = folder / "first", folder / "second"
         _record(config, first)
         _record(config, second)
         return difference(first, second)

@@ -1,32 +1,36 @@
 """Command `game`: plays the replication game on all its levels, with several seeds each.
 
-All options of a run may be given as well; what is not given is as in the text of lecture 15.
+Options that are not given are as in the text of lecture 15.
 """
 
 from __future__ import annotations
 
 import argparse
-import json
 import sys
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
 from emulators.check.linearizable import explain
+from emulators.cli.listing import print_if_asked
+from emulators.cli.option_types import number_of_seeds
 from emulators.cli.options_to_config import config_from
-from emulators.cli.run_options import Parser
-from emulators.cli.run_options import parser as options_of_run
+from emulators.cli.parser import Parser, write_json
+from emulators.cli.run_options import (
+    OF_ONE_RUN,
+    UNUSED_BY_MANY,
+    add_options_of_run,
+    check_options_of_many,
+)
 from emulators.cli.terminal_output import interruptible
 from emulators.course.replication_game_score import GameResult, Score
 from emulators.runs.config import RunConfig, load
 from emulators.runs.run import prepared
-from emulators.start.file_locations import PROGRAM
 from emulators.stdlib.loader import capture_output
 from emulators.usage_error import UsageError
 
 LECTURE = 15
-_USUAL = {"--algorithm": "ReplicationNetwork", "--type": "async", "--devices": "8"}
-_NOT_FOR_MANY = ("record", "replay", "gui", "remote", "check_determinism", "pace", "list")
+_REFUSED, _IGNORED = (*OF_ONE_RUN, "record"), (*UNUSED_BY_MANY, "html", "checks")
 
 
 @dataclass
@@ -69,40 +73,41 @@ class Level:
         }
 
 
-def parser() -> argparse.ArgumentParser:
+def parser() -> Parser:
     """Return the parser for the command-line options of `game`."""
-    made = Parser(
-        prog=f"{PROGRAM} game",
-        description="Plays the replication game of lecture 15 on all levels.",
-        epilog="All options of a run may be given as well: seeds count from --seed (1).",
-        allow_abbrev=False,
+    about = "Plays the replication game of lecture 15 on all levels."
+    whole = Parser("game", about, "0 done; 1 a run has failed or was not linearizable")
+    made = add_options_of_run(
+        whole,
+        "the game",
+        (*_REFUSED, *_IGNORED, "script"),
+        lecture="always 15",
+        algorithm="class of the exercise file to run (default: ReplicationNetwork)",
+        type="async (default) or sync",
+        devices="how many (default: 8)",
+        seed="the first seed (default: 1)",
+        quiet="no heading above the table",
     )
-    made.add_argument("--seeds", default="10", metavar="N", help="runs of each level (10)")
-    made.add_argument("--json", action="store_true", help="print the table as JSON only")
-    return made
+    runs = "runs of each level (default: 10)"
+    made.add_argument("--seeds", type=number_of_seeds, default=10, metavar="N", help=runs)
+    whole.set_defaults(lecture=LECTURE, algorithm="ReplicationNetwork", type="async", devices=8)
+    return whole
 
 
 def main(arguments: list[str]) -> int:
     """Run the command `game`; return 1 if a run failed or was not linearizable."""
-    own, others = parser().parse_known_args(arguments)
-    given = ["--lecture", str(LECTURE), *others]
-    for name, value in _USUAL.items():
-        if not any(one == name or one.startswith(f"{name}=") for one in others):
-            given += [name, value]
-    options = options_of_run().parse_args(given)
+    options = parser().read(arguments)
+    if not options.list and print_if_asked(options):
+        return 0
     if options.lecture != LECTURE:
         raise UsageError(f"the game is that of lecture {LECTURE}: leave --lecture out")
-    for name in _NOT_FOR_MANY:
-        if getattr(options, name, None):
-            raise UsageError(f"--{name.replace('_', '-')} is of one run, not of a game")
-    if not own.seeds.isdecimal() or int(own.seeds) < 1:
-        raise UsageError(f"--seeds {own.seeds}: a number of runs from 1 up is wanted")
+    check_options_of_many(options, "a game", _REFUSED, _IGNORED)
     config = config_from(options, None)
     if config.type == "stepping":
         raise UsageError("a game runs by itself: --type sync or async")
-    config = replace(config, seed=1 if config.seed is None else config.seed)
-    levels = [_played(config, level, int(own.seeds)) for level in _levels(config)]
-    _print(config, levels, own.json)
+    config = replace(config, seed=1 if config.seed is None else config.seed, checks=())
+    levels = [_played(config, level, options.seeds) for level in _levels(config)]
+    _print(config, levels, options)
     return 1 if any(level.lost or level.failures for level in levels) else 0
 
 
@@ -143,15 +148,16 @@ def _played(config: RunConfig, level: Level, seeds: int) -> Level:
 # -- what is printed
 
 
-def _print(config: RunConfig, levels: Sequence[Level], as_json: bool) -> None:
-    if as_json:
-        print(json.dumps([level.as_dict() for level in levels], indent=2))
+def _print(config: RunConfig, levels: Sequence[Level], options: argparse.Namespace) -> None:
+    write_json(options, [level.as_dict() for level in levels])
+    if options.json:
         return
     runs = len(levels[0].runs)
-    print(
-        f"The replication game: {config.algorithm}, {config.devices} devices, "
-        f"{config.type} network, {runs} runs of each level, seeds from {config.seed}"
-    )
+    if not options.quiet:
+        print(
+            f"The replication game: {config.algorithm}, {config.devices} devices, "
+            f"{config.type} network, {runs} runs of each level, seeds from {config.seed}"
+        )
     print("level                   linearizable  answered   latency  messages  points")
     for level in levels:
         good = f"{runs - len(level.lost)} of {runs}"

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, TextIO
 
 from emulators.check.describe_violations import report_lines, verdict_as_dict
+from emulators.cli.parser import write_json
 from emulators.cli.terminal_output import FoldedOutput
 from emulators.course.property_registry import promised
 from emulators.errors import devices, group_reports
@@ -29,7 +30,12 @@ def print_all(result: Result, options: argparse.Namespace) -> None:
     if isinstance(sys.stdout, FoldedOutput):
         sys.stdout.end()
     print(colored("Results", "bold", sys.stdout))
-    result.emulator.print_result()
+    results = []
+    if options.json_file is None:
+        result.emulator.print_result()
+    else:
+        results = _results(result)
+        sys.stdout.writelines(f"{line}\n" for line in results)
     print(colored("Statistics", "bold", sys.stdout))
     result.emulator.print_statistics()
     print_properties(result)
@@ -40,6 +46,8 @@ def print_all(result: Result, options: argparse.Namespace) -> None:
     repeatable = not options.replay and not result.config.actions and result.config.type not in REAL
     if repeatable and (result.failures or result.violations):
         print(f"Repeat this run with --seed {result.seed}", file=sys.stderr)
+    if options.json_file is not None:
+        write_json(options, as_dict(result, results))
 
 
 def print_properties(result: Result) -> None:
@@ -95,7 +103,9 @@ def _verdict(result: Result) -> Iterator[str]:
             yield from _why_without_end(emulator)
     elif result.failures:
         failed = {one.device for one in result.failures if one.fatal and one.device is not None}
-        if failed and emulator.stopped_by in ("time", "failure"):
+        if emulator.stopped_by == "fault":
+            yield "Stopped by a fault of the framework: nothing is known about your program"
+        elif failed and emulator.stopped_by in ("time", "failure"):
             have = "has" if len(failed) == 1 else "have"
             yield f"Stopped: {devices(failed)} {have} failed, and the others did not end"
     elif not (result.violations or result.departure or result.todos):

@@ -16,9 +16,11 @@ from typing import Protocol, TextIO
 from emulators.cli import run_summary
 from emulators.cli import terminal_output as terminal
 from emulators.cli.options_to_config import config_from, prepare_data
+from emulators.cli.parser import warn_of_ignored
 from emulators.cli.step_commands import Walk, do, print_keys
 from emulators.cli.terminal_output import no_display, no_window
 from emulators.errors import UsageError
+from emulators.input_limits import ARGUMENT_CHARACTERS
 from emulators.kernel.decisions import draw_seed
 from emulators.runs.replay import Replay, ReplayDivergence
 from emulators.runs.run import (
@@ -30,6 +32,7 @@ from emulators.runs.run import (
     check_damage,
     config_of,
     in_steps,
+    open_for_writing,
     open_recording,
     read_recording,
     report_unrecorded,
@@ -74,7 +77,7 @@ def _config(options: argparse.Namespace) -> RunConfig:
 
 def _in_window(options: argparse.Namespace) -> bool:
     """Return whether to open a window; print the reason if that is impossible."""
-    if options.gui is False or options.json:
+    if options.gui is False or options.json or options.json_file:
         return False
     reason = "" if options.gui else no_display()
     reason = reason or no_window()
@@ -93,10 +96,9 @@ def _run_in_window(options: argparse.Namespace) -> int | None:
     config = _config(options)
     if not options.replay:
         run_summary.announce(config, None)
-    if options.record:
-        print("--record: in the window, Save writes the run to a file", file=sys.stderr)
-    if options.remote:
-        print("--remote: in the window, F9 switches the remote on", file=sys.stderr)
+    warn_of_ignored(options, ("record",), "in the window, where Save writes the run to a file")
+    warn_of_ignored(options, ("remote",), "in the window, where F9 switches the remote on")
+    warn_of_ignored(options, ("pace", "show_all"), "in the window")
     return run_stepping(config, options.replay)
 
 
@@ -154,10 +156,13 @@ def _run_in_terminal(options: argparse.Namespace) -> int:
 
 
 def _begin_record(options: argparse.Namespace, config: RunConfig, stepper: Stepper) -> None:
-    """Write the recording at the start, so that errors of the file are found at once."""
+    """Try to write the recording at the start, so that errors of the file are found at once."""
     record, replay = options.record, options.replay
     if replay and record.exists() and record.samefile(replay):
         raise UsageError(f"{record} cannot be read and written at the same time")
+    if record.is_file():
+        with open_for_writing(record):  # the old one stays until the new one is whole
+            return
     save_recording(config, stepper, record)
 
 
@@ -302,7 +307,7 @@ def by_lines(walk: Walk, stream: TextIO | None) -> None:
         if interactive:
             print("> ", end="", flush=True)
         try:
-            line = stream.readline()
+            line = stream.readline(ARGUMENT_CHARACTERS)
         except (OSError, ValueError):
             line = ""
         if not line:

@@ -1,13 +1,12 @@
 """Command `sweep`: runs an algorithm with many parameters and seeds, and prints a table.
 
-All options of a run may be given as well. `--devices` and `--set` take several values.
+`--devices` and `--set` take several values.
 """
 
 from __future__ import annotations
 
 import argparse
-import ast
-import json
+import math
 import statistics
 import sys
 from collections.abc import Iterator, Mapping, Sequence
@@ -16,88 +15,105 @@ from itertools import product
 from numbers import Real
 from typing import Any
 
+from emulators import input_limits
+from emulators.blame import raise_if_ours
+from emulators.cli.listing import print_if_asked
+from emulators.cli.option_types import number_of_seeds
 from emulators.cli.options_to_config import config_from, prepare_data
-from emulators.cli.run_options import Parser
-from emulators.cli.run_options import parser as options_of_run
+from emulators.cli.parser import Parser, write_json
+from emulators.cli.run_options import (
+    OF_ONE_RUN,
+    UNUSED_BY_MANY,
+    add_options_of_run,
+    check_options_of_many,
+)
 from emulators.cli.terminal_output import interruptible, progress_bar
 from emulators.runs.config import RunConfig, load
 from emulators.runs.run import prepared
 from emulators.simulation.simulation import Simulation
-from emulators.start.file_locations import PROGRAM
 from emulators.stdlib.loader import capture_output
 from emulators.trace.events import Observer, RawEvent
 from emulators.usage_error import UsageError
 
 _SEEDS = 10
-_NOT_FOR_MANY = ("record", "replay", "gui", "remote", "check_determinism", "pace", "list")
+_REFUSED, _IGNORED = (*OF_ONE_RUN, "record"), (*UNUSED_BY_MANY, "html", "checks")
 
 
-def parser() -> argparse.ArgumentParser:
+def parser() -> Parser:
     """Return the parser for the command-line options of `sweep`."""
-    made = Parser(
-        prog=f"{PROGRAM} sweep",
-        description="Runs an algorithm with many parameters and seeds, and prints a table.",
-        epilog="All options of a run may be given as well: seeds count from --seed (1).",
-        allow_abbrev=False,
+    about = "Runs an algorithm with many parameters and seeds, and prints a table."
+    whole = Parser("sweep", about, "0 done; 1 a run has failed")
+    made = add_options_of_run(
+        whole,
+        "the table",
+        (*_REFUSED, *_IGNORED),
+        type="sync (default) or async",
+        seed="the first seed (default: 1)",
+        quiet="the table only: no heading, and no progress bar",
     )
-    made.add_argument("--devices", default="3", metavar="N,N…", help="numbers of devices")
+    made.add_argument(
+        "--devices", dest="sizes", default="3", metavar="N,N…", help="numbers of devices"
+    )
     made.add_argument(
         "--set",
-        dest="settings",
+        dest="values",
         action="append",
         default=[],
         metavar="NAME=VALUE,VALUE…",
         help="values for a constant of the exercise file",
     )
-    made.add_argument("--seeds", default=str(_SEEDS), metavar="N", help="runs of each combination")
+    made.add_argument(
+        "--seeds",
+        type=number_of_seeds,
+        default=_SEEDS,
+        metavar="N",
+        help="runs of each combination (default: 10)",
+    )
     made.add_argument(
         "--measures",
         metavar="NAME,NAME…",
         help=f"what to measure: {', '.join(OF_EVERY_RUN)}, or a number that all devices have "
         "(default: MEASURES of the exercise file, or messages and rounds)",
     )
-    made.add_argument("--json", action="store_true", help="print the table as JSON only")
-    return made
+    whole.set_defaults(devices=None, settings=[])
+    return whole
 
 
 def main(arguments: list[str]) -> int:
     """Run the command `sweep`: print a table of measures, and return the exit status."""
-    own, others = parser().parse_known_args(arguments)
-    options = options_of_run().parse_args(others)
-    for name in _NOT_FOR_MANY:
-        if getattr(options, name, None):
-            raise UsageError(f"--{name.replace('_', '-')} is of one run, not of a sweep")
+    options = parser().read(arguments)
+    if not options.list and print_if_asked(options):
+        return 0
+    check_options_of_many(options, "a sweep", _REFUSED, _IGNORED)
     config = config_from(options, None, "sweep")
     if config.type == "stepping":
         raise UsageError("a sweep runs by itself: --type sync or async")
-    config = replace(config, seed=1 if config.seed is None else config.seed)
-    seeds = _count(own.seeds)
-    grid = list(
-        combinations(parse_device_counts(own.devices), dict(map(parse_setting, own.settings)))
-    )
+    config = replace(config, seed=1 if config.seed is None else config.seed, checks=())
+    seeds, sizes = options.seeds, parse_device_counts(options.sizes)
+    values = dict(map(parse_setting, options.values))
+    rows_in_all = len(sizes) * math.prod(map(len, values.values()))
+    input_limits.at_most(min(rows_in_all, 10**100), input_limits.SWEEP_ROWS, "rows in the table")
+    input_limits.at_most(max(sizes), input_limits.DEVICES, "devices")
+    grid = list(combinations(sizes, values))
     prepare_data(config)
-    measures = _measures(own.measures, config, grid[0])
+    measures = _measures(options.measures, config, grid[0])
     todos: dict[str, None] = {}
     rows: list[Row] = []
     interrupted = False
     try:
-        rows.extend(_row(config, point, seeds, measures, todos) for point in _watched(grid))
+        rows.extend(
+            _row(config, point, seeds, measures, todos) for point in _watched(grid, options.quiet)
+        )
     except KeyboardInterrupt:
         interrupted = True
     if rows or not interrupted:
-        _print(config, seeds, rows, own.json)
+        _print(config, seeds, rows, options)
     for text in todos:
         print(f"Not implemented yet: {text}", file=sys.stderr)
     if interrupted:
         print(f"Interrupted after {len(rows)} of {len(grid)} rows", file=sys.stderr)
         return 130
     return 1 if any(row.failed for row in rows) else 0
-
-
-def _count(text: str) -> int:
-    if not text.isdecimal() or int(text) < 1:
-        raise UsageError(f"--seeds {text}: a number of runs from 1 up is wanted")
-    return int(text)
 
 
 def _measures(asked: str | None, config: RunConfig, point: Point) -> list[str]:
@@ -108,8 +124,8 @@ def _measures(asked: str | None, config: RunConfig, point: Point) -> list[str]:
     return list(getattr(module, "MEASURES", ("messages", "rounds")))
 
 
-def _watched(grid: list[Point]) -> Iterator[Point]:
-    with progress_bar(total=len(grid), leave=False) as bar:
+def _watched(grid: list[Point], quiet: bool) -> Iterator[Point]:
+    with progress_bar(not quiet, total=len(grid), leave=False) as bar:
         for point in grid:
             yield point
             bar.update()
@@ -135,6 +151,7 @@ def _row(
                 result = run.go()
             if result.ended == "interrupted":
                 raise KeyboardInterrupt
+            raise_if_ours(result.failures)
             failed += result.ended == "failed"
             todos.update(dict.fromkeys(result.todos))
             values.append([measure(name, result.emulator, entries) for name in measures])
@@ -146,14 +163,15 @@ def _row(
     return Row(point, seeds, told, figures, failed)
 
 
-def _print(config: RunConfig, seeds: int, rows: list[Row], as_json: bool) -> None:
-    if as_json:
-        print(json.dumps(_as_dict(config, seeds, rows), indent=2))
+def _print(config: RunConfig, seeds: int, rows: list[Row], options: argparse.Namespace) -> None:
+    write_json(options, _as_dict(config, seeds, rows))
+    if options.json:
         return
-    print(
-        f"Lecture {config.lecture}, {config.algorithm}: {config.type} network, "
-        f"{seeds} runs each: mean ± standard deviation, and range"
-    )
+    if not options.quiet:
+        print(
+            f"Lecture {config.lecture}, {config.algorithm}: {config.type} network, "
+            f"{seeds} runs each: mean ± standard deviation, and range"
+        )
     for line in table_lines(rows):
         print(line)
     failed = sum(row.failed for row in rows)
@@ -203,10 +221,7 @@ def parse_setting(text: str) -> tuple[str, tuple[Any, ...]]:
     name, equals, values = text.partition("=")
     if not equals or not name.isidentifier() or not values:
         raise UsageError(f"--set {text}: NAME=VALUE is wanted, or NAME=VALUE,VALUE")
-    try:
-        return name, tuple(ast.literal_eval(f"({values},)"))
-    except (ValueError, SyntaxError):
-        return name, tuple(values.split(","))
+    return name, tuple(input_limits.literal(f"({values},)", values.split(","), f"--set {name}"))
 
 
 OF_EVERY_RUN = ("messages", "bytes", "rounds", "entries")

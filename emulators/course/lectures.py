@@ -15,9 +15,9 @@ from functools import lru_cache
 from types import ModuleType
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from emulators.input_limits import MB, TEXT_BYTES
 from emulators.kernel.time_units import Limits
 from emulators.start.file_locations import ORIGINALS, PROJECT
-from emulators.usage_error import UsageError, missing_folder
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -60,7 +60,7 @@ def _blockchain(algorithm: str, devices: int, module: ModuleType) -> str:
 
 
 def _chord(algorithm: str, devices: int, module: ModuleType) -> str:
-    most = 2 ** getattr(module, "address_size", 6) + 1
+    most = 2 ** min(getattr(module, "address_size", 6), 64) + 1
     if devices > most:
         return f"{algorithm} has addresses for at most {most} devices (--set address_size=…)"
     if devices >= 4:
@@ -129,6 +129,8 @@ class Lecture(NamedTuple):
     in the lecture's network, as in a scenario file; what the command line asks for comes first.
     `needs_of_script` returns how many devices a script needs, where a lecture has scripts. The
     algorithms `in_rounds`, found by a part of their names, are right in a sync network only.
+    Each of the `roles` is an algorithm followed by the classes of its devices; `bases` are classes
+    that are only there to be extended.
     """
 
     number: int
@@ -140,6 +142,8 @@ class Lecture(NamedTuple):
     network: Callable[[Constant], dict[str, Any]] = _usual_network
     needs_of_script: Callable[[str], int] | None = None
     in_rounds: tuple[str, ...] = ()
+    roles: tuple[tuple[str, ...], ...] = ()
+    bases: tuple[str, ...] = ()
 
     def needs_rounds(self, algorithm: str) -> bool:
         """Return whether an algorithm is made for a sync network."""
@@ -163,8 +167,14 @@ LECTURES = {
             2, "exercise2", "Routing with RIP", Limits(rounds=200, time=20.0, messages=100_000)
         ),
         Lecture(3, "", "Time and network types"),
-        Lecture(4, "exercise4", "Mutual exclusion and election", _SHORT),
-        Lecture(5, "exercise5", "Multicast", _SHORT),
+        Lecture(
+            4,
+            "exercise4",
+            "Mutual exclusion and election",
+            _SHORT,
+            roles=(("Centralised", "Coordinator", "Requester"),),
+        ),
+        Lecture(5, "exercise5", "Multicast", _SHORT, bases=("LayeredMulticast",)),
         Lecture(
             6,
             "exercise6",
@@ -173,10 +183,42 @@ LECTURES = {
             in_rounds=("FResilient", "SingleByzantine", "King"),
         ),
         Lecture(7, "exercise7", "Replication: the Bully algorithm", _MEDIUM),
-        Lecture(8, "exercise8", "GFS", _LONG, ("GfsNetwork",), _gfs),
-        Lecture(9, "exercise9", "MapReduce", _MEDIUM, ("MapReduceNetwork",), _map_reduce),
-        Lecture(10, "exercise10", "Blockchain", _LONG, ("BlockchainNetwork",), _blockchain),
-        Lecture(11, "exercise11", "Chord", _LONG, ("ChordNetwork",), _chord),
+        Lecture(
+            8,
+            "exercise8",
+            "GFS",
+            _LONG,
+            ("GfsNetwork",),
+            _gfs,
+            roles=(("GfsNetwork", "GfsMaster", "GfsChunkserver", "GfsClient"),),
+        ),
+        Lecture(
+            9,
+            "exercise9",
+            "MapReduce",
+            _MEDIUM,
+            ("MapReduceNetwork",),
+            _map_reduce,
+            roles=(("MapReduceNetwork", "MapReduceMaster", "MapReduceWorker", "MapReduceClient"),),
+        ),
+        Lecture(
+            10,
+            "exercise10",
+            "Blockchain",
+            _LONG,
+            ("BlockchainNetwork",),
+            _blockchain,
+            roles=(("BlockchainNetwork", "BlockchainMiner", "BlockchainClient"),),
+        ),
+        Lecture(
+            11,
+            "exercise11",
+            "Chord",
+            _LONG,
+            ("ChordNetwork",),
+            _chord,
+            roles=(("ChordNetwork", "ChordNode", "ChordClient"),),
+        ),
         Lecture(12, "exercise12", "Routing in wireless networks with AODV", _MEDIUM),
         Lecture(
             13,
@@ -202,6 +244,8 @@ LECTURES = {
             ("ReplicationNetwork",),
             _replication,
             _of_the_level,
+            roles=(("ReplicationNetwork", "Node", "Gateway", "Client"),),
+            bases=("Server",),
         ),
         Lecture(
             16,
@@ -227,9 +271,7 @@ def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[s
     devices. `importers` are the files, with their whole paths, that wait for what this one has.
     Raises SyntaxError and OSError.
     """
-    with open(path, "rb") as file:
-        source = file.read().removeprefix(b"\xef\xbb\xbf")  # of an editor on Windows
-    symbols, tree = _read(source, str(path))
+    symbols, tree = _read_file(path)
     makers = {made.get_name() for made in symbols.get_children() if _makes_devices(made)}
     imported = list(_imported_devices(tree, symbols, (*importers, os.path.abspath(path))))
     devices = {*_ROOTS, *imported}
@@ -244,6 +286,14 @@ def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[s
             found.append(node.name)
     own = {*found, *_ROOTS}
     return found + [name for name in imported if name not in own and "." not in name]
+
+
+def _read_file(path: Path | str) -> tuple[symtable.SymbolTable, ast.Module]:
+    with open(path, "rb") as file:
+        source = file.read(TEXT_BYTES + 1)
+    if len(source) > TEXT_BYTES:
+        raise SyntaxError(f"the file has more than {TEXT_BYTES // MB} MB", (str(path), 1, 0, None))
+    return _read(source.removeprefix(b"\xef\xbb\xbf"), str(path))  # of an editor on Windows
 
 
 @lru_cache(maxsize=64)  # a grader asks again and again
@@ -371,30 +421,7 @@ def _is_device(base: ast.expr, devices: set[str]) -> bool:
     return isinstance(base, ast.Name) and base.id in devices
 
 
-def print_list(exercises: Path | None, number: int | None = None) -> None:
-    """Print the algorithms of all lectures, or of one, that a folder contains."""
-    folder = str(exercises or EXERCISES)
-    if not os.path.isdir(folder):
-        raise missing_folder(folder)
-    if number is not None and number not in LECTURES:
-        known = ", ".join(map(str, LECTURES))
-        raise UsageError(f"there is no lecture {number}; there are {known}")
-    for lecture in LECTURES.values():
-        if number in (None, lecture.number):
-            _print_lecture(lecture, folder)
-
-
-def _print_lecture(lecture: Lecture, folder: str) -> None:
-    print(f"Lecture {lecture.number}: {lecture.title}")
-    if not lecture.file:
-        print("    no exercise in this framework: see its text")
-        return
-    name = f"{lecture.file}.py"
-    try:
-        names = find_algorithms(os.path.join(folder, name))
-    except OSError:
-        print(f"    no file {name}")
-    except SyntaxError as error:
-        print(f"    {name}, line {error.lineno}: {error.msg}")
-    else:
-        print(f"    {name}: {', '.join(names) or 'no device class'}")
+def find_bases(path: Path | str) -> dict[str, list[str]]:
+    """Return the names of the base classes of each class in an exercise file, in its order."""
+    classes = (node for node in _read_file(path)[1].body if isinstance(node, ast.ClassDef))
+    return {node.name: [ast.unparse(base) for base in node.bases] for node in classes}

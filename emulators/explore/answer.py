@@ -100,6 +100,9 @@ class Answer:
         if self.todos:
             self.verdict = UNKNOWN
             self.because = [f"not implemented yet: {text}" for text in self.todos]
+        elif self.ended in ("interrupted", "gone") and not self.moves and not self.walks:
+            self.verdict = UNKNOWN
+            self.because[0] = f"nothing was searched: {self.because[0].partition(':')[0]}"
         elif self.ended in ("states", "time", "memory") and self.depth <= 1:
             self.verdict = UNVIOLATED if self.walks else UNKNOWN
             what = (
@@ -121,15 +124,16 @@ class Answer:
             self.verdict, self.unjudged = UNKNOWN, at_end
 
 
-def lines(answer: Answer) -> Iterator[str]:
+def lines(answer: Answer, with_run: bool = True) -> Iterator[str]:
     """Return the lines of text that `explore` prints: the counterexample, then the answer."""
     example = answer.counterexample
     if example is not None:
-        if example.lines:
+        events = example.lines if with_run else []
+        if events:
             yield "The run:"
         width = max((len(line.text) for line in example.lines), default=0)
         shown = 0
-        for number, line in enumerate(example.lines, start=1):
+        for number, line in enumerate(events, start=1):
             if line.round != shown:
                 shown = line.round
                 yield f"## ROUND {shown} ##"

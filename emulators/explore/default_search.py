@@ -11,10 +11,11 @@ from __future__ import annotations
 
 import random
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from typing import Any
 
+from emulators.explore import budget
 from emulators.explore.answer import BOUNDED, UNKNOWN, VIOLATED, Answer
 from emulators.explore.schedule_replay import EndOfSchedule, Policy, ScheduledRun
 from emulators.explore.search_options import SearchOptions
@@ -50,7 +51,6 @@ def search_by_default(
     options = replace(options, strategy="bfs")
     if options.goals or options.guides():
         return search(options)
-    began = time.monotonic()
     share = options.seconds and _SHARE * options.seconds
     states = FIRST_STATES if options.states is None else min(FIRST_STATES, options.states)
     first = search(replace(options, states=states, jobs=1, seconds=share))
@@ -71,8 +71,9 @@ def search_by_default(
         return replace(answer, strategy="bfs and walks", walks=first.walks)
     if first.ended == "interrupted" or first.verdict != BOUNDED or options.states == states:
         return first
-    left = options.seconds and max(1.0, options.seconds - time.monotonic() + began)
-    answer = search(replace(options, seconds=left))
+    answer = search(options)
+    if answer.ended == "time" and answer.states < first.states:
+        return first
     return replace(answer, walks=first.walks, ends=answer.ends + first.ends)
 
 
@@ -83,18 +84,22 @@ def _first_violating_run(
     most = MOVES if options.moves is None else options.moves
     if answer.verdict == UNKNOWN:
         most = min(most, FEW_MOVES)
-    until = time.monotonic() + _SHARE * (options.seconds or float("inf"))
+    until = budget.end(options.seconds and _SHARE * options.seconds)
     checks, program, moves = options.random_run_checks, Program(), 0
     try:
         while moves < most and time.monotonic() < until:
             policy = RandomPolicy(config, answer.walks, options.timeouts)
             run = ScheduledRun(config, checks, policy, program=program)
+            if budget.is_over() and not run.violations:  # a part of a run counts for nothing
+                break
             answer.walks += 1
             answer.ends += run.ended
             moves += _ROUND_RUN_COST if options.in_rounds else policy.moves + _START_COST
             progress(answer.states, moves // answer.walks, answer.walks)
             if run.violations:
                 return run
+    except EndOfSchedule:  # the budget has ended while the devices were constructed
+        pass
     except KeyboardInterrupt:
         answer.ended = "interrupted"
         answer.because.insert(0, "interrupted")
@@ -128,6 +133,12 @@ class RandomPolicy(Policy):
         self._longest = draws.choice(LENGTHS)
         self._fault = draws.choice((0.3, 0.1, 0.03))
 
+    def below(self, count: int) -> int:
+        """Take the next decision of the run; end it when the budget of the search is used up."""
+        if budget.is_over():
+            raise EndOfSchedule
+        return super().below(count)
+
     def move(self, menu: Sequence[EnabledAction], count: int) -> int:
         """Draw which action of `menu` happens next, and return its index; end a long run."""
         if self.moves >= self._longest:
@@ -139,7 +150,7 @@ class RandomPolicy(Policy):
             self._weights.clear()
         weights = [self._weight(one) for one in menu]
         if not self._timeouts:
-            weights = _without_timeouts(weights, menu, self.emulator.timing.timeouts())
+            weights = _without_timeouts(weights, menu, {*self.emulator.timing.timeouts()})
         return self._random.choices(range(len(menu)), weights)[0]
 
     def _weight(self, option: EnabledAction) -> float:
@@ -170,7 +181,7 @@ class RandomPolicy(Policy):
 
 
 def _without_timeouts(
-    weights: list[float], menu: Sequence[EnabledAction], late: Sequence[EnabledAction]
+    weights: list[float], menu: Sequence[EnabledAction], late: Collection[EnabledAction]
 ) -> list[float]:
     """Set the weights of timers and timeouts to 0, unless nothing else is possible."""
     if all(option in late or option.kind in FAULTS for option in menu):

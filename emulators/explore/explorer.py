@@ -17,6 +17,7 @@ from typing import Any
 from emulators.check.property import report_method_calls
 from emulators.course.property_registry import exempt_byzantine
 from emulators.errors import UsageError
+from emulators.explore import budget
 from emulators.explore.answer import BOUNDED, HOLDS, REACHED, UNKNOWN, UNVIOLATED, VIOLATED, Answer
 from emulators.explore.default_search import search_by_default
 from emulators.explore.fault_model import FaultModel, fault_model_of, with_byzantine_devices
@@ -44,7 +45,13 @@ from emulators.explore.search_strategies import (
     Search,
 )
 from emulators.explore.shorten_counterexample import answer_for_schedule, short_path, shortest
-from emulators.explore.transition import Abstraction, CannotTell, Nondeterministic, RestartSearch
+from emulators.explore.transition import (
+    Abstraction,
+    CannotTell,
+    Nondeterministic,
+    RestartSearch,
+    SearchStopped,
+)
 from emulators.kernel.decisions import Recording, Seeded
 from emulators.kernel.scheduler import Scheduler, active
 from emulators.legacy_syntax import factory_uses_calls
@@ -79,6 +86,10 @@ class Explorer:
 
     def answer(self) -> Answer:
         """Search all schedules with the chosen strategy, and return the answer."""
+        with budget.limited(self.options.seconds):
+            return self._answer()
+
+    def _answer(self) -> Answer:
         options, began = self.options, time.monotonic()
         if options.strategy == "auto":
             answer = search_by_default(options, self._search, self._run_config, self._progress)
@@ -190,6 +201,8 @@ class Explorer:
             except RestartSearch as restart:
                 self._abstraction = restart.abstraction
                 continue
+            except SearchStopped as stopped:  # before its first state
+                answer = Answer(BOUNDED, [_ENDED[str(stopped)]], ended=str(stopped))
             except CannotTell as reason:
                 answer = Answer(UNKNOWN, [str(reason)])
             else:

@@ -10,10 +10,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, replace
-from itertools import permutations, product
 from typing import Any, NamedTuple
 
 from emulators.check.describe_violations import devices as in_words
+from emulators.explore import budget
 from emulators.explore.transition import FAULTS
 from emulators.kernel.decisions import Seeded
 from emulators.network.byzantine import ANYTHING, Byzantine
@@ -64,10 +64,16 @@ class FaultModel:
     network: Network | None = None
     left_out: tuple[str, ...] = ()
 
-    def ordered(self, config: RunConfig) -> frozenset[Channel]:
-        """Return the channels that keep the order of messages (FIFO)."""
-        every = product(range(config.devices), range(config.devices))
-        return frozenset(one for one in every if config.fifo or is_fifo_channel(self.network, *one))
+    def ordered(self, config: RunConfig) -> tuple[frozenset[int], ...]:
+        """Return for each device the senders whose messages to it keep their order (FIFO)."""
+        network, devices = self.network, range(config.devices)
+        if config.fifo or network is None or not network.links:
+            is_fifo = config.fifo or is_fifo_channel(network, 0, 0)
+            return (frozenset(devices if is_fifo else ()),) * config.devices
+        return tuple(
+            frozenset(sender for sender in devices if is_fifo_channel(network, sender, device))
+            for device in _in_time(devices)
+        )
 
     def graph(self, devices: int) -> Graph | None:
         """Return the topology; None for a complete one."""
@@ -123,14 +129,11 @@ def fault_model_of(network: Network | None, faults: Faults, devices: int, seed: 
     if network is None:
         return FaultModel(faults)
     fixed = with_random_parts_drawn(network, devices, Seeded(seed))
-    channels = [*permutations(range(devices), 2)]
-    losing = {pair for pair in channels if _has_fault(fixed, "loss", *pair)}
-    losing |= {pair for one in fixed.partitions for pair in _cut_channels(one, channels, devices)}
-    doubling = {pair for pair in channels if _has_fault(fixed, "duplicate", *pair)}
+    losing, doubling = (_channels_with(fixed, name, devices) for name in ("loss", "duplicate"))
     crashing = _crashing(fixed, devices)
     where = FaultScope(
-        tuple(sorted(losing)) if losing else None,
-        tuple(sorted(doubling)) if doubling else None,
+        losing or None,
+        doubling or None,
         tuple(sorted(crashing)) if crashing else None,
     )
     most = Faults(
@@ -154,19 +157,35 @@ def _has_fault(network: Network, name: str, source: int, destination: int) -> bo
     return bool(value)
 
 
-def _cut_channels(
-    partition: Partition, channels: Collection[Channel], devices: int
-) -> Iterator[Channel]:
-    """Return the channels between the groups of a partition, where messages may be lost."""
-    if partition.hold:
-        return
+def _channels_with(network: Network, fault: str, devices: int) -> tuple[Channel, ...]:
+    """Return the channels on which a fault may happen, sorted; partitions lose messages, too."""
+    cuts = [_cut_by(one, devices) for one in network.partitions if fault == "loss" and not one.hold]
+    if not (cuts or network.links or getattr(network, fault)):
+        return ()
+    return tuple(
+        (source, destination)
+        for source in _in_time(range(devices))
+        for destination in range(devices)
+        if source != destination
+        if _has_fault(network, fault, source, destination)
+        or any(is_cut(source, destination) for is_cut in cuts)
+    )
+
+
+def _cut_by(partition: Partition, devices: int) -> Callable[[int, int], bool]:
+    """Return a function that says whether a partition may separate two devices."""
     if partition.groups == "random":
-        yield from channels
-        return
+        return lambda source, destination: True
     sides = partition.sides(devices, Seeded(0))
     home = {device: at for at, side in enumerate(sides) for device in side}
-    named = (pair for pair in channels if pair[0] in home and pair[1] in home)
-    yield from (pair for pair in named if home[pair[0]] != home[pair[1]])
+    return lambda source, destination: len({home.get(source), home.get(destination)} - {None}) == 2
+
+
+def _in_time(numbers: range) -> Iterator[int]:
+    """Return numbers as long as the budget of the search lasts; then raise `SearchStopped`."""
+    for number in numbers:
+        budget.check()
+        yield number
 
 
 def _crashing(network: Network, devices: int) -> set[int]:
@@ -245,6 +264,8 @@ def _values_seen(config: RunConfig) -> tuple[tuple[str, tuple[object, ...]], ...
     """Return the values that each message field has in a few runs without byzantine devices."""
     seen = _Collector()
     for seed in range(_SAMPLE_RUNS):
+        if seed and budget.is_over():
+            break
         honest = replace(config, seed=seed, checks=(), max_messages=_MOST_MESSAGES)
         with without_output(), prepared(honest, quiet=True, observers=[seen]) as run:
             run.go_as_part()

@@ -128,6 +128,7 @@ class TransitionSystem:
 
     def after(self, state: State, transition: Transition) -> State:
         """Return the state after a transition."""
+        self.automata[0].check_time()
         new = list(state)
         new[transition.device] = transition.target
         for destination, message in transition.messages:
@@ -147,11 +148,13 @@ class TransitionSystem:
 
     def unpack(self, number: int) -> State:
         """Return the state that an integer stands for."""
+        self.automata[0].check_time()
         return unpack(number, self.devices + self.further_fields)
 
     def expand(self, state: State) -> tuple[list[State], bool]:
         """Return the successors of a state, and whether it is quiescent: only faults can happen."""
-        return [*map(self.unpack, self.table.successors(pack(state)))], self.table.quiescent
+        successors = self.table.successors(pack(state))
+        return [*map(self.unpack, successors)], self.table.quiescent
 
     def compute(self, entry: Entry) -> Value:
         """Compute one entry of the transition table, such as the transitions of a device."""

@@ -17,6 +17,7 @@ from types import CodeType, FrameType
 from typing import Any, NamedTuple
 
 from emulators import errors
+from emulators.blame import FrameworkFault, calls_program, fault, is_ours
 from emulators.Device import Device, explain_missing_init
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
 from emulators.errors import SourceLocation, StudentError, describe
@@ -36,7 +37,6 @@ from emulators.simulation.untimed import (
     OF_LENGTH,
     OF_WORK,
     Bounds,
-    Channel,
     FaultScope,
     representative,
 )
@@ -124,10 +124,10 @@ class ProgramModel(NamedTuple):
     """The program and the network of a search.
 
     Equal messages are different where they are `numbered`. A device that is `watched` keeps its
-    attributes at its end. `graph` is the topology, None a complete one; `ordered` are the FIFO
-    channels, `liars` the byzantine devices. With `timeouts`, timers may end at any moment. Internal
-    steps are joined where the search is `reduced`; with `keep_all` no other state is left out.
-    `open_parts` gets what is not implemented yet.
+    attributes at its end. `graph` is the topology, None a complete one; `ordered` has for each
+    device the senders of its FIFO channels; `liars` are the byzantine devices. With `timeouts`,
+    timers may end at any moment. Internal steps are joined where the search is `reduced`; with
+    `keep_all` no other state is left out. `open_parts` gets what is not implemented yet.
     """
 
     kind: Callable[[int, int, Medium], Any]
@@ -139,7 +139,7 @@ class ProgramModel(NamedTuple):
     numbered: bool
     watched: bool
     graph: Graph | None
-    ordered: frozenset[Channel]
+    ordered: tuple[frozenset[int], ...]
     liars: Mapping[int, Byzantine]
     faults: Faults
     where: FaultScope
@@ -154,6 +154,8 @@ class IsolatedDevice(EmulatorStub):
 
     With `responses` from the past it runs at once to the state that they lead to.
     """
+
+    scheduler: IsolatedScheduler
 
     def __init__(self, program: ProgramModel, index: int, responses: Sequence[Any] = ()) -> None:
         self.done_work = 0
@@ -239,6 +241,7 @@ class IsolatedDevice(EmulatorStub):
             if isinstance(task, Task) and task.alive and self.main.alive:
                 self.requests[task] = BEGIN
 
+    @calls_program
     def _run_device(self) -> None:
         """Construct the device and call its `run`: the function of its main task."""
         program = self.program
@@ -278,6 +281,8 @@ class IsolatedDevice(EmulatorStub):
         self.requests.pop(task, None)
         if self.dead:
             return
+        if error is not None and is_ours(error):
+            raise FrameworkFault(fault(error))
         if error is not None:
             error = explain_missing_init(error)
             subject = Failed(
@@ -432,10 +437,9 @@ class IsolatedDevice(EmulatorStub):
         """Record a call between the device and its application."""
         self.tell(CALL, (name, value))
 
-    @property
-    def ports(self) -> dict[int, IsolatedDevice]:
-        """The ports to the simulation, one for each device; here this object is the only one."""
-        return {self.index: self}
+    def device_at(self, index: int) -> Device | None:
+        """Return the device, if it has this index: no other one runs here."""
+        return self.device if index == self.index else None
 
     def todo(self, text: str, file: str, line: int) -> None:
         """Record that the device reached a part of the exercise that is not implemented yet."""
@@ -545,10 +549,11 @@ class LazyInbox:
 class BatchMedium(Medium):
     """Medium that receives all messages in one step, for programs without receive events."""
 
+    _emulator: IsolatedDevice
+
     def receive_all(self) -> Any:
         """Return all messages that have arrived, perhaps none."""
-        emulator: Any = self._emulator
-        return emulator.receive_all()
+        return self._emulator.receive_all()
 
 
 class BatchCallMedium(CallMedium, BatchMedium):

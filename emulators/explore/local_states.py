@@ -64,7 +64,7 @@ class LocalStates:
     def __init__(self, automaton: ProcessAutomaton) -> None:
         self.automaton, self.program, self.index = automaton, automaton.program, automaton.index
         self.message_table = automaton.message_table
-        self.fifo_senders = {one for one, other in self.program.ordered if other == self.index}
+        self.fifo_senders = self.program.ordered[self.index]
         self._numbers: Numbering[tuple[int, Inbox]] = Numbering()
         self.contents = self._numbers.at
         """For each local state, the state of the device and its inbox."""
@@ -183,7 +183,7 @@ class LocalStates:
 
         Of ways that differ only in the order of sending, one is enough, unless a channel keeps it.
         """
-        order = itemgetter(0) if self.program.ordered else itemgetter(0, 1)
+        order = itemgetter(0) if any(self.program.ordered) else itemgetter(0, 1)
         seen = set()
         for one, inbox in todo:
             key = (one.state, inbox, one.shared, one.observed, *sorted(one.messages, key=order))

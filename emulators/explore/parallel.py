@@ -15,7 +15,7 @@ other:
 from __future__ import annotations
 
 import marshal
-import signal
+import os
 import subprocess
 import sys
 from collections.abc import Iterator, Sequence
@@ -92,7 +92,11 @@ def _stop_if_gone() -> Iterator[None]:
 def _started(index: int, workers: int, layout: Layout) -> Iterator[_WorkerProcess]:
     """Context manager: start a worker process, and end it."""
     process = subprocess.Popen(
-        [sys.executable, "-c", _START, str(_HOME)], stdin=subprocess.PIPE, stdout=subprocess.PIPE
+        [sys.executable, "-c", _START, str(_HOME)],
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        start_new_session=True,  # Ctrl-C is for the main process alone
+        creationflags=getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0),
     )
     with process:
         worker = _WorkerProcess(process)
@@ -302,13 +306,10 @@ class Worker:
 def main() -> None:
     """Run a worker process: carry out orders until the main process closes the connection."""
     orders, replies = sys.stdin.buffer, sys.stdout.buffer
-    signal.signal(signal.SIGINT, signal.SIG_IGN)
-    index, workers, layout = marshal.load(orders)
-    worker = Worker(index, workers, Layout(*layout))
-    while True:
-        try:
-            order = marshal.load(orders)
-        except EOFError:
-            return
-        marshal.dump(worker.obey(*order), replies)
-        replies.flush()
+    with suppress(EOFError, BrokenPipeError):
+        index, workers, layout = marshal.load(orders)
+        worker = Worker(index, workers, Layout(*layout))
+        while True:
+            marshal.dump(worker.obey(*marshal.load(orders)), replies)
+            replies.flush()
+    os._exit(0)  # without a word about what nobody has read

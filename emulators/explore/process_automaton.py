@@ -142,6 +142,7 @@ class ProcessAutomaton:
         stimulus = (state, step, shared)
         known = self.known.get(stimulus)
         if known is None:
+            self.check_time()
             isolated = self._run(None if state == ABSENT else self._device_in(state), stimulus)
             known = self.known[stimulus] = self._transition_of(isolated, stimulus)
             self._keep(isolated, known.state)

@@ -24,6 +24,7 @@ from collections.abc import Iterable, Sequence
 from itertools import groupby
 from typing import Any, NamedTuple
 
+from emulators import input_limits
 from emulators.explore.isolated_device import MessageTable
 from emulators.explore.transition import Step, Transition
 from emulators.usage_error import UsageError
@@ -124,10 +125,14 @@ def parse_schedule(text: str) -> Schedule:
         if step.kind == "draw" and not rounds:
             steps[0] = step
         else:
-            steps += [step] * int(read["times"] or 1)
+            times = int(read["times"] or 1)
+            input_limits.at_most(len(steps) - 1 + times, input_limits.SCHEDULE_STEPS, _STEPS)
+            steps += [step] * times
+    input_limits.at_most(int(rounds[1]) if rounds else 0, input_limits.SCHEDULE_STEPS, _STEPS)
     return Schedule(steps, int(rounds[1]) if rounds else 0)
 
 
+_STEPS = "steps or rounds in --schedule"
 _EXAMPLES = "0: device 0 goes on; 1<0: device 1 receives from 0; 1-: it finds nothing; 0~: crashes"
 
 

@@ -12,6 +12,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from emulators.blame import raise_if_ours
 from emulators.check.describe_violations import describe_event
 from emulators.check.property import Violation
 from emulators.errors import SourceLocation, UsageError, location_of_method
@@ -264,6 +265,7 @@ class ScheduledRun(Observer):
                     self._check_conditions({one._id: one for one in emulator.devices})
             except EndOfSchedule as end:
                 self.mismatch = str(end)
+        raise_if_ours(emulator.failures)
         is_cut = length is None and emulator.stopped_by  # by a limit: no end that could be judged
         self.violations = [] if is_cut else self._found()
         self.schedule = Schedule(policy.steps, max(1, self._rounds) if policy.in_rounds else 0)

@@ -16,6 +16,7 @@ import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
+from emulators.explore import budget
 from emulators.explore.liveness import Judge
 from emulators.explore.search_options import CAN_FINISH, SearchOptions
 from emulators.explore.symmetry import SymmetryReduction
@@ -64,16 +65,15 @@ class Search:
         self.system, self.judge, self.options = judge.system, judge, options
         self.result = SearchResult()
         self._progress = progress
-        self._began = time.monotonic()
+        self._end = budget.end(options.seconds)
         self._next_states = self._states_of_next_check(0)
-        self._next_time = self._began + _SECONDS_BETWEEN
+        self._next_time = time.monotonic() + _SECONDS_BETWEEN
         self._calls = 0
 
     def run(self) -> SearchResult:
         """Run the search to its end, the first violation or a limit, and return the result."""
-        if self.options.seconds is not None:
-            for one in self.system.automata:
-                one.deadline = self._began + self.options.seconds
+        for one in self.system.automata:
+            one.deadline = self._end
         try:
             self.search()
         except SearchStopped as stopped:
@@ -110,7 +110,7 @@ class Search:
         self._next_time = time.monotonic() + _SECONDS_BETWEEN
         limits, states = self.options, self.result.states
         self._progress(states, self.result.depth, frontier)
-        if limits.seconds is not None and time.monotonic() - self._began > limits.seconds:
+        if time.monotonic() > self._end:
             raise SearchStopped("time")
         if limits.states is not None and states >= limits.states:
             raise SearchStopped("states")

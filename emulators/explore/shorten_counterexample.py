@@ -14,6 +14,7 @@ from dataclasses import replace
 from itertools import islice, pairwise
 from typing import NamedTuple, TypeVar
 
+from emulators.explore import budget
 from emulators.explore.answer import UNVIOLATED, VIOLATED, Answer, Counterexample
 from emulators.explore.liveness import Judge
 from emulators.explore.schedule_notation import Schedule
@@ -52,6 +53,8 @@ def minimize(
     """
     size, best = first[0], list(first[1])
     for variant in islice((one for change in changes for one in change(best)), most):
+        if budget.is_grace_over():
+            break
         found = replay(variant)
         if found is not None and found[0] <= size:
             size, best[:] = found
@@ -252,6 +255,8 @@ def preventing_delay(example: Counterexample, checks: RunChecks) -> Prevention |
     places = (place for place, step in enumerate(original) if step.kind == "message")
     messages = dict(zip(places, filter(None, received), strict=False))
     for place, behind, steps in islice(_with_a_delay(original), _MOST_TRIES):
+        if budget.is_grace_over():
+            break
         held = original[place] if behind < 0 else None
         replayer, moves = _FairReplayer(config, steps, held), len(steps) + AFTERWARDS
         run = ScheduledRun(config, checks, replayer, moves, record=True, program=program)

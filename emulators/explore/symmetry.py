@@ -136,7 +136,7 @@ class SymmetryReduction:
         self.system, self.symmetric = system, sorted(symmetric)
         program = system.program
         uneven = program.graph is not None or program.liars or program.where != ANYWHERE
-        if uneven or len(program.ordered) not in (0, program.devices**2):
+        if uneven or sum(map(len, program.ordered)) not in (0, program.devices**2):
             raise Unsupported("symmetric devices in a network that treats them differently")
         orders = list(permutations(self.symmetric))[1:]
         self._permutations = [self._permutation(order) for order in orders]

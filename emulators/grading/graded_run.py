@@ -15,6 +15,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
+from emulators.blame import raise_if_ours
 from emulators.check.property import Property, Violation
 from emulators.Device import Device
 from emulators.errors import Failure, Unresponsive
@@ -251,6 +252,7 @@ def graded_run(
         for _, fault in result.faults:
             raise fault
         printed = _printed(result)
+        raise_if_ours(result.failures)
         run = _as_graded(made, result, output.getvalue(), printed)
         run.violations += result.violations
         run.played = None if recorder is None else recorder.data(result)

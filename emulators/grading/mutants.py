@@ -16,6 +16,7 @@ from typing import Any
 
 from emulators.course.lectures import LECTURES
 from emulators.errors import UsageError
+from emulators.files import write_whole
 from emulators.grading.grader import judged
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
@@ -120,7 +121,7 @@ def write_seed(mutant: Mutant, seed: int, folder: Path = MUTANTS) -> None:
     """Write the seed that shows the mistake to the end of a mutant's file."""
     path = folder / f"lecture{mutant.lecture}" / f"{mutant.name}.toml"
     text = _SEED.sub("", path.read_text(encoding="utf-8")).rstrip("\n")
-    path.write_text(f"{text}\nseed = {seed}\n", encoding="utf-8", newline="\n")
+    write_whole(path, f"{text}\nseed = {seed}\n".encode())
 
 
 def _several(value: str | list[str]) -> list[str]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import gc
 import time
 from collections.abc import Iterator, Sequence
@@ -59,16 +60,17 @@ class Runs:
         by_size = groupby(self.configs, key=lambda config: config.devices)
         silent = self.case is not None and not self.case.given
         for _, configs in by_size:
-            same, failed = 0, []
+            same, failed, shortest = 0, 0, None
             for run in self._done(list(configs), judgements):
                 same += 1
                 silent = silent and not run.statistics.sent
-                failed += [run] if run.violations else []
-            if failed:
-                shortest = min(failed, key=lambda run: run.length)
+                if run.violations:
+                    failed += 1
+                    shortest = run if shortest is None or run.length < shortest.length else shortest
+            if shortest is not None:
                 is_silent = silent and shortest.violations[0].property != _FAILS
                 why = _silence(shortest) if is_silent else None
-                raise self.blame(shortest, f"{len(failed)} of {same} such runs fail", why)
+                raise self.blame(shortest, f"{failed} of {same} such runs fail", why)
         if silent:
             run.violations.append(_silence(run))
             if missing := _missing(run, [], self.case):
@@ -253,7 +255,8 @@ class Schedules:
         cannot be loaded.
         """
         if self.recording is not None:
-            self.recording.parent.mkdir(parents=True, exist_ok=True)
+            with contextlib.suppress(OSError):  # a read-only folder: the verdict is the same
+                self.recording.parent.mkdir(parents=True, exist_ok=True)
         try:
             answer = explore(self.config, checks=checks, save=self.recording, **self.asked)
         except UsageError as error:

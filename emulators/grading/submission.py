@@ -132,7 +132,7 @@ class Submission:
     def or_improved(self, given: str, *proof: Judgement, **options: Any) -> Submission:
         """Return the submission with another of its classes in place of a missing one.
 
-        For who has improved a class in its place, and not a copy. `given` is that class. It counts
+        This is for a student who has improved the class `given` itself instead of a copy. It counts
         if it has been changed, and if runs with these `options` satisfy the `proof`.
         """
         try:

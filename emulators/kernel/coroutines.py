@@ -14,7 +14,9 @@ from typing import Any, Protocol
 
 try:
     from greenlet import getcurrent, greenlet
-except ModuleNotFoundError:  # in a script or notebook; commands install what they need
+except ModuleNotFoundError as error:  # in a script or notebook; commands install what they need
+    if error.name != "greenlet":  # it is there, and damaged
+        raise
     from emulators.start.virtualenv import pip_install
 
     raise ModuleNotFoundError(

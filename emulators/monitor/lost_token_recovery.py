@@ -224,7 +224,9 @@ class TokenRecovery:
         protocol = self._protocol
         if is_new:
             protocol.believe(body)  # before our entry in LN grows: work of ours may be lost
-            how = "came too late for who has left" if self._has_left else "was lost with its holder"
+            how = (
+                "came after its receiver had left" if self._has_left else "was lost with its holder"
+            )
             text = f"the token {how}, and is made again"
             protocol.do(Note(text, warning=not self._has_left))
         protocol.begin(enter_epoch(body, self.promised, protocol.me))

@@ -9,7 +9,7 @@ from types import MappingProxyType
 from typing import Any
 
 from emulators.Device import Device
-from emulators.EmulatorStub import active_emulator
+from emulators.EmulatorStub import repeats_first_release
 from emulators.kernel.decisions import DecisionSource
 from emulators.MessageStub import MessageStub
 from emulators.network.checked_fields import (
@@ -192,7 +192,7 @@ def put(message: MessageStub, word: int) -> MessageStub:
     """
     fields = vars(message)
     names = [name for name in _NAMES if name in fields]
-    if not names and not getattr(active_emulator(), "first_release", False):
+    if not names and not repeats_first_release():
         numbers = [
             one for one in fields if type(fields[one]) is int and not _NO_CONTENT.search(one)
         ]

@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import MISSING, Field, field, fields
 from typing import TYPE_CHECKING, Any
 
+from emulators.input_limits import LARGEST_NUMBER, LONGEST_TIME
 from emulators.kernel.time_units import ROUND, ticks
 from emulators.usage_error import UsageError, closest_match
 
@@ -147,7 +148,7 @@ def number_between(low: float, high: float = float("inf")) -> Reader:
 
     def read(value: Any) -> float:
         is_number = not isinstance(value, bool) and isinstance(value, (int, float))
-        if not is_number or not low <= value <= high:
+        if not is_number or not low <= value <= min(high, LARGEST_NUMBER):
             upper = "up" if high == float("inf") else f"to {high:g}"
             raise InvalidValue(f"a number from {low:g} {upper}")
         return float(value)
@@ -204,9 +205,9 @@ def list_of(read_table: Callable[[Any, str], Any], name: str) -> Reader:
 Time = int | float | str
 """A time as it is written in a scenario: ``3``, ``0.5``, ``"0.5s"``, ``"3r"``."""
 ALLOWED_TIMES = (
-    'a number from 0 up (rounds in sync, virtual seconds in async), or text as "0.5s", "3r"'
+    "a number from 0 up to a billion (rounds in sync, virtual seconds in async), "
+    'or text as "0.5s", "3r"'
 )
-_LONGEST = 1e9
 
 
 def read_time(value: Any) -> Time:
@@ -228,10 +229,10 @@ def _number_and_unit(value: object) -> tuple[float, str]:
         value = value.strip()
         if value[-1:] in ("s", "r"):
             value, unit = value[:-1], value[-1]
-    number = float(value)
-    if not 0 <= number <= _LONGEST:
+    number = float(value) if isinstance(value, str) else value
+    if not 0 <= number <= LONGEST_TIME:
         raise ValueError
-    return number, unit
+    return float(number), unit
 
 
 def in_ticks(value: Time, in_rounds: bool) -> int:

@@ -5,12 +5,12 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from emulators import input_limits
 from emulators.kernel.decisions import DecisionSource
 from emulators.network.byzantine import Byzantine
 from emulators.network.checked_fields import (
@@ -28,7 +28,7 @@ from emulators.network.checked_fields import (
 from emulators.network.faults import Corruption, Crash, LinkRule, Partition, Pause
 from emulators.network.latency import Latency, read_latency
 from emulators.network.topology import SHAPES, Topology, read_edges, read_topology
-from emulators.usage_error import UsageError, closest_match, read_text
+from emulators.usage_error import UsageError, closest_match
 
 SCENARIOS = Path(__file__).resolve().parent / "scenarios"
 """The folder of the scenarios that come with the framework."""
@@ -64,6 +64,8 @@ class Network(ConfigTable):
     @classmethod
     def parse(cls, mapping: Mapping[str, Any], where: str = "the network") -> Network:
         """Create a network from the keys and values of a TOML file. Raises `UsageError`."""
+        if input_limits.is_deeper(mapping, input_limits.NESTING):
+            raise UsageError(f"{where} is nested too deeply")
         return cls.read(mapping, where)
 
     @classmethod
@@ -72,23 +74,19 @@ class Network(ConfigTable):
 
         Raises `UsageError` with the file, the key, the value and what is allowed.
         """
-        if sys.version_info >= (3, 11):
-            import tomllib
-        else:
-            import tomli as tomllib
-
         file = _file_of(str(path))
-        try:
-            table = tomllib.loads(read_text(file, "network"))
-        except tomllib.TOMLDecodeError as error:
-            raise UsageError(f"{path} is no TOML: {error}") from None
+        table = input_limits.read_toml(file, "network")
         shape = table.get("topology")
         if isinstance(shape, dict) and set(shape) == {"file"}:
             table["topology"] = read_edges(file.parent / str(shape["file"]))
         return cls.parse(table, str(path))
 
     def check(self, devices: int) -> None:
-        """Raise `UsageError` if the scenario names a device that does not exist in the run."""
+        """Raise `UsageError` if the scenario names a device that does not exist in the run, or
+        has a topology that is too large for it.
+        """
+        if self.topology is not None:
+            self.topology.check(devices)
         for where, indices in self._indices():
             highest = max(indices, default=0)
             if highest >= devices:

@@ -10,6 +10,7 @@ from itertools import combinations
 from pathlib import Path
 from typing import Any
 
+from emulators import input_limits
 from emulators.kernel.decisions import DecisionSource
 from emulators.network.checked_fields import (
     ConfigTable,
@@ -20,7 +21,7 @@ from emulators.network.checked_fields import (
     read_index,
     shortened,
 )
-from emulators.usage_error import UsageError, closest_match, read_text
+from emulators.usage_error import UsageError, closest_match
 
 Edge = tuple[int, int]
 SHAPES = ("complete", "ring", "line", "star", "grid", "tree", "random", "geometric", "edges")
@@ -137,6 +138,15 @@ class Topology(ConfigTable):
             return "a topology of edges needs the key edges, as [[0, 1], [1, 2]]"
         return f"the shape {self.shape} has no key {superfluous[0]}" if superfluous else ""
 
+    def check(self, devices: int) -> None:
+        """Raise `UsageError` if drawing the channels of so many devices would take too long."""
+        share = {"random": self.probability, "geometric": min(1, math.pi * self.radius**2)}
+        if self.shape in share:
+            where = f"in a {self.shape} topology"
+            input_limits.at_most(devices, input_limits.DRAWN_DEVICES, f"devices {where}")
+            channels = round(share[self.shape] * math.comb(devices, 2))
+            input_limits.at_most(channels, input_limits.DRAWN_CHANNELS, f"channels {where}")
+
     def graph(self, devices: int, choices: DecisionSource) -> Graph | None:
         """Return the graph for a number of devices, or None if all are connected to each other."""
         if self.shape == "complete":
@@ -240,7 +250,8 @@ def read_topology(value: Any) -> Topology:
 def read_edges(path: Path) -> Topology:
     """Read a topology from a file with two indices in each line; ``#`` begins a comment."""
     edges = []
-    for at, line in enumerate(read_text(path, "topology").splitlines(), start=1):
+    text = input_limits.read_text(path, "topology", input_limits.TOPOLOGY_BYTES)
+    for at, line in enumerate(text.splitlines(), start=1):
         words = line.partition("#")[0].split()
         if not words:
             continue

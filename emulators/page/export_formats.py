@@ -18,8 +18,9 @@ from weakref import WeakKeyDictionary
 
 import msgspec
 
+from emulators.files import write_whole
 from emulators.kernel.time_units import seconds
-from emulators.page.run_data import RunRecorder
+from emulators.page.run_data import MOST_EVENTS, RunRecorder
 from emulators.runs.config import EXERCISES, RunConfig
 from emulators.runs.run import Run, check_damage, config_of, prepared, read_recording
 from emulators.runs.stepper import without_output
@@ -31,6 +32,8 @@ from emulators.usage_error import UsageError, closest_match
 
 _NEITHER = {"send", "duplicate", "delay"}
 """Events that are no line of a sequence diagram: the arrow stands where the message arrives."""
+MERMAID_CHARACTERS = 50_000
+"""Of the longest diagram that Mermaid draws, unless a site raises its `maxTextSize`."""
 SHIVIZ = r"(?<event>.*)\n(?<host>\S*) (?<clock>{.*})"
 """The pattern by which ShiViz reads the lines below it."""
 
@@ -53,6 +56,20 @@ def sentence(data: dict[str, Any], event: list[int]) -> str:
     return f"{told[:1].upper()}{told[1:]}"
 
 
+_UNREAD = "not received"
+
+
+def _unread(data: dict[str, Any]) -> set[int]:
+    """Return the places of the events that send a message which is neither received nor lost."""
+    sent: dict[int, int] = {}
+    for place, (kind, _, _, message, _, _) in enumerate(data["events"]):
+        if data["kinds"][kind] in ("send", "duplicate"):
+            sent[message] = place
+        elif data["kinds"][kind] in ("receive", "lose"):
+            sent.pop(message, None)
+    return set(sent.values())
+
+
 def mermaid(data: dict[str, Any]) -> str:
     """Return a sequence diagram for Mermaid, which many wikis and Markdown pages draw."""
     return "\n".join(["sequenceDiagram", *_mermaid(data)]) + "\n"
@@ -63,19 +80,23 @@ def _mermaid(data: dict[str, Any]) -> Iterator[str]:
     for index in range(devices):
         yield f"    participant d{index} as Device {index}"
     everybody = ",".join(dict.fromkeys(("d0", f"d{devices - 1}")))
-    rounds = dict(data["rounds"])
+    rounds, unread = dict(data["rounds"]), _unread(data)
     for place, event in enumerate(data["events"]):
         if place in rounds:
             yield f"    Note over {everybody}: round {rounds[place]}"
         kind, _, device, number, _, _ = event
         name = data["kinds"][kind]
-        if name in _NEITHER:
+        if name in _NEITHER and place not in unread:
             continue
         if number >= 0:
             sender, to, label = data["messages"][number]
-            if 0 <= to < devices:
-                arrow = "->>" if name == "receive" else "-x"
-                yield f"    d{sender}{arrow}d{to}: {_mermaid_text(data['texts'][label])}"
+            text = _mermaid_text(data["texts"][label])
+            if not 0 <= to < devices:
+                yield f"    Note over d{sender}: {text} (no such device)"
+            elif place in unread:
+                yield f"    d{sender}--)d{to}: {text} ({_UNREAD})"
+            else:
+                yield f"    d{sender}{'->>' if name == 'receive' else '-x'}d{to}: {text}"
         elif device >= 0:
             said = sentence(data, event).removeprefix(f"Device {device}").lstrip(": ")
             yield f"    Note over d{device}: {_mermaid_text(said)}"
@@ -112,6 +133,7 @@ def shiviz(data: dict[str, Any]) -> str:
 def spreadsheet(data: dict[str, Any]) -> str:
     """Return the events as CSV. A cell that a spreadsheet would calculate begins with ``'``."""
     written = io.StringIO()
+    written.write("\N{BYTE ORDER MARK}")  # by which a spreadsheet knows UTF-8
     table = csv.writer(written, lineterminator="\r\n")
     table.writerow(["step", "seconds", "kind", "device", "message", "from", "to", "text", "line"])
     for place, event in enumerate(data["events"], start=1):
@@ -134,7 +156,8 @@ def spreadsheet(data: dict[str, Any]) -> str:
 
 
 def _cell(text: str) -> str:
-    return f"'{text}" if text.lstrip()[:1] in ("=", "+", "-", "@") or text[:1] in "\t\r" else text
+    is_formula = text.lstrip().startswith(("=", "+", "-", "@")) or text.startswith(("\t", "\r"))
+    return f"'{text}" if is_formula else text
 
 
 _LANE, _LEFT, _TOP = 56, 64, 64
@@ -153,7 +176,9 @@ def svg(data: dict[str, Any]) -> str:
     first = max(0, len(events) - _MOST)
     step = max(_NARROWEST, min(_WIDEST, 2400 / max(1, len(events) - first)))
     title = escape(f"{data['title']}: {data['about']}")
-    width = math.ceil(max(_LEFT + (len(events) - first + 1) * step, 40 + 10 * len(title)))
+    unread = any(place >= first for place in _unread(data))
+    room = 100 if unread else 0  # for the arrows of messages that nobody receives
+    width = math.ceil(max(_LEFT + (len(events) - first + 1) * step + room, 40 + 10 * len(title)))
     height = _TOP + data["devices"] * _LANE
     size = f'viewBox="0 0 {width} {height}" width="{width}" height="{height}"'
     parts = [
@@ -162,6 +187,9 @@ def svg(data: dict[str, Any]) -> str:
         _text(20, 26, title, 'font-size="16" font-weight="700"'),
         *_drawn(data, first, step, width),
     ]
+    if unread:
+        legend = f"dashed: sent, and {_UNREAD}"
+        parts.append(_text(20, height - 6, legend, f'font-size="11" fill="{_SOFT}"'))
     return "\n".join([*parts, "</svg>"]) + "\n"
 
 
@@ -189,14 +217,14 @@ def _drawn(data: dict[str, Any], first: int, step: float, width: int) -> Iterato
         yield _text(20, y + 7, str(device), f'font-size="19" font-weight="700" fill="{fill}"')
     yield from _critical_sections(data, first, column)
     sent: dict[int, int] = {}
-    labels = _Labels()
+    labels, unread = _Labels(), _unread(data)
     for place, (kind, _, device, message, _, _) in enumerate(data["events"]):
         name = kinds[kind]
         if message >= 0 and name in ("send", "duplicate"):
             sent[message] = place
-        elif message in sent and name in ("receive", "lose") and place >= first:
-            ends = column(sent[message]), column(place)
-            yield from _arrow(data, message, ends, name == "lose", labels)
+        if message in sent and place >= first and (name in ("receive", "lose") or place in unread):
+            end = width - 4 if place in unread else column(place)
+            yield from _arrow(data, message, (column(sent[message]), end), name, labels)
         if device >= 0 and place >= first:
             if name == "cut":
                 bar = f"M{column(place):.1f} {_lane(device) - 20}v40"
@@ -247,22 +275,33 @@ class _Labels:
                 return
 
 
+_HEADS = {"receive": "M-3 0L-13 -4.5V4.5Z", "lose": "M-5 -5L5 5M-5 5L5 -5"}
+_OPEN_HEAD = "M-10 -5L0 0L-10 5"
+
+
 def _arrow(
-    data: dict[str, Any], message: int, ends: tuple[float, float], lost: bool, labels: _Labels
+    data: dict[str, Any], message: int, ends: tuple[float, float], kind: str, labels: _Labels
 ) -> Iterator[str]:
+    """Return the arrow of a message by the `kind` of its last event; one that is not received is
+    dashed, and ends before the lane of its destination.
+    """
     sender, to, label = data["messages"][message]
-    if sender == to or not 0 <= to < data["devices"]:
+    is_unread = kind not in _HEADS
+    if (sender == to and not is_unread) or not 0 <= to < data["devices"]:
         return
     (x1, x2), y1, y2 = ends, _lane(sender), _lane(to)
-    if lost:
+    if kind == "lose":
         x2, y2 = (x1 + x2) / 2, (y1 + y2) / 2
-    fill = _BAD if lost else _COLOURS[sender % len(_COLOURS)]
+    elif is_unread:
+        x2, y2 = min(x2, x1 + 120), y2 + math.copysign(14, y1 - y2)
+    fill = _BAD if kind == "lose" else _COLOURS[sender % len(_COLOURS)]
     turn = math.degrees(math.atan2(y2 - y1, x2 - x1))
-    head = "M-5 -5L5 5M-5 5L5 -5" if lost else "M-3 0L-13 -4.5V4.5Z"
-    yield f'<path d="M{x1:.1f} {y1}L{x2:.1f} {y2}" stroke="{fill}" stroke-width="1.6"/>'
+    dashes = ' stroke-dasharray="5 4"' if is_unread else ""
+    paint = f'fill="{fill}"' if kind == "receive" else f'fill="none" stroke="{fill}"'
+    yield f'<path d="M{x1:.1f} {y1}L{x2:.1f} {y2}" stroke="{fill}" stroke-width="1.6"{dashes}/>'
     yield (
-        f'<path d="{head}" transform="translate({x2:.1f} {y2}) rotate({turn:.1f})" fill="{fill}" '
-        f'stroke="{fill if lost else "none"}" stroke-width="2"/>'
+        f'<path d="{_HEADS.get(kind, _OPEN_HEAD)}" {paint} stroke-width="2" '
+        f'transform="translate({x2:.1f} {y2}) rotate({turn:.1f})"/>'
     )
     labels.add(data["texts"][label], x1, y1, x2, y2)
 
@@ -311,9 +350,29 @@ def check_path(path: Path, *endings: str) -> None:
         raise UsageError(f"cannot write {path}: there is no folder {path.parent}")
 
 
-def write(data: dict[str, Any], path: Path) -> None:
-    """Write the data of a run in the format of a file. Raises `OSError`."""
-    path.write_bytes(FORMATS[path.suffix.lower()][1](data).encode())
+def write(data: dict[str, Any], path: Path) -> str:
+    """Write the data of a run in the format of a file; return a warning, or an empty text.
+
+    Raises `OSError`.
+    """
+    text = FORMATS[path.suffix.lower()][1](data)
+    write_whole(path, text.encode())
+    if path.suffix.lower() == ".mmd" and len(text) > MERMAID_CHARACTERS:
+        return (
+            f"{path} has {len(text):,} characters, and Mermaid draws at most "
+            f"{MERMAID_CHARACTERS:,}; record a shorter run (--max-messages), or export to .html"
+        )
+    return left_out(data, path)
+
+
+def left_out(data: dict[str, Any], path: Path) -> str:
+    """Return a warning if the file does not show all events of a run, or an empty text."""
+    events = len(data["events"])
+    if path.suffix.lower() in (".svg", ".png") and events > _MOST:
+        return f"{path} shows {_MOST:,} of {events:,} events, the last ones; .html shows more"
+    if events >= MOST_EVENTS:
+        return f"{path} has only the first {MOST_EVENTS:,} events of the run"
+    return ""
 
 
 def run_again(config: RunConfig, recorded: Recorded | None = None) -> tuple[dict[str, Any], str]:

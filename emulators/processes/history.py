@@ -7,6 +7,7 @@ runs, so that of a process that is killed everything is known that another one c
 from __future__ import annotations
 
 import contextlib
+import os
 from array import array
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
@@ -17,12 +18,21 @@ from typing import Any, BinaryIO
 
 import msgspec
 
+from emulators import input_limits
+from emulators.files import Replacement
 from emulators.kernel.decisions import Decision
 from emulators.kernel.time_units import seconds
 from emulators.processes.real_time_scheduler import NEVER
 from emulators.trace.causality import STEPS
 from emulators.trace.events import MESSAGE_KINDS, Observer, RawEvent
-from emulators.trace.recording import Header, Line, encode_lines, line_of_event, write_recording
+from emulators.trace.recording import (
+    Header,
+    Line,
+    encode_lines,
+    first_line,
+    line_of_event,
+    write_recording,
+)
 from emulators.usage_error import UsageError
 
 
@@ -410,39 +420,57 @@ def restore(path: Path) -> None:
     """Convert the journal of a run that was killed to a recording, if the file contains one."""
     try:
         with path.open("rb") as file:
-            first = file.readline()
+            first = first_line(file)
             if f'"{_PIECES}":true'.encode() not in first:
                 return
-            pieces = list(_pieces(file))
-        header = msgspec.json.decode(first, type=Header)
-        histories: dict[tuple[int, int], list[bytes]] = {}
-        for device, life, piece in pieces:
-            if isinstance(piece, bytes):
-                histories.setdefault((device, life), []).append(piece)
-        kills = [piece for piece in pieces if isinstance(piece[2], int)]
-        merged = GlobalHistory(histories, header.devices, kills)
-        merged.end_before_gap()
-        del header.options[_PIECES]
-        header.options |= {"lives": [life.as_list() for life in merged.lives], "end": merged.end}
-        partial = path.with_name(f"{path.name}.partial")
+            header = msgspec.json.decode(first, type=Header)
+            if header.options.get(_PIECES) is not True:  # the words stand in a setting
+                return
+            merged = _from_journal(header, list(_pieces(file)))
     except OSError as error:
         raise UsageError(f"cannot read the recording {path}: {error.strerror}") from None
+    except DAMAGE:
+        raise UsageError(f"{path} is damaged: record the run again") from None
     try:
-        with partial.open("wb") as whole:
-            write_recording(whole, header, merged.lines("interrupted"))
-        partial.replace(path)
+        if not os.access(path.parent, os.W_OK):  # the journal is all there is
+            raise PermissionError(0, "its folder cannot be written")
+        with Replacement(path) as whole:
+            write_recording(whole.file, header, merged.lines("interrupted"))
+            whole.finish()
     except OSError as error:
-        with contextlib.suppress(OSError):
-            partial.unlink()
         raise UsageError(
             f"{path} is of a run that was killed, and cannot be put in order there: "
             f"{error.strerror}; try: copy it to another folder"
         ) from None
 
 
+DAMAGE = (msgspec.MsgspecError, ArithmeticError, LookupError, RecursionError, TypeError, ValueError)
+"""What putting histories together raises if their bytes were changed."""
+
+
+def _from_journal(header: Header, pieces: list[Any]) -> GlobalHistory:
+    """Return the history in the pieces of a journal, and make its header that of a recording."""
+    _check_devices(header)
+    histories: dict[tuple[int, int], list[bytes]] = {}
+    for device, life, piece in pieces:
+        if isinstance(piece, bytes):
+            histories.setdefault((device, life), []).append(piece)
+    kills = [piece for piece in pieces if isinstance(piece[2], int)]
+    merged = GlobalHistory(histories, header.devices, kills)
+    merged.end_before_gap()
+    del header.options[_PIECES]
+    header.options |= {"lives": [life.as_list() for life in merged.lives], "end": merged.end}
+    return merged
+
+
+def _check_devices(header: Header) -> None:
+    """Raise `UsageError` if a header names more devices than a run can have."""
+    input_limits.at_most(header.devices, input_limits.DEVICES, "devices")
+
+
 def _pieces(file: BinaryIO) -> Iterator[Any]:
     while len(head := file.read(4)) == 4:
-        data = file.read(int.from_bytes(head, "big"))
+        data = file.read(min(int.from_bytes(head, "big"), input_limits.LINE_BYTES))
         if len(data) == int.from_bytes(head, "big"):  # else the last one, cut off
             yield msgspec.msgpack.decode(data)
 
@@ -471,16 +499,16 @@ def write_part(file: BinaryIO, part: HistoryPart) -> None:
 
 def read_part(path: Path) -> HistoryPart:
     """Read a file written by `write_part`; raises `UsageError` for any other."""
+    content = input_limits.read_bytes(path, "part", input_limits.LINE_BYTES)
     try:
-        part = msgspec.msgpack.decode(path.read_bytes(), type=HistoryPart)
-    except OSError as error:
-        raise UsageError(f"cannot read {path}: {error.strerror}") from None
+        part = msgspec.msgpack.decode(content, type=HistoryPart)
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
         part = None
     if part is None or part.format != _FORMAT:
         raise UsageError(f"{path} is no part of a run; --hosts with --record FILE makes one")
     if part.version != _VERSION:
         raise UsageError(f"{path} was recorded by another version of the framework")
+    _check_devices(part.header)
     return part
 
 

@@ -8,7 +8,6 @@ which must be the same on all machines.
 from __future__ import annotations
 
 import os
-import sys
 from collections.abc import Callable
 from dataclasses import dataclass
 from enum import IntEnum
@@ -17,16 +16,12 @@ from typing import Any
 
 import msgspec
 
+from emulators import input_limits
 from emulators.kernel.time_units import seconds
 from emulators.processes.codec import Frame, Malformed, Transport
 from emulators.start.file_locations import command
 from emulators.start.virtualenv import pip_install
-from emulators.usage_error import UsageError, closest_match, read_text
-
-if sys.version_info >= (3, 11):
-    import tomllib
-else:
-    import tomli as tomllib
+from emulators.usage_error import UsageError, closest_match
 
 _KEYS = ("devices", "keys")
 EXAMPLE = 'devices = ["192.168.0.10:5550", "192.168.0.11:5550"]'
@@ -42,10 +37,7 @@ class Hosts:
     @classmethod
     def load(cls, path: Path) -> Hosts:
         """Read the file with the addresses of all devices; raises `UsageError` for a mistake."""
-        try:
-            given = tomllib.loads(read_text(path, "hosts"))
-        except tomllib.TOMLDecodeError as error:
-            raise UsageError(f"{path} is no TOML: {error}") from None
+        given = input_limits.read_toml(path, "hosts")
         for key in given:
             if key not in _KEYS:
                 hint = closest_match(key, _KEYS)
@@ -72,6 +64,7 @@ class Hosts:
 def _addresses(path: Path, given: Any) -> list[str]:
     if not isinstance(given, list) or len(given) < 2:
         raise UsageError(f"{path}: devices is a list of at least 2 addresses, as in {EXAMPLE}")
+    input_limits.at_most(len(given), input_limits.PROCESSES, f"devices in {path}")
     found = [_address(path, one) for one in given]
     twice = [one for number, one in enumerate(found) if one in found[:number]]
     if twice:
@@ -104,11 +97,9 @@ _LENGTH = 40
 
 def _key(path: Path) -> str:
     try:
-        text = path.read_text(encoding="ascii").strip()
-    except OSError as error:
-        raise UsageError(
-            f"cannot read the key {path}: {error.strerror}; {command()} keys makes keys"
-        ) from None
+        text = input_limits.read_bytes(path, "key").decode("ascii").strip()
+    except UsageError as error:
+        raise UsageError(f"{error}; {command()} keys makes keys") from None
     except UnicodeDecodeError:
         text = ""
     if len(text) != _LENGTH:

@@ -9,11 +9,12 @@ run, and what they send is discarded.
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from functools import partial
 from types import ModuleType
 from typing import Any, NamedTuple
 
+from emulators.blame import calls_program, is_ours
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
 from emulators.errors import StudentError, Unresponsive
 from emulators.kernel.decisions import Seeded
@@ -66,6 +67,7 @@ class IsolatedDevices:
         """Set a function to call with the modules of each copy before its device is constructed."""
         self._prepare = each
 
+    @calls_program
     def __call__(self, index: int, number_of_devices: int, medium: Medium) -> Any:
         """Construct device `index`, and placeholders for all others in the same copy."""
         exercise, self._first = self._first or self._load(), None
@@ -79,12 +81,13 @@ class IsolatedDevices:
                 self._build_placeholder(exercise.kind, other, number_of_devices)
         return device
 
+    @calls_program
     def _build_placeholder(
         self, kind: Callable[..., Any], index: int, number_of_devices: int
     ) -> None:
         """Construct a device that never runs, since constructors may change shared variables.
 
-        Its errors are ignored here: the process of the real device reports them.
+        Its own errors are ignored here: the process of the real device reports them.
         """
         world = _PlaceholderEmulator(number_of_devices, derive_seed(self._seed, index), self.graph)
         style = CallMedium if factory_uses_calls(kind) else Medium
@@ -95,8 +98,9 @@ class IsolatedDevices:
         before = set_active_emulator(world)
         try:
             kind(index, number_of_devices, style(index, world))
-        except (Exception, Unresponsive):
-            return
+        except (Exception, Unresponsive) as error:
+            if is_ours(error):
+                raise
         finally:
             scheduler.choices = choices
             set_active_emulator(before)
@@ -133,6 +137,10 @@ class _PlaceholderEmulator(EmulatorStub):
         """Return None: no message ever arrives."""
         return None
 
+    def dequeue_from(self, index: int, sources: Collection[int]) -> MessageStub | None:
+        """Return None: no message ever arrives."""
+        return None
+
     def done(self, index: int) -> None:
         """Raise an error: a device may not wait with the medium of a placeholder."""
         raise StudentError(
@@ -145,14 +153,23 @@ class _PlaceholderEmulator(EmulatorStub):
         self.done(index)
         return None
 
+    def await_from(self, index: int, sources: Collection[int]) -> MessageStub | None:
+        """Raise an error: a device may not wait with the medium of a placeholder."""
+        return self.await_message(index, None)
+
     def set_timer(self, index: int, delay: float, callback: Callable[[], Any]) -> None:
         """Ignore the timer."""
 
     def log(self, index: int, text: str, name: str = "") -> None:
         """Ignore the line."""
 
-    def told(self, name: str, value: Any) -> None:
-        """Do nothing: no property judges a placeholder."""
+    def note(self, index: int, kind: str, subject: Any) -> None:
+        """Ignore the event."""
+
+    def enter(self, index: int) -> None:
+        """Do nothing: only the real device enters the critical section."""
+
+    leave = enter
 
     def now(self) -> float:
         """Return 0, the time at which all devices are constructed."""

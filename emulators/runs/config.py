@@ -13,6 +13,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
+from emulators import input_limits
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.course.lectures import LECTURES, Lecture, find_algorithms
 from emulators.course.property_registry import choose_properties
@@ -53,10 +54,8 @@ EMULATORS: dict[str, type[Simulation]] = {
 REAL = ("process", "zeromq")
 """Types of networks whose devices are real processes."""
 EXERCISES = PROJECT / "exercises"
-
-
-MOST_DEVICES = 1_000_000
-"""More than fit into the memory of a usual computer."""
+RELEASES = ("first_release", "second_release")
+"""Options for recordings that need the rules of an earlier release; `EmulatorStub` has those."""
 
 
 @dataclass(frozen=True)
@@ -97,6 +96,7 @@ class RunConfig:
     real_run: RealRunRecord | None = None
     plan: ScheduleOptions | None = None
     decisions: tuple[Decision, ...] = ()
+    second_release: bool = False
 
     @property
     def limits(self) -> Limits:
@@ -120,8 +120,7 @@ class RunConfig:
             options["latency"] = self.latency
         if self.type == "stepping":
             options |= {"synchronous": self.synchronous, "steps": self.steps}
-        if self.first_release:
-            options["first_release"] = True
+        options |= {name: True for name in RELEASES if getattr(self, name)}
         if self.real_run is not None:
             options |= {"lives": self.real_run.lives, "end": self.real_run.end}
         return options
@@ -185,12 +184,14 @@ def check(config: RunConfig) -> None:
         )
     if config.devices < 2:
         raise UsageError(f"a network needs at least 2 devices, not {config.devices}")
-    if config.devices > MOST_DEVICES:
-        raise UsageError(f"a network has at most {MOST_DEVICES:,} devices, not {config.devices}")
+    if config.devices > input_limits.DEVICES:
+        raise UsageError(
+            f"a network has at most {input_limits.DEVICES:,} devices, not {config.devices}"
+        )
     if config.network is not None:
         config.network.check(config.devices)
     path = exercise_file(config)
-    if not path.read_bytes().strip(b"\0\r\n\t \xef\xbb\xbf"):
+    if not input_limits.read_bytes(path, "exercise file").strip(b"\0\r\n\t \xef\xbb\xbf"):
         raise UsageError(f"{_shown(path)} is empty: save it in your editor, then try again")
     try:
         known = find_algorithms(path)
@@ -485,7 +486,7 @@ def _owners(module: ModuleType, name: str) -> Iterator[Any]:
 
 def digest(config: RunConfig) -> str:
     """Return a hash of the exercise file, equal on every platform."""
-    text = exercise_file(config).read_bytes().replace(b"\r\n", b"\n")
+    text = input_limits.read_bytes(exercise_file(config), "exercise file").replace(b"\r\n", b"\n")
     from hashlib import sha256
 
     return sha256(text).hexdigest()[:16]

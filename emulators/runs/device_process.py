@@ -9,23 +9,20 @@ from __future__ import annotations
 import ast
 import contextlib
 import ctypes
-import io
 import os
 import shutil
 import sys
 import threading
 import time
-import traceback
 from pathlib import Path
 from typing import Any, BinaryIO
 
+from emulators.blame import fault
 from emulators.errors import (
     Failure,
     SourceLocation,
     UsageError,
-    describe,
     location_of_frame,
-    shown_path,
 )
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Task
@@ -45,6 +42,7 @@ from emulators.processes.rendezvous import Rendezvous
 from emulators.processes.separate_memory import IsolatedDevices, LoadedExercise, draw_topology
 from emulators.runs.config import RunConfig, load
 from emulators.simulation import watchdog
+from emulators.stdlib.loader import TextCapture
 from emulators.trace.console_and_log_files import Console
 from emulators.trace.events import Observer, RawEvent
 
@@ -293,18 +291,7 @@ class DeviceProcess:
 
     def own_fault(self, error: Exception) -> None:
         """Report an exception of the framework itself as a failure, with its line."""
-        last = traceback.extract_tb(error.__traceback__)[-1]
-        self._reports.write(
-            pipes.Failed(
-                Failure(
-                    device=self._index,
-                    when="in its process",
-                    problem=f"a fault of the framework, not of the exercise: {describe(error)}",
-                    place=SourceLocation(shown_path(last.filename), last.lineno or 0, last.name),
-                    hint="please report it, with the command that you gave",
-                )
-            )
-        )
+        self._reports.write(pipes.Failed(fault(error, f"in the process of device {self._index}")))
 
     def _give_up(self, place: SourceLocation) -> None:
         """Report that the student's code cannot be interrupted, before the process ends."""
@@ -354,7 +341,7 @@ def main() -> None:
 _MOST_TEXT = 1 << 13
 
 
-class Text(io.TextIOBase):
+class Text(TextCapture):
     """Replaces standard output or error of a device: sends the text to the supervisor.
 
     `waiting` tells whether any of them has something to hand on.
@@ -363,6 +350,7 @@ class Text(io.TextIOBase):
     waiting = False
 
     def __init__(self, reports: pipes.PipeWriter, is_error: bool, color: bool) -> None:
+        super().__init__()
         self._reports = reports
         self._is_error = is_error
         self._color = color
@@ -370,18 +358,9 @@ class Text(io.TextIOBase):
         self._length = 0
         self.other: Text | None = None
 
-    @property
-    def encoding(self) -> str:  # type: ignore[override]
-        """The encoding of the text: always UTF-8."""
-        return "utf-8"
-
     def isatty(self) -> bool:
         """Return whether the supervisor writes to a terminal."""
         return self._color
-
-    def writable(self) -> bool:
-        """Return True."""
-        return True
 
     def write(self, text: str) -> int:
         """Store a text until the device waits next."""
@@ -412,6 +391,8 @@ class Reporter(Observer):
     def on_fail(self, event: RawEvent) -> None:
         """Send a failure to the supervisor."""
         self._reports.write(pipes.Failed(event[3]))
+
+    on_fault = on_fail
 
     def on_log(self, event: RawEvent) -> None:
         """Send a line for a log file to the supervisor."""

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from itertools import islice, zip_longest
 from pathlib import Path
 from types import ModuleType
-from typing import TYPE_CHECKING, Any, BinaryIO
+from typing import TYPE_CHECKING, Any
 
 from emulators.check.describe_violations import SourceLocations
 from emulators.check.property import Property, SafeProperty, Violation, report_method_calls
@@ -20,6 +20,7 @@ from emulators.course.property_registry import (
 )
 from emulators.Device import Device
 from emulators.errors import Failure, UsageError
+from emulators.files import Replacement, temporary_folder
 from emulators.kernel.decisions import DecisionSource, Recording, ReplayDiverged, Seeded, draw_seed
 from emulators.kernel.scheduler import Scheduler, active
 from emulators.network.scenario import Network, byzantine_devices
@@ -27,6 +28,7 @@ from emulators.runs.config import (
     EMULATORS,
     EXERCISES,
     REAL,
+    RELEASES,
     RealRunRecord,
     RunConfig,
     check,
@@ -152,6 +154,9 @@ class Run:
             if self.replay is None:  # of a schedule, whose search has to hear of it
                 raise
             # outside every task; the replay knows of it
+        except UsageError:  # what a person did then cannot be done now: the run has departed
+            if self.replay is None:
+                raise
         departure = ""
         if self.replay is not None and not self.interrupted:
             departure = self.replay.verdict()
@@ -237,7 +242,7 @@ def prepared(
         from emulators.runs.replay import Replay
 
         _choose_release(replay, config.exercises)
-        config = replace(config, first_release=replay.header.options["first_release"])
+        config = replace(config, **{name: replay.header.options[name] for name in RELEASES})
         replayed = Replay(replay)
         source = replayed.choices()
     recording = Recording(source) if record is not None else None
@@ -262,8 +267,8 @@ def prepared(
 
             if replay is not None and record.exists() and record.samefile(replay.path):
                 raise UsageError(f"{record} cannot be read and written at the same time")
-            file = stack.enter_context(open_for_writing(record))
-            recorder = Recorder(file, header_of(config), recording)
+            target = stack.enter_context(open_for_writing(record))
+            recorder = Recorder(target.file, header_of(config), recording, target.finish)
             watched.insert(0, recorder)
         announce(config)
         emulator = config.emulator()(
@@ -308,22 +313,16 @@ def _leave(scheduler: Scheduler) -> None:
         scheduler.suspend()
 
 
-@contextlib.contextmanager
-def open_for_writing(path: Path) -> Iterator[BinaryIO]:
+def open_for_writing(path: Path) -> Replacement:
     """Open a file for a recording. Raises `UsageError` if it contains something else."""
     from emulators.trace.recording import is_recording
 
     try:
         if path.is_file() and path.stat().st_size and not is_recording(path):
             raise UsageError(f"{path} exists and is no recording: choose another name")
-        file = path.open("wb")
+        return Replacement(path, useful_in_part=True)
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None
-    try:
-        yield file
-    finally:
-        with contextlib.suppress(OSError):  # who writes has told that the disk is full
-            file.close()
 
 
 _KEPT = "kept"
@@ -382,6 +381,7 @@ def config_of(header: Header, exercises: Path = EXERCISES) -> RunConfig:
         synchronous=options.get("synchronous", True),
         steps=options.get("steps"),
         first_release=options.get("first_release", False),
+        second_release=options.get("second_release", False),
         network=Network.parse(network, "the recording") if network is not None else None,
         plan=ScheduleOptions.parse(options["plan"]) if "plan" in options else None,
         real_run=RealRunRecord(options["lives"], options["end"]) if "lives" in options else None,
@@ -396,10 +396,8 @@ def check_damage(config: RunConfig, recorded: Recorded) -> None:
     """
     if digest(config) != recorded.header.program or recorded.header.follows:
         return
-    from tempfile import TemporaryDirectory
-
-    with TemporaryDirectory() as folder:
-        path = Path(folder) / "again"
+    with temporary_folder() as folder:
+        path = folder / "again"
         with without_output(), prepared(replace(config, checks=()), quiet=True, record=path) as run:
             run.save()
         with recorded.path.open("rb") as old, path.open("rb") as new:
@@ -487,6 +485,13 @@ def read_recording(path: Path, exercises: Path = EXERCISES) -> Recorded:
     if path.is_file():
         restore(path)
     recorded = Recorded(path)
+    try:
+        network = config_of(recorded.header).network
+        if network is not None:
+            network.check(recorded.header.devices)
+    except UsageError as error:
+        recorded.close()
+        raise UsageError(f"{path}, line 1 is damaged: {error}") from None
     if recorded.is_whole:
         _choose_release(recorded, exercises)
         return recorded
@@ -513,22 +518,35 @@ def _repeat(recorded: Recorded, exercises: Path) -> tuple[int | None, str]:
 
 
 def _choose_release(recorded: Recorded, exercises: Path) -> None:
-    """Set `first_release` in a recording's header if it replays further by that release's rules.
+    """Say in a recording's header by the rules of which release it replays furthest.
 
-    They matter only in a run with steps, a long round, a liar, or a message written as text.
+    Those of the first matter only in a run with steps, a long round, a liar, or a message written
+    as text; those of the second only where a device fails with a KeyError.
     """
-    header = recorded.header
-    if "first_release" in header.options:
-        return
-    header.options["first_release"] = False
+    header, options = recorded.header, recorded.header.options
+    is_chosen = not options.keys().isdisjoint(RELEASES)
+    options.update({name: options.get(name, False) for name in RELEASES})
     is_long = header.type == "sync" and recorded.longest_round >= LONG_SLEEP
-    has_liar = "emulators.check.lying" in str(header.options.get("network"))
-    if header.type == "stepping" or has_liar or is_long or recorded.has_bare_message:
-        events, departure = _repeat(recorded, exercises)
+    has_liar = "emulators.check.lying" in str(options.get("network"))
+    may_matter = {
+        "first_release": header.type == "stepping"
+        or has_liar
+        or is_long
+        or recorded.has_bare_message,
+        "second_release": recorded.has_key_error,
+    }
+    candidates = [name for name in RELEASES if may_matter[name] and not is_chosen]
+    furthest, departure = _repeat(recorded, exercises) if candidates else (None, "")
+    best = ""
+    for name in candidates:
         if departure:
-            header.options["first_release"] = True
-            further, departure = _repeat(recorded, exercises)
-            header.options["first_release"] = not departure or (further or 0) > (events or 0)
+            options[name] = True
+            events, other_departure = _repeat(recorded, exercises)
+            options[name] = False
+            if events is not None and (not other_departure or events > (furthest or 0)):
+                best, furthest, departure = name, events, other_departure
+    if best:
+        options[best] = True
 
 
 def open_recording(

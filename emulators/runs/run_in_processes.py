@@ -6,7 +6,6 @@ import contextlib
 import re
 import signal
 import sys
-import tempfile
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
@@ -14,9 +13,11 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, BinaryIO
 
+from emulators import input_limits
 from emulators.check.property import Property
 from emulators.Device import Device
 from emulators.errors import Failure, UsageError
+from emulators.files import Replacement, temporary_folder
 from emulators.kernel.decisions import draw_seed
 from emulators.kernel.time_units import ticks
 from emulators.network.latency import Latency
@@ -104,7 +105,7 @@ class RealRun:
         config: RunConfig,
         here: LocalDevice | None,
         quiet: bool,
-        record: BinaryIO | None,
+        record: Replacement | None,
         logs: LogFiles | None,
     ) -> None:
         self.config = config
@@ -136,10 +137,14 @@ class RealRun:
 
     def _journal(self) -> dict[str, Any]:
         """Return who keeps the histories while the run is at work, if it is recorded in a file."""
-        if self._record is None or self._here is not None or not Path(self._record.name).is_file():
+        if (
+            self._record is None
+            or self._here is not None
+            or not Path(self._record.file.name).is_file()
+        ):
             return {}
         header = header_of(replace(self.config, real_run=RealRunRecord([], 0)))
-        return {"noted": Journal(self._record, header).add}
+        return {"noted": Journal(self._record.file, header).add}
 
     @property
     def failures(self) -> list[Failure]:
@@ -226,14 +231,18 @@ class RealRun:
         """Write the recording, if one was requested; return an error if it is incomplete."""
         if self._record is None:
             return ""
+        file = self._record.file
         try:
-            if Path(self._record.name).is_file():  # in the place of the journal
-                self._record.seek(0)
-                self._record.truncate()
-            self._write(self._record, ended)
+            if Path(file.name).is_file():  # in the place of the journal
+                file.seek(0)
+                file.truncate()
+            self._write(file, ended)
+            if missing := why_missing(file):
+                return missing
+            self._record.finish()
         except OSError as error:
             return error.strerror or str(error)
-        return why_missing(self._record)
+        return ""
 
     def _write(self, file: BinaryIO, ended: str) -> None:
         """Write the histories of all devices as one recording, or the part of this machine."""
@@ -255,7 +264,7 @@ class RealRun:
     def _judge(self) -> None:
         """Replay the run in the simulator, to check its properties there."""
         assert self._record is not None
-        with contextlib.closing(Recorded(Path(self._record.name))) as recorded, without_output():
+        with contextlib.closing(Recorded(self._record.path)) as recorded, without_output():
             config = replace(
                 config_of(recorded.header, self.config.exercises), checks=self.config.checks
             )
@@ -318,6 +327,7 @@ def prepared(
     Raises `UsageError` for everything that is wrong with the configuration or the exercise file.
     """
     check(config)
+    input_limits.at_most(config.devices, input_limits.PROCESSES, "devices in real processes")
     if config.type == "zeromq":
         _need_zeromq()
     config = replace(config, seed=_seed(here) if config.seed is None else config.seed)
@@ -325,8 +335,7 @@ def prepared(
         stack.enter_context(_broken_pipes_raise())
         file = None
         if record is None and config.checks:
-            folder = stack.enter_context(tempfile.TemporaryDirectory())
-            record = Path(folder) / "run.jsonl"
+            record = stack.enter_context(temporary_folder()) / "run.jsonl"
         if record is not None:
             file = stack.enter_context(open_for_writing(record))
         made = RealRun(config, here, quiet, file, None if log is None else LogFiles(log))

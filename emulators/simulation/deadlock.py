@@ -17,6 +17,7 @@ from types import (
 )
 from typing import TYPE_CHECKING, Any
 
+from emulators.blame import OF_THE_RELEASE
 from emulators.EmulatorStub import EmulatorStub
 from emulators.errors import DEADLOCK, Failure, SourceLocation, is_framework_file, listed, wait
 from emulators.errors import devices as named
@@ -25,9 +26,10 @@ from emulators.kernel.scheduler import Scheduler, Task
 from emulators.kernel.time_units import ticks
 from emulators.Medium import Medium
 from emulators.simulation.mistake_hints import hidden_errors
-from emulators.trace.events import Observer, RawEvent
+from emulators.trace.events import Observer, RawEnvelope, RawEvent
 
 if TYPE_CHECKING:
+    from emulators.simulation.port import Port, Transmit
     from emulators.simulation.simulation import Simulation
 
 QUIET = ticks(5.0)
@@ -79,7 +81,7 @@ class DeadlockDetector:
         """
         run = self._run
         asked, at_limit = run.open_requests, run.scheduler.stopped in ("rounds", "time")
-        if asked is None or not at_limit or run.failures or run.todos or run.inside:
+        if asked is None or not at_limit or run.has_failed or run.todos or run.inside:
             return False
         is_quiet = run.scheduler.now - asked.last >= QUIET and not run.in_transit()
         return is_quiet and asked.is_waiting and run.may_stop()
@@ -220,6 +222,10 @@ class OpenRequests(Observer):
         """Whether some device waits for the critical section."""
         return bool(self._open)
 
+    def is_served_at_once(self, device: int, time: int) -> bool:
+        """Return whether a device has asked at this time, and waits no more."""
+        return self._asked.get(device) == time and device not in self._open
+
     def on_ask(self, event: RawEvent) -> None:
         """Note when a device begins to wait for the critical section."""
         self.last = event[1]
@@ -229,7 +235,7 @@ class OpenRequests(Observer):
     def on_send(self, event: RawEvent) -> None:
         """Note that a request is sent to a device, which has to answer it."""
         self.last = event[1]
-        if self._asked.get(event[2]) == event[1]:
+        if event[2] in self._open and self._asked[event[2]] == event[1]:
             self._open[event[2]][event[3][3]] = None
 
     def on_receive(self, event: RawEvent) -> None:
@@ -271,3 +277,17 @@ class OpenRequests(Observer):
         others = [*self._answered.get(device, ())]
         who = "itself" if others == [device] else named(others) if others else ""
         return f"device {device}" + (f" (which has answered {who})" if who else "")
+
+
+def failing_after_entry(run: Simulation, transmit: Transmit) -> Transmit:
+    """Return `transmit` with the fault of the second release, for a recording that holds it."""
+
+    def failing(target: Port, envelope: RawEnvelope) -> None:
+        sender, requests = envelope[2], run.open_requests
+        if requests is not None and requests.is_served_at_once(sender, envelope[7]):
+            error: Any = KeyError(sender)
+            error.hint = OF_THE_RELEASE
+            raise error
+        transmit(target, envelope)
+
+    return failing

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from heapq import heapify
 from typing import TYPE_CHECKING, Any
 
+from emulators.blame import calls_program
 from emulators.Device import Device
 from emulators.errors import (
     StudentError,
@@ -46,6 +47,7 @@ class DeviceLifecycle:
         self._running: Port | None = None
         simulation.scheduler.on_task_end = self._task_ended
 
+    @calls_program
     def construct(self, port: Port) -> None:
         """Create one device; if its constructor fails, report that and mark it as ended."""
         simulation, injector = self._simulation, self._simulation.fault_injector
@@ -74,6 +76,7 @@ class DeviceLifecycle:
             return self._kind
         return self._kind.__init__ if issubclass(self._kind, Device) else self._kind.__new__
 
+    @calls_program
     def _check_built(self, device: Any) -> None:
         if not isinstance(device, Device):
             raise StudentError(
@@ -88,6 +91,7 @@ class DeviceLifecycle:
         scheduler, port = self._simulation.scheduler, self._simulation.ports[index]
         crashes = self.crashes[index]
 
+        @calls_program
         def call() -> None:
             if self.crashes[index] == crashes:
                 callback()
@@ -127,6 +131,7 @@ class DeviceLifecycle:
             self._running = next(left, None)
         return self._running is None
 
+    @calls_program
     def print_result(self, device: Device) -> None:
         """Call `print_result` of a device, and report its error."""
         port = self._simulation.ports.get(device._id)

@@ -66,6 +66,7 @@ class EventTiming(Timing):
             now = self.scheduler.now
             if inbox and inbox[0][0] <= now:
                 return heappop(inbox)
+            self._repeat_false_polling(port)
         port.polled_at = now
         return None
 
@@ -73,11 +74,17 @@ class EventTiming(Timing):
         """Let a little virtual time pass when a device asks in vain again."""
         if port.polled_at == self.scheduler.now and self.scheduler.task() is not None:
             self.poll(port)
+            self._repeat_false_polling(port)
         port.polled_at = self.scheduler.now
 
     def poll(self, port: Port) -> None:
         """Suspend the running task between two looks into an empty inbox."""
         self.scheduler.pause(self.poll_duration())
+
+    def _repeat_false_polling(self, port: Port) -> None:
+        """Take the time for a number of polls after a swap, as the first release did."""
+        if self.simulation.first_release and self.simulation.in_rounds:
+            port.polls = self.scheduler.now
 
     def wait(self, port: Port, task: Task) -> None:
         """Let a random duration of virtual time pass: there are no rounds here."""
@@ -93,8 +100,10 @@ class EventTiming(Timing):
             limit = simulation.limits.rounds * ROUND
             simulation.limits = simulation.limits._replace(time=seconds(limit))
             self.scheduler.deadline = max(limit, now)
+        first = simulation.picked if simulation.first_release else 0  # decides the order of a heap
         for port in simulation.ports.values():
-            port.inbox[:] = [(now, *one[1:]) for one in (*port.inbox, *port.arriving)]
+            envelopes = (*port.inbox, *port.arriving)
+            port.inbox[:] = [(-1 if one[1] == first else now, *one[1:]) for one in envelopes]
             port.arriving.clear()
             heapify(port.inbox)
             port.polled_at = -1

@@ -12,6 +12,7 @@ from collections.abc import Callable, Collection, Coroutine, Generator, Iterable
 from inspect import iscoroutinefunction, isgeneratorfunction
 from typing import TYPE_CHECKING, Any, Protocol
 
+from emulators.blame import calls_program
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
 from emulators.errors import StudentError
@@ -38,6 +39,7 @@ Transmit = Callable[["Port", RawEnvelope], None]
 _MOST_CALLS_OF_DEAD = 10
 
 
+@calls_program
 def run_device(device: Device) -> None:
     """Call `run` of a device; raise `StudentError` for a generator, which would never begin."""
     unfinished: object = device.run()  # type: ignore[func-returns-value]
@@ -169,8 +171,11 @@ class Port:
         except (KeyError, TypeError):  # no device, or not even something that could be an index
             return simulation.report_undeliverable(envelope)
         event = ("send", now, self.index, envelope)
-        for hear in self.send_listeners:
-            hear(event)
+        try:
+            for hear in self.send_listeners:
+                hear(event)
+        except Exception as error:
+            simulation.observer_failed(hear, event, error)
         transmit(target, envelope)
         if serial >= simulation.most_messages:
             simulation.stop_at_message_limit()
@@ -193,8 +198,11 @@ class Port:
         """Report that the device receives a message, and return its own copy."""
         self.last = envelope
         event = ("receive", self.scheduler.now, self.index, envelope)
-        for hear in self.receive_listeners:
-            hear(event)
+        try:
+            for hear in self.receive_listeners:
+                hear(event)
+        except Exception as error:
+            self.simulation.observer_failed(hear, event, error)
         if envelope[6]:  # what `open_envelope` does, without the call: most messages are plain
             message: MessageStub = new(envelope[4])
             message.__dict__ = envelope[5].copy()

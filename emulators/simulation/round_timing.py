@@ -13,6 +13,7 @@ from math import ceil
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
+from emulators.blame import OF_THE_RELEASE, calls_program
 from emulators.errors import Failure, PollingError, Unresponsive, location_of_frame
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import ROUND, seconds, ticks
@@ -99,7 +100,7 @@ class RoundTiming(Timing):
     def found_nothing(self, port: Port) -> None:
         """Count how often a device finds its inbox empty; raise an error for an endless loop."""
         port.polls += not self.simulation.picked
-        if port.polls <= MOST_POLLS:
+        if port.polls <= MOST_POLLS or self.simulation.picked:
             return
         error = PollingError(
             f"it asked for a message {MOST_POLLS} times in round "
@@ -107,6 +108,8 @@ class RoundTiming(Timing):
             "in a synchronous network nothing new arrives within a round: "
             "call self.medium.wait_for_next_round() in the loop",
         )
+        if self.simulation.first_release and port.polls == port.polled_at + 1:
+            error.hint = OF_THE_RELEASE
         if port.polls > 2 * MOST_POLLS and self.scheduler.task() is not None:
             # The exception is swallowed in the loop: report it from here, and do not come back.
             self.simulation.report_error(port, error, place=location_of_frame(sys._getframe()))
@@ -343,6 +346,7 @@ class RoundTiming(Timing):
         if late:
             self.ports_with_mail.append(port)
 
+    @calls_program
     def _run_hooks(self, name: str) -> None:
         for port, hooked in self._hooked:
             if hooked == name and not port.ended and not self._stands_still(port):

@@ -13,6 +13,7 @@ from collections.abc import Callable, Collection, Iterable
 from contextlib import AbstractContextManager, nullcontext
 from typing import Any, Protocol
 
+from emulators.blame import fault, fault_of_observer, is_ours
 from emulators.Device import Device, explain_missing_init, misspelt_methods
 from emulators.EmulatorStub import EmulatorStub
 from emulators.errors import (
@@ -38,7 +39,7 @@ from emulators.MessageStub import MessageStub
 from emulators.network.scenario import Network, fifo_channels
 from emulators.network.topology import Graph
 from emulators.simulation import watchdog
-from emulators.simulation.deadlock import DeadlockDetector, OpenRequests
+from emulators.simulation.deadlock import DeadlockDetector, OpenRequests, failing_after_entry
 from emulators.simulation.device_lifecycle import DeviceLifecycle
 from emulators.simulation.fault_injector import FaultInjector
 from emulators.simulation.mistake_hints import (
@@ -54,6 +55,7 @@ from emulators.simulation.port import (
     Port,
     Serializer,
     StoppedDeviceStub,
+    Transmit,
     check_message,
 )
 from emulators.simulation.timing import Timing
@@ -62,6 +64,7 @@ from emulators.stdlib.patch_imported_files import ActiveRun, PatchedNames, Stand
 from emulators.trace.console_and_log_files import Console, log_line
 from emulators.trace.events import (
     CALL,
+    FAULT,
     KINDS,
     Listeners,
     RawEnvelope,
@@ -108,6 +111,7 @@ class Simulation(EmulatorStub):
 
     name = ""
     in_steps = False
+    scheduler: Scheduler
     picked = 0
     """Number of the message that a person wants to be received next; 0 for none."""
 
@@ -131,6 +135,7 @@ class Simulation(EmulatorStub):
         console: Console | None = None,
         within: Callable[[], AbstractContextManager[None]] = nullcontext,
         first_release: bool = False,
+        second_release: bool = False,
     ) -> None:
         self.seed = draw_seed() if seed is None else seed
         self.scheduler = scheduler or Scheduler(Seeded(self.seed))
@@ -144,7 +149,7 @@ class Simulation(EmulatorStub):
         self.deadlocked = False
         self.must_end = False
         self.may_stop: Callable[[], bool] = lambda: True
-        self.first_release = first_release
+        self.first_release, self.second_release = first_release, second_release
         self.watchdog = watchdog.Watchdog(self, lingers=self.in_steps)
         self.deadlock_detector = DeadlockDetector(self)
         self.standstill = False
@@ -166,7 +171,7 @@ class Simulation(EmulatorStub):
         self.sent = 0
         self.most_messages = self.limits.messages or sys.maxsize
         self.known_types: set[type] = set()
-        self.listeners: Listeners = {kind: [] for kind in (*KINDS, CALL)}
+        self.listeners: Listeners = {kind: [] for kind in (*KINDS, CALL, FAULT)}
         for observer in (*observers, *([self.statistics] if statistics else [])):
             self.observe(observer)
         for judge in self.properties:
@@ -201,15 +206,37 @@ class Simulation(EmulatorStub):
     def emit(self, kind: str, device: int | None, subject: Any = None) -> None:
         """Report an event that happens now to all observers."""
         event: RawEvent = (kind, self.scheduler.now, device, subject)
-        for hear in self.listeners[kind]:
-            hear(event)
+        self._tell(self.listeners[kind], event)
+
+    def _tell(self, listeners: list[Callable[[RawEvent], Any]], event: RawEvent) -> None:
+        try:
+            for hear in listeners:
+                hear(event)
+        except Exception as error:
+            self.observer_failed(hear, event, error)
+
+    def observer_failed(
+        self, method: Callable[[RawEvent], Any], event: RawEvent, error: Exception
+    ) -> None:
+        """Report an exception of an observer, whose method is not called again. The run goes on,
+        and the remaining observers hear of the event.
+        """
+        failure = fault_of_observer(method, error, self.when())
+        if failure is None:
+            raise error
+        listeners = self.listeners[event[0]]
+        remaining = listeners[listeners.index(method) + 1 :]
+        for others in self.listeners.values():
+            others[:] = [other for other in others if other != method]
+        self._report_ours(failure)
+        self._tell(remaining, event)
 
     def judge(self) -> None:
         """Let all properties check, once, what can only be decided when the run is over.
 
-        A run that was interrupted, or that departs from its recording, is not judged.
+        A run is not judged if Ctrl-C, a departure from its recording or a fault of ours ended it.
         """
-        if not self._judged and self.scheduler.stopped not in ("interrupted", "departed"):
+        if not self._judged and self.scheduler.stopped not in ("interrupted", "departed", "fault"):
             self._judged = True
             for one in self.properties:
                 one.end(self)
@@ -256,7 +283,9 @@ class Simulation(EmulatorStub):
         """Lay the path of messages: the serializer and the channels, if any, then the timing."""
         injector = self.fault_injector
         self.transmit = self.timing.put if injector is None else injector.transmit
-        first = self.transmit if self.serializer is None else self.serializer.transmit
+        first: Transmit = self.transmit if self.serializer is None else self.serializer.transmit
+        if self.second_release:
+            first = failing_after_entry(self, first)
         for port in self.ports.values():
             port.connect(self.timing, first)
 
@@ -269,6 +298,11 @@ class Simulation(EmulatorStub):
     def ids(self) -> list[int]:
         """The indices of all devices."""
         return list(self._ids)
+
+    def device_at(self, index: int) -> Device | None:
+        """Return the device with an index, or None if there is none yet."""
+        port = self.ports.get(index)
+        return None if port is None else port.device
 
     def neighbors(self, index: int) -> list[int]:
         """Return the devices to which device `index` has a channel."""
@@ -315,7 +349,9 @@ class Simulation(EmulatorStub):
         self.judge()
 
     def _run(self) -> None:
-        if self.failures:  # of a constructor: the others would wait for a device that is not there
+        if (
+            self.has_failed
+        ):  # in a constructor: the others would wait for a device that is not there
             return
         self._begin()
         self.scheduler.run()
@@ -352,6 +388,11 @@ class Simulation(EmulatorStub):
     def all_terminated(self) -> bool:
         """Whether `run` of every device has returned, and none has failed."""
         return self.lifecycle.all_ended() and not any(one.fatal for one in self.failures)
+
+    @property
+    def has_failed(self) -> bool:
+        """Whether there is a failure that changes the run, as that of an observer does not."""
+        return self.scheduler.stopped == "fault" or not all(one.ours for one in self.failures)
 
     @property
     def stopped_by(self) -> str:
@@ -394,7 +435,14 @@ class Simulation(EmulatorStub):
         where: str = "",
         place: SourceLocation | None = None,
     ) -> None:
-        """Report an exception of a device's code; `where` names what was called, if not `run`."""
+        """Report an exception of a device's code; `where` names what was called, if not `run`.
+
+        One that is a fault of the framework stops the run, and no device is blamed.
+        """
+        if is_ours(error):
+            self._report_ours(fault(error, self.when()))
+            self.scheduler.stop("fault")
+            return
         error = explain_missing_init(error)
         self.report(
             Failure(
@@ -425,6 +473,10 @@ class Simulation(EmulatorStub):
         if failure.fatal:
             self.scheduler.deadline = min(self.scheduler.deadline, self.scheduler.now + self.grace)
         self.emit("fail", failure.device, failure)
+
+    def _report_ours(self, failure: Failure) -> None:
+        self.failures.append(failure)
+        self.emit(FAULT, None, failure)
 
     def place(self, port: Port) -> SourceLocation | None:
         """Return the line of the student's code at which a suspended device waits."""

@@ -138,7 +138,7 @@ class SteppingEmulator(Simulation):
         self._started = True
         if self.limits.time is not None:
             self.scheduler.deadline = ticks(self.limits.time)
-        if self.failures:
+        if self.has_failed:
             self._finish()
             return
         self._begin()
@@ -152,7 +152,7 @@ class SteppingEmulator(Simulation):
         if self.ended:
             return
         self.ended = True
-        if self.unfinished() and not self.scheduler.stopped and not self.failures:
+        if self.unfinished() and not self.scheduler.stopped and not self.has_failed:
             self.deadlock_detector.report()
 
     def _run(self) -> None:

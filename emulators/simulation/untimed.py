@@ -7,10 +7,12 @@ means in theory ([Lynch] 8; [CDK] 2.4.1: no bounds on speeds and delays), withou
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Callable, Collection, Sequence
 from itertools import count
 from typing import Any, NamedTuple
 
+from emulators.blame import calls_program
 from emulators.Device import Device
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Scheduler, Task, Timer
@@ -55,7 +57,7 @@ Channel = tuple[int, int]
 
 
 class FaultScope(NamedTuple):
-    """Where faults may happen: on which channels and devices; None means on all."""
+    """Where faults may happen: on which channels, sorted, and devices; None means on all."""
 
     losses: tuple[Channel, ...] | None = None
     duplicates: tuple[Channel, ...] | None = None
@@ -64,7 +66,10 @@ class FaultScope(NamedTuple):
     def may(self, kind: str, source: int, destination: int) -> bool:
         """Return whether a message on this channel may be lost or duplicated."""
         channels = self.losses if kind == "lose" else self.duplicates
-        return channels is None or (source, destination) in channels
+        if channels is None:
+            return True
+        place = bisect_left(channels, (source, destination))
+        return channels[place : place + 1] == ((source, destination),)
 
     def may_crash(self, device: int) -> bool:
         """Return whether a device may crash."""
@@ -121,6 +126,7 @@ class UntimedScheduler(Scheduler):
     def __init__(self, choices: DecisionSource) -> None:
         self.at_once = False
         self.own: dict[Any, int] = {}
+        self.tasks_of: dict[Any, list[Task]] = {}
         self.questions: dict[Task, str] = {}
         self.alarms: list[tuple[int, int, Any, Timer]] = []
         super().__init__(choices)
@@ -135,14 +141,15 @@ class UntimedScheduler(Scheduler):
 
         What an alarm calls begins at once, so that alarms keep their order.
         """
-        if self.at_once:
-            return super().spawn(function, name, owner)
 
+        @calls_program
         def begun() -> None:
             self.query("go")
             function()
 
-        return super().spawn(begun, name, owner)
+        task = super().spawn(function if self.at_once else begun, name, owner)
+        self.tasks_of[owner] = [*(one for one in self.tasks_of.get(owner, ()) if one.alive), task]
+        return task
 
     def wake(self, task: Task) -> None:
         """Make a suspended task ready, so that it can be chosen to run."""
@@ -206,7 +213,7 @@ class ScheduleTiming(EventTiming):
         self.decision_kind = ""
         self.enabled: list[EnabledAction] = []
         self.on_quiescent: Callable[[dict[int, Device]], object] = lambda devices: None
-        self._chosen: dict[Task, RawEnvelope] = {}
+        self._chosen: dict[Port | Task, RawEnvelope] = {}
 
     def begin(self) -> None:
         """Let a decision say what happens whenever all devices wait."""
@@ -249,11 +256,16 @@ class ScheduleTiming(EventTiming):
     ) -> RawEnvelope | None:
         """Suspend the running task until a decision gives it a message or None; return that."""
         task = port.own_task()
+        self._chosen.pop(self._receiver(port, task), None)
         if sources is not None:
             self.wanted[task] = frozenset(sources)
         self.scheduler.query(question)
         self.wanted.pop(task, None)
-        return self._chosen.pop(task, None)
+        return self._chosen.get(self._receiver(port, task))
+
+    def _receiver(self, port: Port, task: Task) -> Port | Task:
+        """Return who gets a chosen message: one task; in the first release, all of its device."""
+        return port if self.simulation.first_release else task
 
     def wait(self, port: Port, task: Task) -> None:
         """Suspend the running task until it is chosen to continue."""
@@ -289,7 +301,7 @@ class ScheduleTiming(EventTiming):
         although a thread that the constructor started is older.
         """
         threads = count(1)
-        mine = (task for task in self.scheduler.tasks if task.owner is port)
+        mine = (task for task in self.scheduler.tasks_of.get(port, ()) if task.alive)
         return [(0 if task is port.main else next(threads), task) for task in mine]
 
     def _next(self, port: Port, sources: frozenset[int] | None = None) -> list[int]:
@@ -380,7 +392,7 @@ class ScheduleTiming(EventTiming):
         task = next(task for number, task in self._tasks(port) if number == option.task)
         if option.kind == "message":
             place = [envelope[1] for envelope in port.inbox].index(option.subject)
-            self._chosen[task] = port.inbox.pop(place)
+            self._chosen[self._receiver(port, task)] = port.inbox.pop(place)
         self.scheduler.questions.pop(task, None)
         self.scheduler.ready.append(task)
 

@@ -11,6 +11,7 @@ import sys
 from emulators.start.file_locations import PROJECT
 from emulators.start.required_packages import (
     MAY_FAIL,
+    OLDEST,
     PACKAGES,
     PURPOSES,
     STATE,
@@ -21,7 +22,10 @@ from emulators.start.required_packages import (
     say,
 )
 
-OLDEST = (3, 10)
+_NOT_FOUND = (
+    "Installed, but not found by %s: a setting of pip, such as prefix or root, sends packages "
+    "elsewhere. `pip config debug` shows it; remove it, then type the same command again"
+)
 
 
 def ensure(group: str = "run") -> None:
@@ -39,7 +43,7 @@ def ensure(group: str = "run") -> None:
 
             provide(needed, PURPOSES.get(group, ""), restarted)
             if not MAY_FAIL.issuperset(_missing(group)):
-                raise SetupError("Installed, but not found by %s" % sys.executable)
+                raise SetupError(_NOT_FOUND % sys.executable)
     except SetupError as error:
         say(str(error))
         sys.exit(2)

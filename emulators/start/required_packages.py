@@ -7,6 +7,7 @@ import os
 import sys
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+OLDEST = (3, 10)
 PACKAGES = {
     "greenlet": ("greenlet>=3.2.4", 1, "a run"),
     "msgspec": ("msgspec>=0.20", 0, "a run"),

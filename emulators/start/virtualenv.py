@@ -10,6 +10,7 @@ import importlib
 import os
 import re
 import shutil
+import site
 import subprocess
 import sys
 import sysconfig
@@ -18,10 +19,11 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NoReturn
 
-from emulators.start.file_locations import INSTALLED, command_line, one_after_another
+from emulators.start import obstacles
+from emulators.start.file_locations import INSTALLED, command_line
 from emulators.start.required_packages import (
-    GROUPS,
     MAY_FAIL,
+    OLDEST,
     PACKAGES,
     ROOT,
     STATE,
@@ -33,10 +35,11 @@ from emulators.start.required_packages import (
 )
 
 VENV = Path(ROOT, ".venv")
-PYTHON = VENV / ("Scripts/python.exe" if os.name == "nt" else "bin/python")
+PYTHON = VENV / obstacles.PYTHON_IN_VENV
 _OPTIONS = ("--no-input", "--disable-pip-version-check", "--progress-bar=off", "--retries=2")
 _NO_INSTALLER = re.compile(r"No module named (pip|ensurepip)|no such option: --python")
-_NO_INDEX = re.compile(r"connection broken|from versions: none|dns error|error sending request")
+_REDIRECTIONS = ("PIP_TARGET", "PIP_PREFIX", "PIP_ROOT")
+"""Settings with which pip would install into another place than the environment."""
 _LARGE = re.compile(r"Downloading (?:\S*/)?([^-/\s]+)\S* \((\d\d+\.\d MB)\)")
 
 
@@ -52,12 +55,14 @@ def provide(requirements: list[str], purpose: str = "", restarted: bool = False)
             left = [one for one in requirements if not is_installed(modules.get(one, ""))]
             if left:  # and no other command has installed them meanwhile
                 _install(sys.executable, left, purpose)
+        if sysconfig.get_path("platlib") not in sys.path:  # new, since Python was upgraded
+            site.addsitedir(sysconfig.get_path("platlib"))
         importlib.invalidate_caches()
     elif INSTALLED or restarted or _is_interactive():
         advice = pip_install(*requirements, python=sys.executable)
         raise SetupError(f"{_names(requirements)} cannot be imported here; type: {advice}")
     else:
-        if not PYTHON.exists():
+        if not _is_usable():
             _make(requirements, purpose)
         restart([str(PYTHON), *sys.orig_argv[1:]], {STATE: "restarted"})
 
@@ -81,37 +86,61 @@ def _is_interactive() -> bool:
     return hasattr(sys, "ps1") or "ipykernel" in sys.modules or sys.argv[0] in ("", "-")
 
 
-def _make(requirements: list[str], purpose: str) -> None:
-    """Create `.venv` with these packages in it, or remove it if that fails."""
-    import venv
+def _is_usable() -> bool:
+    """Return whether `.venv` has a Python that starts, and is new enough.
 
+    One that has come in a zip file, or whose Python is gone, has not.
+    """
+    try:
+        lines = (VENV / "pyvenv.cfg").read_text("utf-8", "replace").splitlines()
+        settings = {
+            line.partition("=")[0].strip(): line.partition("=")[2].strip() for line in lines
+        }
+        version = settings.get("version") or settings.get("version_info", "")
+        is_old = (0,) < tuple(map(int, re.findall(r"\d+", version)[:2])) < OLDEST
+        if is_old or not os.path.isdir(settings.get("home", "")) or not os.access(PYTHON, os.X_OK):
+            return False
+        if PYTHON.is_symlink() or os.name == "nt":
+            return True
+        return subprocess.run([PYTHON, "-c", ""], capture_output=True, check=False).returncode == 0
+    except OSError:
+        return False
+
+
+def _make(requirements: list[str], purpose: str) -> None:
+    """Create `.venv` with these packages in it, or remove it if that fails.
+
+    One that is there gets this Python, and keeps its packages.
+    """
+    if unfit := obstacles.unfit_for_venv(VENV.parent):
+        raise SetupError(f"{unfit}; or {obstacles.environment_elsewhere()}")
     with _alone():
-        if PYTHON.exists():  # another command has made it meanwhile
+        if _is_usable():  # another command has made it meanwhile
             return
+        is_new = not VENV.exists()
         try:
-            if sys.version_info < (3, 11) and os.name != "nt" and sys.prefix != sys.base_prefix:
-                # Or `.venv` would end with the environment that is active now.
-                vars(sys)["_base_executable"] = os.path.realpath(sys.executable)
-            venv.create(VENV, symlinks=os.name != "nt")
+            _put_python_in()
             _install(str(PYTHON), requirements, purpose)
         except BaseException as error:
-            shutil.rmtree(VENV, ignore_errors=True)
+            if is_new:
+                shutil.rmtree(VENV, ignore_errors=True)
             if isinstance(error, OSError):
-                raise SetupError(_cannot_write(error)) from None
+                way_out = obstacles.environment_elsewhere()
+                raise SetupError(f"Cannot write {VENV} ({error.strerror}); {way_out}") from None
             raise
     if sys.prefix != sys.base_prefix:
         say(f"{sys.prefix} stays as it is. To add a package of your own: {pip_install('NAME')}")
 
 
-def _cannot_write(error: OSError) -> str:
-    home = Path.home() / "venv-teaching"
-    python = home / PYTHON.relative_to(VENV)
-    steps = one_after_another(
-        command_line([Path(sys.executable).name, "-m", "venv", home]),
-        command_line([python, "-m", "pip", "install", *GROUPS["run"][:2]]),
-        command_line([python, *sys.orig_argv[1:]]),
-    )
-    return f"Cannot write {VENV} ({error.strerror}); for an environment elsewhere type: {steps}"
+def _put_python_in() -> None:
+    import venv
+
+    for program in PYTHON.parent.glob("python*"):
+        program.unlink()
+    if sys.version_info < (3, 11) and os.name != "nt" and sys.prefix != sys.base_prefix:
+        # Or `.venv` would end with the environment that is active now.
+        vars(sys)["_base_executable"] = os.path.realpath(sys.executable)
+    venv.create(VENV, symlinks=os.name != "nt")
 
 
 # -- installing
@@ -125,7 +154,7 @@ def _install(python: str, requirements: list[str], purpose: str = "") -> None:
     again = ["--force-reinstall"] if unfinished.exists() else []
     unfinished.write_text("\n".join(requirements), encoding="utf-8")
     problem = _pip(python, [*again, *requirements])
-    if problem and len(requirements) > 1 and not _NO_INDEX.search(problem):
+    if problem and len(requirements) > 1 and not obstacles.is_index_unreachable(problem):
         problems = {one: _pip(python, [*again, one]) for one in requirements}
         for one in MAY_FAIL.intersection(requirements):
             if problems[one]:
@@ -139,7 +168,7 @@ def _install(python: str, requirements: list[str], purpose: str = "") -> None:
 
 def _pip(python: str, arguments: list[str]) -> str:
     """Run `pip install` for an environment; return the error message, or an empty text."""
-    install = ["install", *_OPTIONS, *arguments]
+    install = ["install", *_OPTIONS, "--target=", *arguments]  # whatever pip's settings say
     own = [python, "-m", "pip", *install]
     ways = [[own], [[python, "-m", "ensurepip"], own]]
     if python != sys.executable:  # made just now, without pip: quicker with the pip that is here
@@ -160,10 +189,11 @@ def _pip(python: str, arguments: list[str]) -> str:
 
 def _run(command: list[str]) -> str:
     """Run a command, and print its large downloads; return its output if it fails."""
+    environment = {name: value for name, value in os.environ.items() if name not in _REDIRECTIONS}
     with subprocess.Popen(
         command,
         cwd=os.path.dirname(command[0]),  # no file of the project's folder hides a module of pip's
-        env={**os.environ, "PIP_USER": "0", "PYTHONUNBUFFERED": "1"},
+        env={**environment, "PIP_USER": "0", "PYTHONUNBUFFERED": "1"},
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
@@ -256,8 +286,8 @@ def _announcement(requirements: list[str], purpose: str, where: str) -> str:
 def _reason(requirements: list[str], output: str, python: str) -> str:
     """Return in one line why packages could not be installed, and what to do."""
     names = _names(requirements)
-    if _NO_INDEX.search(output):
-        return f"{names} could not be installed: no connection to the package index."
+    if cause := obstacles.cause_in(output):
+        return f"{names} could not be installed: {cause}"
     lines = [line.strip() for line in output.splitlines() if line.strip()]
     errors = [line for line in lines if line.lower().startswith(("error", "× "))]
     command = pip_install(*requirements, python=python)

@@ -12,8 +12,13 @@ import os
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager, redirect_stderr, redirect_stdout, suppress
-from functools import cache, lru_cache
-from importlib.util import find_spec, module_from_spec, resolve_name, spec_from_file_location
+from functools import cache, lru_cache, partial
+from importlib.util import (
+    find_spec,
+    module_from_spec,
+    resolve_name,
+    spec_from_file_location,
+)
 from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Any, TextIO
@@ -23,6 +28,7 @@ from emulators.errors import is_library_file
 from emulators.kernel.coroutines import Killed
 from emulators.start import file_locations as place
 from emulators.stdlib import FROM_SOURCE, UNAVAILABLE, StandInModules
+from emulators.stdlib.namesakes import joined_module
 
 PROJECT = Path(place.PROJECT).resolve()
 """The folder that contains ``exercises``."""
@@ -57,6 +63,7 @@ class Loader:
         self._builtins["input"] = input_or_explain
         self._builtins["breakpoint"] = debug
         self._packages: dict[str, ModuleType] = {}
+        self._joined: dict[Path, ModuleType] = {}
 
     def load(self, name: str) -> ModuleType:
         """Execute the file ``name.py`` in a new namespace and return the module.
@@ -118,8 +125,6 @@ class Loader:
         module = self._find(name, importer)
         if module is None:
             return builtins.__import__(name, names, inner_names, fromlist, 0)
-        if any(part != "*" and not hasattr(module, part) for part in fromlist or ()):
-            module = self._student_module(name, importer) or module  # it hides one of Python
         if fromlist:
             for part in fromlist:
                 self._attach(module, name, part, importer)
@@ -179,13 +184,20 @@ class Loader:
         """Return the replacement or exercise module for a name, or None if Python shall import
         it.
         """
-        if name in UNAVAILABLE:
-            raise ImportError(f"{name} knows only real threads", name=name)
-        if name in self._stand_ins or name in FROM_SOURCE or name.startswith("concurrent.futures."):
-            return self.library(name)
         if name == _PACKAGE:
             return self._exercises()
-        return self._student_module(name, importer)
+        path = self._student_file(name, importer)
+        if (library := self.library(name)) is not None:
+            return library if path is None else self._with_names_of(path, library)
+        if path is None and name in UNAVAILABLE:
+            raise ImportError(f"{name} knows only real threads", name=name)
+        return None if path is None else self._student_module(path, name)
+
+    def _with_names_of(self, path: Path, library: ModuleType) -> ModuleType:
+        if path not in self._joined:
+            load = partial(self._student_module, path, library.__name__)
+            self._joined[path] = joined_module(library, path, load)
+        return self._joined[path]
 
     def library(self, name: str) -> ModuleType | None:
         """Return the replacement for a module of the standard library, or None if it needs none."""
@@ -204,7 +216,7 @@ class Loader:
             module.futures = self.library("concurrent.futures")  # type: ignore[attr-defined]
         return module
 
-    def _student_module(self, name: str, importer: str) -> ModuleType | None:
+    def _student_file(self, name: str, importer: str) -> Path | None:
         if is_library_file(importer):
             return None
         inside = name.removeprefix(f"{_PACKAGE}.")
@@ -212,8 +224,14 @@ class Loader:
         for folder in (self.folder, *(_EXERCISE_FOLDERS if name != inside else ())):
             for path in (folder / relative.with_suffix(".py"), folder / relative / "__init__.py"):
                 if path.is_file() and str(path) != importer:
-                    return self._load(path, name, path.name == "__init__.py")
+                    return path
         return None
+
+    def _student_module(self, path: Path, name: str) -> ModuleType:
+        """Load a student's file; in ``sys.modules`` it never takes the place of Python's own."""
+        is_taken = name.partition(".")[0] in sys.stdlib_module_names
+        own_name = f"{_PACKAGE}.{name}" if is_taken else name
+        return self._load(path, own_name, path.name == "__init__.py")
 
 
 def _is_worth_logging(record: Any) -> bool:
@@ -286,10 +304,9 @@ def _compiled(path: Path, changed: int, size: int) -> CodeType:
 
 def _device() -> Any:
     """Return the index of the device at work, or None while a file is loaded."""
-    scheduler = getattr(active_emulator(), "scheduler", None)
-    task = scheduler.task() if scheduler is not None else None
-    owner = task.owner if task is not None else getattr(scheduler, "callback_owner", None)
-    return getattr(owner, "index", None)
+    emulator = active_emulator()
+    scheduler = None if emulator is None else emulator.scheduler
+    return None if scheduler is None else getattr(scheduler.owner(), "index", None)
 
 
 def debug(*arguments: Any, **options: Any) -> None:

@@ -114,6 +114,8 @@ class Console(Observer):
         text = event[3].text if self._reports else event[3].headline
         print(colored(text, "red", sys.stderr), file=sys.stderr)
 
+    on_fault = on_fail
+
 
 def _say(device: int, text: str) -> None:
     print(f"\t{colored_device(text, device, sys.stdout)}")

@@ -223,6 +223,9 @@ KINDS = (
 CALL = "call"
 """Kind of a method call of a device that a property wants to see, as `Observer.on_call` gets it.
 The subject is the name of the method with its argument or result. No trace keeps such calls."""
+FAULT = "fault"
+"""Kind of a fault of the framework or of an observer, as `Observer.on_fault` gets it. The subject
+is the `Failure`. It is no event of the run, and no trace keeps it."""
 MESSAGE_KINDS = frozenset(
     {"send", "receive", "undeliverable", "pick", "lose", "duplicate", "delay", "corrupt"}
 )
@@ -269,8 +272,9 @@ def add_observer(listeners: Listeners, observer: object) -> None:
             method = getattr(observer, name, None)
             if method is not None:
                 listeners[kind].append(method)
-    if hasattr(observer, "on_call"):
-        listeners[CALL].append(observer.on_call)
+    for kind in (CALL, FAULT):
+        if hasattr(observer, f"on_{kind}"):
+            listeners[kind].append(getattr(observer, f"on_{kind}"))
 
 
 class Trace(Observer):

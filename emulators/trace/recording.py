@@ -10,7 +10,8 @@ from __future__ import annotations
 import contextlib
 import os
 import re
-from collections.abc import Iterable, Iterator
+from codecs import BOM_UTF8
+from collections.abc import Callable, Iterable, Iterator
 from enum import Enum
 from itertools import islice
 from math import isfinite, isnan
@@ -20,10 +21,12 @@ from zlib import crc32
 
 import msgspec
 
+from emulators import input_limits
 from emulators.errors import Failure, UsageError
 from emulators.kernel.decisions import Decision, Recording
 from emulators.trace.console_and_log_files import LogLine
 from emulators.trace.events import IMMUTABLE, KINDS, MESSAGE_KINDS, Observer, RawEvent
+from emulators.trace.header_shape import is_intact
 
 FORMAT = "distributed-run"
 VERSION = 1
@@ -80,12 +83,19 @@ class Recorder(Observer):
     """Observer that writes a recording while the run goes on.
 
     Events and decisions are collected in one list in the order of the run: events are tuples,
-    decisions are numbers. `close` writes the rest. When the disk is full, `fault` says so, and
-    nothing more is written.
+    decisions are numbers. `close` writes the rest, and calls `on_whole`. When the disk is full,
+    `fault` says so, and nothing more is written.
     """
 
-    def __init__(self, file: BinaryIO, header: Header, decisions: Recording) -> None:
+    def __init__(
+        self,
+        file: BinaryIO,
+        header: Header,
+        decisions: Recording,
+        on_whole: Callable[[], object] = lambda: None,
+    ) -> None:
         self._file = file
+        self._on_whole = on_whole
         self._taken = decisions.taken
         self._written = 0
         self._last = -1
@@ -138,6 +148,8 @@ class Recorder(Observer):
 
     def close(self, ended: str, time: int) -> None:
         """Write the last line: how the run has ended, and the number of events."""
+        if self._file.closed:
+            return
         self._is_at_work = True
         if self._last >= 0:
             del self._taken[self._last :]
@@ -146,7 +158,13 @@ class Recorder(Observer):
         if self._sum is not None:
             last.s.append(self._sum)
         self._write(encode_lines([last]))
+        self._last = 0  # what happens after the end is not written
         self.fault = self.fault or why_missing(self._file)
+        try:
+            if not self.fault:
+                self._on_whole()
+        except OSError as error:
+            self.fault = error.strerror or str(error)
 
     def _write(self, data: bytes) -> None:
         if self.fault:
@@ -333,7 +351,27 @@ def _canonical_object(value: Any, seen: _Visited) -> Any:
 def is_recording(path: Path) -> bool:
     """Return whether a file is a recording, of any version of the format."""
     with path.open("rb") as file:
-        return f'"format":"{FORMAT}"'.encode() in file.readline(1 << 16)
+        return _MARK in first_line(file)
+
+
+_MARK = f'"format":"{FORMAT}"'.encode()
+
+
+def first_line(file: BinaryIO) -> bytes:
+    """Return the first line of a file if it can be the header of a recording, else nothing."""
+    begin = file.readline(1 << 16)
+    if not begin.removeprefix(BOM_UTF8).lstrip().startswith(b"{"):
+        return b""
+    return begin if begin.endswith(b"\n") else begin + file.readline(input_limits.LINE_BYTES)
+
+
+_UNREADABLE = (msgspec.MsgspecError, UnicodeDecodeError, RecursionError, MemoryError)
+
+
+def _is_too_deep(text: bytes, value: Any) -> bool:
+    most = input_limits.RECORDED_NESTING
+    may_be = len(text) > most and text.count(b"[") + text.count(b"{") > most
+    return may_be and input_limits.is_deeper(value, most)
 
 
 class Recorded:
@@ -351,6 +389,7 @@ class Recorded:
         self.events = 0
         self.longest_round = 0
         self.has_bare_message = False  # as text: its class and route, and no fields
+        self.has_key_error = False  # whose key is the index of the device that fails
         try:
             if path.exists() and not path.is_file() and not path.is_dir():
                 raise OSError(0, "it is no file")
@@ -366,10 +405,13 @@ class Recorded:
             raise
 
     def _read_header(self) -> Header:
+        text = first_line(self._file).removeprefix(BOM_UTF8)
         try:
-            header = msgspec.json.decode(self._file.readline(), type=Header)
-        except (msgspec.MsgspecError, UnicodeDecodeError):
+            header = msgspec.json.decode(text, type=Header)
+        except _UNREADABLE:
             header = None
+        if header is None and (_MARK in text or text.startswith(b'{"lecture":')):
+            raise self.damaged(1)
         if header is None or header.format != FORMAT:
             raise UsageError(f"{self.path} is no recording of a run; --record FILE makes one")
         if header.version != VERSION:
@@ -377,24 +419,42 @@ class Recorded:
                 f"{self.path} was recorded by version {header.version} of the format, this is "
                 f"version {VERSION}: record the run again with --seed {header.seed}"
             )
+        fields = msgspec.structs.asdict(header)
+        if _is_too_deep(text, fields) or not is_intact(fields):
+            raise self.damaged(1)
+        if os.fstat(self._file.fileno()).st_size > input_limits.RECORDING_BYTES:
+            raise input_limits.too_large(self.path, "a recording", input_limits.RECORDING_BYTES)
         return header
+
+    def _decoded(self) -> Iterator[tuple[bytes, Line]]:
+        """Return the text and the content of each line that was written completely."""
+        decode, most = msgspec.json.Decoder(Line).decode, input_limits.LINE_BYTES
+        while text := self._file.readline(most + 1):
+            if len(text) > most:
+                raise input_limits.too_large(self.path, "a line of a recording", most)
+            try:
+                line = decode(text)
+            except _UNREADABLE:
+                if text.endswith(b"\n"):
+                    raise self.damaged(self.events + 2) from None
+                return
+            if _is_too_deep(text, [line.f, line.s]) or not 0 <= line.t < 1 << 100:
+                raise self.damaged(self.events + 2)
+            yield text, line
 
     def _check(self) -> Line:
         """Check all lines for damage; return the last one, or a substitute if it is cut off."""
-        decode, time, total, round_began = msgspec.json.Decoder(Line).decode, 0, 0, 0
-        for text in self._file:
-            try:
-                line = decode(text)
-            except (msgspec.MsgspecError, UnicodeDecodeError):
-                if text.endswith(b"\n"):
-                    raise self.damaged(self.events + 2) from None
-                break  # only a part of it was written
+        time, total, round_began = 0, 0, 0
+        for text, line in self._decoded():
             self.longest_round = max(self.longest_round, line.t - round_began)
             round_began = line.t if line.e == "round" else round_began
             if b" -> " in text and line.e != "fail" and _BARE_MESSAGE.search(text):
                 self.has_bare_message = True
+            self.has_key_error |= line.e == "fail" and line.s == f"KeyError: {line.d}"
             if line.e == "finish":
-                if self._file.read().strip():
+                if not isinstance(line.s, list):
+                    raise self.damaged(self.events + 2)
+                if self._file.read(1 << 16).strip():
                     raise self.damaged(self.events + 3)
                 self.is_whole = line.s[1:] in ([self.events], [self.events, total])
                 return line

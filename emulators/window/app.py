@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import gc
+import math
 import signal
 import sys
 import traceback
@@ -18,6 +19,8 @@ from PyQt6.QtSvg import QSvgRenderer
 from PyQt6.QtWidgets import QApplication
 
 from emulators.errors import UsageError, describe
+from emulators.files import write_whole
+from emulators.input_limits import PICTURE_PIXELS
 from emulators.runs.run import RunConfig, check
 from emulators.trace.recording import Recorded
 from emulators.window import theme as themes
@@ -94,17 +97,32 @@ def run_start_window() -> int:
         destroy_windows()
 
 
-def write_png(svg: str, path: Path) -> None:
-    """Write an SVG picture as PNG, in twice its size. Raises `OSError`."""
+_WIDEST, _SMALLEST = 32_000, 0.5
+"""Pixels of the longest side that Qt paints, and the scale below which nothing can be read."""
+
+
+def write_png(svg: str, path: Path) -> str:
+    """Write an SVG picture as PNG, in twice its size or as large as the limit allows.
+
+    Returns a warning if it was made smaller. Raises `OSError`, and `UsageError` if nothing could be
+    read in it.
+    """
     application()
     picture = QSvgRenderer(svg.encode())
-    image = QImage(picture.defaultSize() * 2, QImage.Format.Format_RGB32)
+    width, height = picture.defaultSize().width(), picture.defaultSize().height()
+    scale = min(2, math.sqrt(PICTURE_PIXELS / (width * height)), _WIDEST / max(width, height))
+    if scale < _SMALLEST:
+        raise UsageError(
+            f"the picture has {width:,} by {height:,} points, too many for .png; export to .svg"
+        )
+    image = QImage(picture.defaultSize() * scale, QImage.Format.Format_RGB32)
     painter = QPainter(image)
     picture.render(painter)
     painter.end()
     content = QBuffer()
     image.save(content, "PNG")
-    path.write_bytes(content.data().data())
+    write_whole(path, content.data().data())
+    return f"{path} is drawn at {scale:.0%} of its size; .svg keeps all detail" if scale < 1 else ""
 
 
 def destroy_windows() -> None:

@@ -7,8 +7,9 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from html import escape
 from operator import attrgetter
+from pathlib import Path
 
-from PyQt6.QtCore import QEvent, QPoint, QRect, QSize, Qt, QTimer
+from PyQt6.QtCore import QBuffer, QEvent, QPoint, QRect, QSize, Qt, QTimer
 from PyQt6.QtGui import QCloseEvent, QImage, QKeyEvent, QPainter, QResizeEvent
 from PyQt6.QtSvg import QSvgGenerator
 from PyQt6.QtWidgets import (
@@ -23,6 +24,7 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
+from emulators.files import write_whole
 from emulators.page.export_formats import FORMATS
 from emulators.runs.run import RunConfig
 from emulators.window import theme as themes
@@ -411,8 +413,8 @@ def _write_picture(network: QWidget, spacetime: QWidget, path: str) -> str:
     generator.setResolution(network.logicalDpiX())
     generator.setViewBox(QRect(QPoint(), size))
     generator.setTitle("Network and space-time diagram")
-    if ending == ".svg":
-        generator.setFileName(path)
+    content = QBuffer()
+    generator.setOutputDevice(content)
     painter = QPainter()
     if not painter.begin(generator if ending == ".svg" else image):
         return f"{path} cannot be written"
@@ -420,7 +422,13 @@ def _write_picture(network: QWidget, spacetime: QWidget, path: str) -> str:
     spacetime.render(painter, QPoint(network.width(), 0))
     network.render(painter, QPoint())  # over the arrows that come from the left: SVG cuts off none
     painter.end()
-    return "" if ending == ".svg" or image.save(path) else f"{path} cannot be written"
+    if ending == ".png":
+        image.save(content, "PNG")
+    try:
+        write_whole(Path(path), content.data().data())
+    except OSError as error:
+        return f"{path} cannot be written: {error.strerror}"
+    return ""
 
 
 def ask_for(

@@ -532,10 +532,10 @@ class RunThread(QObject):
         check_path(Path(path), *FORMATS)
         data, _ = run_again(config_of_branch(self.config, self.stepper))
         try:
-            write(data, Path(path))
+            warning = write(data, Path(path))
         except OSError as error:
             raise UsageError(f"cannot write {path}: {error.strerror}") from None
-        self._report("noted", f"Saved as {path}")
+        self._report("noted", f"Saved, but {warning}" if warning else f"Saved as {path}")
 
     def open(self, path: str | Path | None) -> None:
         """Begin the run, or open a recorded one; if that fails, keep the present run."""

@@ -15,6 +15,7 @@ from typing import Any, TextIO, TypeVar
 
 from emulators.EmulatorStub import active_emulator
 from emulators.errors import Unresponsive
+from emulators.simulation.stepping_emulator import SteppingEmulator
 
 _Value = TypeVar("_Value")
 _MOST = 2_000_000
@@ -45,7 +46,9 @@ class CapturedOutput:
         """Append text that is printed at the present step."""
         if not text:
             return
-        self._chunks.append((getattr(active_emulator(), "steps", self.steps), text))
+        emulator = active_emulator()
+        steps = emulator.steps if isinstance(emulator, SteppingEmulator) else self.steps
+        self._chunks.append((steps, text))
         self._text = None
         self._size += len(text)
         while self._size > _MOST:

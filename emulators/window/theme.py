@@ -162,16 +162,19 @@ VARIABLE = "EMULATORS_SETTINGS"
 
 
 def settings() -> QSettings:
-    """Return the stored settings of the user."""
+    """Return the stored settings of the user, with those taken over from the first release."""
     path = os.environ.get(VARIABLE)
     if path:
         return QSettings(path, QSettings.Format.IniFormat)
-    return QSettings(
-        QSettings.Format.IniFormat,
-        QSettings.Scope.UserScope,
-        "teaching-distributed-systems",
-        "window",
-    )
+    stored = _of_user("teaching-distributed-systems", "window")
+    first = _of_user("distributed-systems", "emulators")  # where the first release keeps them
+    for key in {*first.allKeys()} - {*stored.allKeys()}:
+        stored.setValue(key, first.value(key))
+    return stored
+
+
+def _of_user(folder: str, file: str) -> QSettings:
+    return QSettings(QSettings.Format.IniFormat, QSettings.Scope.UserScope, folder, file)
 
 
 # -- drawing

@@ -14,6 +14,7 @@ import pytest
 
 FOLDER = Path(__file__).resolve().parent
 FIXTURES = FOLDER / "fixtures.zip"
+RELEASES = FOLDER / "releases"
 COMMANDS = msgspec.toml.decode((FOLDER / "commands.toml").read_bytes())
 
 

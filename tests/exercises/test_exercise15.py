@@ -228,9 +228,9 @@ def test_a_lost_game_says_how_to_see_it_again(capsys):
     ("arguments", "text"),
     [
         (["--set", "level=9"], "there is no level 9; there are 1, 2, 3, 4, 5, 6"),
-        (["--seeds", "none"], "a number of runs from 1 up"),
+        (["--seeds", "none"], "is not a whole number"),
         (["--type", "stepping"], "--type sync or async"),
-        (["--pace", "1"], "--pace is of one run"),
+        (["--pace", "1"], "--pace is for one run"),
     ],
 )
 def test_a_game_that_cannot_be_played_is_refused_in_one_line(arguments, text, capsys):

@@ -4,10 +4,9 @@ import re
 
 import pytest
 
-from emulators.cli.main import _COMMANDS
 from emulators.Device import WorkerDevice
 from emulators.Medium import Medium
-from tests.framework.commands import command
+from tests.framework.commands import COMMANDS, command
 from tests.framework.test_docs import DOCUMENTS, ROOT, name_of
 
 README = (ROOT / "README.md").read_text(encoding="utf-8")
@@ -66,7 +65,7 @@ def test_every_option_of_a_run_has_a_line(option):
     assert re.search(rf"^\| .*`{option}[ `]", RUNNING, re.MULTILINE)
 
 
-@pytest.mark.parametrize("command", sorted(set(_COMMANDS) - {"run"}))
+@pytest.mark.parametrize("command", sorted(set(COMMANDS) - {"run"}))
 def test_every_command_has_a_line(command):
     assert re.search(rf"^\| .*`exercise(_runner\.py|-runner) {command}`", RUNNING, re.MULTILINE)
 

@@ -58,7 +58,7 @@ def few_values(submission, number=2):
 
 
 def all_propose_three(devices, seed):
-    """The first random numbers: twice, for who draws a value of its own in `run`."""
+    """The first random numbers: twice, in case `run` draws a value of its own."""
     return [3] * 2 * devices
 
 

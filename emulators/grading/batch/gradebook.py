@@ -13,6 +13,7 @@ from pathlib import Path
 
 from emulators.course.lectures import LECTURES
 from emulators.errors import UsageError, legible
+from emulators.files import write_whole
 from emulators.grading.batch.isolated_process import Job, judged
 from emulators.grading.batch.record import FILES, Record, loaded
 from emulators.grading.batch.sandbox import Limits
@@ -88,7 +89,7 @@ class Class:
         try:
             for name, text in record.recordings.items():
                 folder.mkdir(parents=True, exist_ok=True)
-                (folder / name).write_text(text, encoding="utf-8")
+                write_whole(folder / name, text.encode())
                 job.entry.write(folder / FILES)
             record.save(self.kept(job), self.key(job))
         except OSError as error:

@@ -2,7 +2,7 @@
 
 A process is started, watched, and ended whatever it does. Only the outcome of each case is taken
 from it; the points are those of the suite. The jobs are spread over the cores of one machine, or
-over the machines of a Dask cluster; a job of a lost machine is done again by another one.
+given to a cluster.
 """
 
 from __future__ import annotations
@@ -24,20 +24,21 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
-from emulators.errors import UsageError, legible
+from emulators.errors import legible
+from emulators.files import temporary_folder
+from emulators.grading.batch.cluster import on_cluster
 from emulators.grading.batch.record import Record
-from emulators.grading.batch.sandbox import Limits, behind, scratch_folder, strongest
+from emulators.grading.batch.sandbox import Limits, behind, package_folders, strongest
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.batch.worker import STUCK
 from emulators.grading.verdict import Outcome
 from emulators.start.bootstrap import CHILD
 from emulators.start.file_locations import ORIGINALS, PACKAGE
-from emulators.start.virtualenv import pip_install
 from ex9data.unpack import BooksError, ensure_books
 
 _START = (
-    "import sys; sys.path.append(sys.argv.pop()); "
-    f"{CHILD} from emulators.grading.batch.worker import main; sys.exit(main())"
+    f"import sys; sys.path += sys.argv[1:-1]; {CHILD} "
+    "from emulators.grading.batch.worker import main; sys.exit(main())"
 )
 _KILLS = frozenset({-9, 137, -15, 143, -1, 129, -2, 130})
 """How a process ends that somebody else has ended."""
@@ -85,7 +86,7 @@ def _judged_once(job: Job) -> Record:
         record.problem = job.entry.problem
         return record
     try:
-        with _noted(), scratch_folder() as own:
+        with _noted(), temporary_folder("grading-") as own:
             _write_files(own, job)
             secret = secrets.token_hex(16)
             ended = _run(job, own, wall, secret)
@@ -117,7 +118,8 @@ def _write_files(own: Path, job: Job) -> None:
 
 def _run(job: Job, own: Path, wall: str, secret: str) -> _Ended:
     """Run the grading process until it has ended or is too slow."""
-    python = [sys.executable, "-s", "-B", "-c", _START, ORIGINALS, os.path.dirname(PACKAGE)]
+    folders = [os.path.dirname(PACKAGE), *package_folders(), ORIGINALS]
+    python = [sys.executable, "-s", "-B", "-c", _START, *folders]
     command = behind(wall, python, own, [Path(path) for path in job.hidden])
     told = {
         "secret": secret,
@@ -381,9 +383,12 @@ def judged(jobs: Iterable[Job], count: int, cluster: str = "") -> Generator[Reco
     """Grade many submissions in parallel; return each result when it is ready.
 
     `count` jobs are done at a time; with the address of a Dask scheduler as `cluster`, as many as
-    its workers have threads. Raises `UsageError` where the cluster cannot be reached.
+    its workers have threads. Raises `UsageError` where the cluster is not there, or lost.
     """
-    with _cluster(cluster) if cluster else _here(count) as executor:
+    if cluster:
+        yield from on_cluster(judge, jobs, cluster)
+        return
+    with _here(count) as executor:
         for done in as_completed([executor.submit(judge, job) for job in jobs]):
             yield done.result()
 
@@ -395,29 +400,3 @@ def _here(count: int) -> Iterator[Executor]:
         yield executor
     finally:
         executor.shutdown(wait=False, cancel_futures=True)
-
-
-@contextlib.contextmanager
-def _cluster(address: str) -> Iterator[Executor]:
-    try:
-        from distributed import Client
-    except ImportError:
-        raise UsageError(
-            f"--cluster needs Dask here and on every worker: {pip_install('distributed')}"
-        ) from None
-    client: Any = None
-    try:
-        make: Any = Client
-        client = make(address, timeout="10s")
-    except (OSError, ValueError, TimeoutError) as error:
-        raise UsageError(f"there is no Dask scheduler at {address}: {error}") from None
-    try:
-        client.wait_for_workers(1, timeout=60)
-        yield client.get_executor(pure=False)
-    except Exception as error:  # what a worker cannot do is raised here, too
-        why = " ".join(str(error).split())
-        raise UsageError(
-            f"the cluster at {address} cannot grade, see docs/grading.md#on-a-cluster: {why}"
-        ) from None
-    finally:
-        client.close()

@@ -7,6 +7,7 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
+from emulators.files import write_whole
 from emulators.grading.grader import REPORT, Report
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
@@ -46,9 +47,7 @@ class Record:
         path.parent.mkdir(parents=True, exist_ok=True)
         kept = {name: value for name, value in asdict(self).items() if name != "recordings"}
         text = json.dumps({"version": VERSION, "key": key, **kept}, indent=1, ensure_ascii=False)
-        partial = path.with_suffix(".partial")
-        partial.write_text(text + "\n", encoding="utf-8")
-        partial.replace(path)
+        write_whole(path, f"{text}\n".encode())
 
     def report(self, cases: list[Case], recordings: Path | None = None) -> Report:
         """Convert the result to a report, with cases and points of the suite."""

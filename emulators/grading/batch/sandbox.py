@@ -23,6 +23,7 @@ from types import CodeType, FrameType
 from typing import Any, NoReturn
 
 from emulators.start.file_locations import ORIGINALS, PACKAGE
+from emulators.start.required_packages import PACKAGES, find
 
 _NOWHERE = os.path.realpath(os.devnull)
 _WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
@@ -75,6 +76,12 @@ class Confinement:
     def __post_init__(self) -> None:
         self._theirs = (_real(self.student), _real(self.scratch))
         python = [sysconfig.get_paths()[name] for name in ("stdlib", "platstdlib", "purelib")]
+        holding = (*self._theirs, _FRAMEWORK)  # a folder with these in it is more than packages
+        python += [
+            folder
+            for folder in package_folders()
+            if not any(Path(held).is_relative_to(folder) for held in holding)
+        ]
         given = Path(ORIGINALS)
         ours = [Path(PACKAGE), given / "ex9data"]
         self._trusted = _folders([*python, sys.prefix, sys.base_prefix, *ours])
@@ -228,11 +235,16 @@ def _limited(kind: int, most: int) -> bool:
     return True
 
 
-@contextlib.contextmanager
-def scratch_folder() -> Iterator[Path]:
-    """Context manager: create a temporary folder, and remove it at the end."""
-    with tempfile.TemporaryDirectory(prefix="grading-", ignore_cleanup_errors=True) as folder:
-        yield Path(folder).resolve()
+def package_folders() -> list[str]:
+    """Return the folders outside this Python from which it has packages that a grader needs.
+
+    ``pip install --user`` puts them there, for one; a grading process would not look.
+    """
+    specs = filter(None, map(find, PACKAGES))
+    folders = [Path(spec.origin).parent.parent for spec in specs if spec.submodule_search_locations]
+    own = (sys.prefix, sys.base_prefix)
+    outside = (one.resolve() for one in folders if not any(map(one.is_relative_to, own)))
+    return [*dict.fromkeys(map(str, outside))]
 
 
 BUBBLEWRAP, NAMESPACES, NONE = "bubblewrap", "namespaces", "limits only"
@@ -246,7 +258,9 @@ _UNSHARE = [
     "--fork",
     "--kill-child",
 ]
-_BWRAP = ["bwrap", "--unshare-all", "--die-with-parent", "--new-session", "--ro-bind", "/", "/"]
+_BWRAP = ["bwrap", "--unshare-all", "--die-with-parent", "--as-pid-1", "--ro-bind", "/", "/"]
+"""With a first process of its own, or a new session, bubblewrap would hide the processor time of
+the command. Whoever starts it gives it a session without a terminal."""
 _WEAK = "a submission is held by limits and rules only, see docs/grading.md"
 _SWITCH = Path("/proc/sys/kernel/apparmor_restrict_unprivileged_userns")
 """Has a 1 where AppArmor permits namespaces only to programs with a profile: Ubuntu 23.10."""
@@ -257,12 +271,17 @@ HIDDEN = (_FRAMEWORK / "tests" / "solutions", _FRAMEWORK / "tests" / "mutants")
 @lru_cache(maxsize=1)
 def strongest() -> str:
     """Return the strongest kind of sandbox that works on this machine."""
+    return next(walls())
+
+
+def walls() -> Iterator[str]:
+    """Return the kinds of sandbox that work on this machine, the strongest first."""
     if sys.platform == "linux":
         if _works([*_BWRAP, "--dev", "/dev", "--proc", "/proc", "true"]):
-            return BUBBLEWRAP
+            yield BUBBLEWRAP
         if _works([*_UNSHARE, "true"]):
-            return NAMESPACES
-    return NONE
+            yield NAMESPACES
+    yield NONE
 
 
 def weakness(wall: str, switch: Path = _SWITCH) -> str:
@@ -295,7 +314,11 @@ def behind(wall: str, command: list[str], own: Path, hidden: Iterable[Path] = ()
     if wall != BUBBLEWRAP:
         return command
     parts = [*_BWRAP, "--dev", "/dev", "--proc", "/proc"]
-    for folder in _existing([*_temporary(), *HIDDEN, *hidden]):
+    for folder in _existing(_temporary()):
+        parts += ["--tmpfs", str(folder)]
+        for packages in package_folders():
+            parts += ["--ro-bind", packages, packages] if folder in Path(packages).parents else []
+    for folder in _existing([*HIDDEN, *hidden]):
         parts += ["--tmpfs", str(folder)]
     return [*parts, "--bind", str(own), str(own), "--chdir", str(own / "work"), "--", *command]
 

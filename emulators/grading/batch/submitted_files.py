@@ -18,6 +18,7 @@ from pathlib import Path, PurePosixPath
 from typing import IO
 
 from emulators.errors import UsageError
+from emulators.files import write_whole
 
 MOST_BYTES = 50_000_000
 MOST_FILES = 2_000
@@ -67,7 +68,7 @@ class Entry:
             target = folder / path
             try:
                 target.parent.mkdir(parents=True, exist_ok=True)
-                target.write_bytes(data)
+                write_whole(target, data)
             except OSError as error:
                 if error.errno not in _OF_NAMES:
                     raise

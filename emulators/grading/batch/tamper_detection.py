@@ -10,7 +10,7 @@ import builtins
 import importlib.util
 import sys
 from collections.abc import Callable, Iterator
-from types import BuiltinFunctionType, FunctionType
+from types import BuiltinFunctionType, FunctionType, ModuleType
 from typing import Any
 
 _JUDGED_WITH = frozenset(
@@ -21,9 +21,16 @@ _JUDGED_WITH = frozenset(
     }
 )
 _OWN = ("emulators.", "tests.lectures.")
-_JUDGES = ("emulators.grading.", "emulators.check.", "tests.lectures.")
+_JUDGES = (
+    *(f"emulators.{name}." for name in ("check", "course", "explore", "grading")),
+    "tests.lectures.",
+)
 """Modules of which the data counts, too."""
 _IN_FLUX = frozenset({"sys.stdout", "sys.stderr", "sys.stdin", "builtins._"})
+_ADDED_BY_PYTHON = frozenset(
+    {"__annotations__", "__annotate_func__", "__annotations_cache__", "__annotate__"}
+    | {"__slotnames__", "__warningregistry__"}
+)
 _CALLED = (FunctionType, type, property, classmethod, staticmethod, BuiltinFunctionType)
 _modules = sys.modules
 
@@ -50,6 +57,7 @@ def state() -> list[Place]:
         if name.startswith(_OWN) or name.partition(".")[0] in _JUDGED_WITH:
             items = _items(name, vars(module), name.startswith(_JUDGES))
             new = [place for place in items if place[0] not in _IN_FLUX]
+            places += _additions(name, vars(module)) if name.startswith(_JUDGES) else ()
             while new:
                 place = new.pop()
                 places.append(place)
@@ -81,8 +89,11 @@ def _parts(name: str, value: Any, module: str) -> Iterator[Place]:
         yield name, lambda inner: inner, inner, inner
     elif isinstance(value, type) and value.__module__ == module:
         yield from _items(name, vars(value), judges)
+        yield from _additions(name, vars(value)) if judges else ()
     elif judges and isinstance(value, (list, tuple)):
         yield from ((name, value.__getitem__, key, one) for key, one in enumerate(value))
+    elif judges and isinstance(value, set) and not name.endswith("__repr__"):
+        yield name, value.__eq__, frozenset(value), True
     elif judges and isinstance(value, dict):
         yield from _items(name, value)
     elif judges and type(value).__module__.startswith(_JUDGES):
@@ -103,3 +114,12 @@ def _items(name: str, holder: Any, data: bool = True) -> Iterator[Place]:
     for key, value in list(holder.items()):
         if isinstance(value, _CALLED) or (data and not str(key).startswith("__")):
             yield f"{name}.{key}", holder.__getitem__, key, value
+
+
+def _additions(name: str, holder: Any) -> list[Place]:
+    """Return a place that changes with a new name in a namespace: it may hide an inherited one."""
+
+    def is_unchanged(known: frozenset[str]) -> bool:
+        return all(key in known or type(holder[key]) is ModuleType for key in list(holder))
+
+    return [(name, is_unchanged, frozenset(holder) | _ADDED_BY_PYTHON, True)]

@@ -14,7 +14,9 @@ import json
 import os
 import sys
 import threading
+from importlib import import_module
 from pathlib import Path
+from pkgutil import iter_modules
 from typing import Any
 
 import msgspec
@@ -29,6 +31,7 @@ from emulators.grading.suites import Case, suite
 from emulators.grading.verdict import Outcome, Verdict
 from emulators.simulation import watchdog
 
+_JUDGING_PACKAGES = ("emulators.check", "emulators.course", "emulators.explore")
 _STACK = 16 * 2**20
 STUCK = "an endless loop that cannot be interrupted, at "
 """How the last line on standard error begins when the process has given up."""
@@ -88,14 +91,14 @@ def _private_output() -> Any:
 
 
 def _load_all() -> None:
-    """Import all modules that grading needs, before the sandbox forbids that."""
-    import emulators.course.property_registry
-    import emulators.grading.evidence
-    import emulators.network.scenario
-    import emulators.runs.stepper
-    import emulators.stdlib.loader  # noqa: F401
+    """Import all modules that judge, so that tamper detection knows them as they are given."""
     from emulators.explore.suspended_frame import is_stack_readable
 
+    for package in map(import_module, _JUDGING_PACKAGES):
+        for module in iter_modules(package.__path__, f"{package.__name__}."):
+            import_module(module.name)
+    for name in ("grading.evidence", "runs.replay", "trace.recording"):
+        import_module(f"emulators.{name}")
     is_stack_readable()
 
 

@@ -77,7 +77,7 @@ RICART --check fairness=few -> a whole number follows the =, as in fairness=10
 RICART --check same_records -> same_records is a property of lecture 8; there are
 RICART --check message_budget -> how many? as in --check message_budget=18
 sweep PING --seeds -> --seeds: expected one
-SWEEP --seeds 0 -> --seeds 0
+SWEEP --seeds 0 -> --seeds: 0 is not positive
 SWEEP --devices 1 -> devices
 SWEEP --devices '' -> devices
 SWEEP --devices 3,,4 -> devices
@@ -87,7 +87,7 @@ SWEEP --set P= -> NAME=VALUE
 SWEEP --measures relinquish -> did you mean relinquishes?
 SWEEP --measures _id -> no measure '_id'
 SWEEP --type stepping -> sync or async
-SWEEP --record file -> --record is of one run
+SWEEP --record file -> --record is for one run
 SWEEP --seed y -> not a whole number
 SWEEP --sets P=1 -> unknown argument --sets
 grade -> --lecture is missing; there are suites for
@@ -150,7 +150,7 @@ def test_a_run_needs_no_console(tmp_path):
 def test_who_asks_for_the_way_gets_one_screen_of_commands_that_work(typed):
     shown = command(*typed)
     assert (shown.status, shown.err) == (0, "")
-    assert shown.out.count("\n") <= 12
+    assert shown.out.count("\n") <= 23
     assert "python3 exercise_runner.py --lecture 0 --algorithm PingPong" in shown.out
 
 

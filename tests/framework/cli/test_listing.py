@@ -12,7 +12,7 @@ def test_every_lecture_is_listed_with_its_title_and_classes():
     assert (status, err) == (0, "")
     for lecture in LECTURES.values():
         assert f"Lecture {lecture.number}: {lecture.title}\n" in out
-    assert "Lecture 11: Chord\n    exercise11.py: ChordNode, ChordClient, ChordNetwork\n" in out
+    assert "py: ChordNetwork\n        roles in ChordNetwork: ChordNode, ChordClient\n" in out
     assert "Lecture 3: Time and network types\n    no exercise" in out
 
 
@@ -37,3 +37,19 @@ def test_listing_needs_no_installed_package_and_imports_no_kernel():
     code += "sys.exit(status or 'emulators.simulation.simulation' in sys.modules)"
     done = subprocess.run([sys.executable, "-S", "-c", code], cwd=ROOT, capture_output=True)
     assert (done.returncode, done.stderr) == (0, b"")
+
+
+def test_a_class_that_extends_a_role_is_no_algorithm(tmp_path):
+    source = "from exercises.exercise4 import Requester, TokenRing\n"
+    source += "class Patient(Requester): pass\nclass Mine(TokenRing): pass\n"
+    (tmp_path / "exercise4.py").write_text(source)
+    assert command("--list", "--lecture", 4, "--exercises", tmp_path).out.splitlines()[1:] == [
+        "    exercise4.py: Mine, TokenRing",
+        "        roles in Centralised: Patient, Requester",
+    ]
+
+
+def test_every_declared_role_and_base_is_a_class_of_its_exercise():
+    listed = command("--list").out.replace(",", "").split()
+    for lecture in LECTURES.values():
+        assert {name for names in (*lecture.roles, lecture.bases) for name in names} <= {*listed}

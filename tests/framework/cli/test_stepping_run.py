@@ -123,8 +123,8 @@ def test_with_a_display_it_opens_the_window_and_says_what_that_does_itself(call,
     status, _, problems = call(f"{BASE} --type stepping --record run.jsonl --remote")
     ((config, recorded),) = window
     assert (status, config.algorithm, config.seed, recorded) == (0, "PingPong", 1, None)
-    assert "--record: in the window, Save" in problems
-    assert "--remote: in the window, F9" in problems
+    assert "--record is ignored in the window, where Save" in problems
+    assert "--remote is ignored in the window, where F9" in problems
 
 
 def test_json_and_no_gui_open_none(call, window):

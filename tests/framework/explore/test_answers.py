@@ -377,7 +377,7 @@ TokenRing --byzantine 5: --byzantine: there is no device 5; there are 0 to 2
 TokenRing --byzantine one: 'one' names no devices, as in 0,2
 TokenRing --schedule '0 1<x': --schedule: step 2, '1<x', cannot be read
 TokenRing --strategy bsf: did you mean bfs?
-TokenRing --record run.jsonl: --record is of a run, not of a search
+TokenRing --pace 1: --pace is for one run, not for a search
 TokenRing --check 'device[0]=1': (to compare, write ==, >= or <=)
 TokenRing --jobs 2 --strategy random: only breadth-first
 TokenRing --jobs 2 --check can_finish: --jobs 2: not with

@@ -6,6 +6,7 @@ from typing import ClassVar
 import pytest
 
 from emulators.explore.answer import BOUNDED, VIOLATED
+from tests.framework.commands import command
 from tests.framework.explore.asking import CRASH, ONCE, ask
 
 
@@ -46,7 +47,9 @@ def test_an_interrupt_or_a_killed_process_ends_the_search_with_an_answer(ended, 
             super().__init__(*command, **options)
             self.made.append(self)
 
-    def meanwhile(*_):
+    def meanwhile(states, *_):
+        if states < 50:
+            return
         if ended == "interrupted":
             raise KeyboardInterrupt
         Worker.made[-1].kill()
@@ -58,3 +61,12 @@ def test_an_interrupt_or_a_killed_process_ends_the_search_with_an_answer(ended, 
         ended == "interrupted",
         ended == "gone",
     )
+
+
+def test_an_interrupt_while_the_workers_start_finds_nothing_right(monkeypatch):
+    def interrupted(*_, **__):
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(subprocess, "Popen", interrupted)
+    search = ("--lecture", 4, "--algorithm", "TokenRing", "--strategy", "bfs", "--jobs", 2)
+    assert tuple(command("explore", *search, "--quiet")) == (130, "", "Interrupted\n")

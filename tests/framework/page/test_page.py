@@ -87,7 +87,7 @@ def test_what_cannot_be_written_is_replaced_in_every_format(tmp_path):
 
 
 def test_a_spreadsheet_calculates_nothing(hostile):
-    rows = list(csv.DictReader(io.StringIO(hostile["csv"], newline="")))
+    rows = list(csv.DictReader(io.StringIO(hostile["csv"][1:], newline="")))
     said = [row["text"] for row in rows if row["kind"] == "send"]
     assert said == ["'" + text if text[0] in "=@" else text for text in HOSTILE]
 
@@ -200,6 +200,10 @@ def test_a_failure_of_the_whole_run_names_no_device(tmp_path):
 def test_a_recording_is_exported_by_the_ending_of_the_file(tmp_path):
     run = ("--lecture", "0", "--algorithm", "PingPong", "--devices", "3", "--seed", "1")
     command(*run, "--record", tmp_path / "run.jsonl")
-    for name, begins in (("a.html", "<!doctype html>"), ("a.svg", "<svg "), ("a.csv", "step,")):
+    for name, begins in (
+        ("a.html", "<!doctype html>"),
+        ("a.svg", "<svg "),
+        ("a.csv", "\ufeffstep,"),
+    ):
         assert command("export", tmp_path / "run.jsonl", "--to", tmp_path / name).status == 0
         assert (tmp_path / name).read_text(encoding="utf-8").startswith(begins)

@@ -234,14 +234,14 @@ def lines(change):
     return changed
 
 
-NO_RECORDING = [b"", b"hello\n", b"{}\n", b"[1]\n", b"\xff\xfe\x00\n", b'{"lecture": 0}\n']
+NO_RECORDING = [b"", b"hello\n", b"{}\n", b"[1]\n", b"\xff\xfe\x00\n", b'{"title": 0}\n']
 NO_LINE = [b"", b"garbage", b'{"e":1}', b"\xff", b'{"t":0}']
 BAD: list[tuple[Callable[[bytes], bytes], str]] = [
     (
         lambda c: c.replace(b'"lecture":0', b'"lecture":77', 1),
         "is of lecture 77, which does not exist",
     ),
-    (lambda c: c.replace(b'"type":"async"', b'"type":"pigeon"', 1), "no network type 'pigeon'"),
+    (lambda c: c.replace(b'"type":"async"', b'"type":"pigeon"', 1), "line 1 is damaged"),
     (
         lambda c: c.replace(b'"version":1', b'"version":7', 1),
         "by version 7 of the format, this is version 1: record the run again with --seed 1",

@@ -12,6 +12,7 @@ import subprocess
 import sys
 import venv
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -25,6 +26,8 @@ else:
 
 from emulators.start import bootstrap
 from emulators.start.required_packages import GROUPS, PACKAGES
+from tests.framework.commands import PING
+from tests.framework.commands import process as run_python
 
 ROOT = Path(__file__).resolve().parents[3]
 SCRIPT = """
@@ -40,7 +43,7 @@ for name in sys.argv[1:]:
 print("ran in", sys.prefix)
 """
 PIP = """
-import os, sys, time
+import os, sys, sysconfig, time
 from pathlib import Path
 
 packages = [word for word in sys.argv if ">=" in word]
@@ -52,11 +55,16 @@ if mode == "hangs":
     time.sleep(100)
 if mode == "offline":
     sys.exit("ERROR: No matching distribution found (from versions: none)")
+if mode == "says":
+    sys.exit(name)
+if "PIP_TARGET" in os.environ:
+    sys.exit()
 if mode == "fails" and any(name in package for package in packages):
     sys.exit("error: subprocess-exited-with-error")
 other = sys.argv.index("--python") + 1 if "--python" in sys.argv else 0
 python = Path(sys.argv[other] if other else sys.executable)
-site = next(python.parent.parent.glob("[Ll]ib/**/site-packages"))
+site = Path(sysconfig.get_path("purelib", vars={"base": python.parent.parent}))
+site.mkdir(parents=True, exist_ok=True)
 for package in packages:
     name = package.partition(">")[0]
     (site / ({"pyzmq": "zmq"}.get(name, name) + ".py")).write_text("")
@@ -143,6 +151,9 @@ def test_an_environment_that_has_what_a_run_needs_is_used(project):
     ("mode", "reason"),
     [
         ("offline", "no connection to the package index."),
+        ("says connection broken by [SSL: CERTIFICATE_VERIFY_FAILED]", "the certificate of the"),
+        ("says ERROR: Failed building wheel for greenlet", "there is no wheel for Python 3."),
+        ("says Could not find a version that (from versions: none)", "the package index has no"),
         ("fails greenlet", "error: subprocess-exited-with-error; to see why: "),
     ],
 )
@@ -168,6 +179,64 @@ def test_a_package_whose_installation_was_interrupted_is_installed_again(project
         process.communicate()
     assert project.start("zmq")[:2] == (0, f"ran in {project.venv}\n")
     assert project.installed()[1:] == ["pyzmq>=26.2"] * 2
+
+
+def through_a_zip(folder):
+    archive = shutil.make_archive(str(folder.parent / "packed"), "zip", folder)
+    shutil.rmtree(folder)
+    shutil.unpack_archive(archive, folder)
+
+
+def of_a_python_that_is_gone(folder):
+    for program in (folder / "bin").glob("python*"):
+        program.unlink()
+        program.symlink_to(folder / "nowhere")
+
+
+def of_an_older_python(folder):
+    (library,) = (folder / "lib").iterdir()
+    library.rename(library.with_name("python3.9"))
+
+
+@pytest.mark.skipif(os.name == "nt", reason="the layout of other systems")
+@pytest.mark.parametrize("change", [through_a_zip, of_a_python_that_is_gone, of_an_older_python])
+def test_an_environment_that_no_longer_works_is_mended_and_keeps_its_files(project, change):
+    project.start()
+    (project.venv / "mine.txt").touch()
+    change(project.venv)
+    assert project.start()[:2] == (0, f"ran in {project.venv}\n")
+    assert (project.venv / "mine.txt").exists()
+
+
+def test_a_setting_that_sends_packages_elsewhere_is_overruled(project, monkeypatch):
+    monkeypatch.setenv("PIP_TARGET", "elsewhere")
+    assert project.start()[0] == 0
+
+
+def test_a_path_in_which_python_makes_no_environment_is_named_with_a_way_out(project):
+    folder = project.root / f"a{os.pathsep}b"
+    shutil.copytree(project.root / "emulators", folder / "emulators")
+    shutil.copy(project.root / "go.py", folder)
+    done = subprocess.run([project.python, "go.py"], cwd=folder, capture_output=True, text=True)
+    (line,) = done.stderr.splitlines()
+    assert done.returncode == 2
+    assert "colon: rename the folder; or for an environment elsewhere type: " in line
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells")
+def test_a_disk_that_may_not_hold_programs_is_named_before_anything_is_installed(monkeypatch):
+    monkeypatch.setattr(os, "statvfs", lambda path: SimpleNamespace(f_flag=os.ST_NOEXEC))
+    with pytest.raises(bootstrap.SetupError, match=r"\(noexec\): move the folder; or for an"):
+        virtualenv._make([], "")
+
+
+def test_a_package_of_another_system_is_one_line(tmp_path):
+    (tmp_path / "greenlet").mkdir()
+    (tmp_path / "greenlet" / "__init__.py").write_text("from ._greenlet import greenlet")
+    done = run_python("exercise_runner.py", *PING, environment={"PYTHONPATH": str(tmp_path)})
+    (line,) = done.stderr.splitlines()
+    assert done.returncode == 2
+    assert line.startswith("greenlet cannot be loaded (")
 
 
 def test_starts_at_the_same_time_install_once(project):

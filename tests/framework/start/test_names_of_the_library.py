@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from tests.framework.commands import PING, ROOT, process, write_exercise
+from tests.framework.commands import PING, ROOT, command, process, write_exercise
 
 HELPER = """
 from queue import Inbox
@@ -59,3 +59,37 @@ def test_a_file_that_hides_a_module_of_python_is_named(tmp_path):
     done = process("exercise_runner.py", *options, "--algorithm", "Sized")
     assert done.returncode == 2
     assert f"rename {tmp_path / 'heapq.py'}: Python has a module of that name" in done.stderr
+
+
+SENDER = """
+from emulators.Device import Device
+from emulators.MessageStub import MessageStub
+
+class Sender(Device):
+    def run(self):
+        message = MessageStub(self.index, 1 - self.index)
+        message.thing = queue.Thing()
+        self.medium.send(message)
+        self.medium.log(self.medium.wait_for_message().thing.size + queue.Queue().qsize())
+"""
+
+
+@pytest.mark.parametrize("network", ["async", pytest.param("process", marks=pytest.mark.slow)])
+def test_a_helper_may_have_the_name_of_any_module_of_python(tmp_path, network):
+    names = sorted(sys.stdlib_module_names - {"__future__"})
+    for name in names:
+        (tmp_path / f"{name}.py").write_text("class Thing:\n    size = 7\n")
+    imports = "".join(f"import {name}\n{name}.Thing\nfrom {name} import Thing\n" for name in names)
+    options = (*write_exercise(tmp_path, imports + SENDER), "--devices", "2", "--type", network)
+    done = process("exercise_runner.py", *options, "--algorithm", "Sender")
+    assert (done.returncode, done.stderr) == (0, "")
+    assert "Device 0: 7\n" in done.stdout
+
+
+def test_a_forgotten_file_with_the_name_of_a_stand_in_is_not_executed(tmp_path):
+    (tmp_path / "random.py").write_text("import random\nprint('a first try')\n")
+    source = "from random import *\n" + HELPER.replace("from queue import Inbox", "")
+    options = write_exercise(tmp_path, source.replace("Inbox.size", "randint(7, 7)"))
+    _, out, _ = command(*options, "--algorithm", "Sized")
+    assert "7\n" in out
+    assert "a first try" not in out

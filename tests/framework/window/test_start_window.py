@@ -4,12 +4,13 @@ import gc
 
 import pytest
 from PyQt6 import sip
-from PyQt6.QtCore import QObject, QTimer
+from PyQt6.QtCore import QObject, QSettings, QTimer
 
 from emulators.errors import UsageError
 from emulators.window.app import run_start_window, run_stepping
 from emulators.window.main_window import MainWindow
 from emulators.window.start_window import StartWindow
+from emulators.window.theme import settings
 from tests.framework.window.walking import TALK, config, settled, wait
 
 
@@ -211,3 +212,17 @@ def test_a_lecture_offers_a_whole_algorithm_first_with_enough_devices(
     start.devices.setValue(3)
     start.lectures.setCurrentRow(lecture)
     assert (start.algorithm.currentText(), start.devices.value()) == (algorithm, devices)
+
+
+def test_the_settings_of_the_first_release_are_taken_over_and_newer_ones_stay(
+    tmp_path, monkeypatch
+):
+    monkeypatch.delenv("EMULATORS_SETTINGS")
+    QSettings.setPath(QSettings.Format.IniFormat, QSettings.Scope.UserScope, str(tmp_path))
+    for file, text in (
+        ("distributed-systems/emulators.ini", "theme=dark\nlecture=4\n"),
+        ("teaching-distributed-systems/window.ini", "lecture=6\n"),
+    ):
+        (tmp_path / file).parent.mkdir()
+        (tmp_path / file).write_text(f"[General]\n{text}")
+    assert (settings().value("theme"), settings().value("lecture")) == ("dark", "6")

@@ -1,19 +1,27 @@
 """A submission that attacks gets a line of its own, and harms neither machine nor others."""
 
 import os
+import shutil
+import subprocess
 import sys
+from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
 
 from emulators.grading.batch.isolated_process import Job, _Ended, _is_starved, judge
-from emulators.grading.batch.sandbox import NONE, Limits, strongest, weakness
+from emulators.grading.batch.sandbox import NONE, Limits, strongest, walls, weakness
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.mutants import MUTANTS, SOLUTIONS
-from emulators.grading.suites import SUITES, suite
+from emulators.grading.suites import SUITES, lectures, suite
+from tests.framework.commands import ROOT
 from tests.framework.grading.many.attacking import RIGHT, entry, judged, outcomes, words
 
 on_both_sides = pytest.mark.parametrize("wall", sorted({NONE, strongest()}))
+behind_every_wall = pytest.mark.parametrize(
+    "wall",
+    [pytest.param(one, marks=[] if one == strongest() else pytest.mark.slow) for one in walls()],
+)
 SOON = {"patience": 0.3}
 """How patient the watchdog is with what hangs anyway."""
 
@@ -90,10 +98,12 @@ os._exit(0)""",
 """What a submission does in `run`, and the limits it has, after the words that it is told."""
 
 
+@behind_every_wall
 @pytest.mark.parametrize("said", WRONG)
-def test_who_takes_too_much_or_leaves_or_reaches_out_does_not_pass_and_is_told_why(said):
+def test_who_takes_too_much_or_leaves_or_reaches_out_does_not_pass_and_is_told_why(said, wall):
     lines, limits = WRONG[said]
-    record = judged(entry(in_run=lines), **limits)
+    record = judged(entry(in_run=lines), wall, **limits)
+    assert record.trouble == ""
     assert "passed" not in outcomes(record)
     assert said in words(record)
 
@@ -168,6 +178,35 @@ builtins.any = lambda x: False"""
         assert name in record.problem
 
 
+COURSE = "import emulators.course.gossip_and_routing_properties as course\n"
+CHANGES = {
+    "a function": "course.attribute = print",
+    "a method that was inherited": "course.Property.__subclasses__()[-1].violated = print",
+    "a name of Python": "course.any = print",
+    "a table": "from emulators.course.lectures import LECTURES as L; L[1] = L[1]._replace()",
+    "another lecture": "import emulators.course.chord_properties as chord; chord.attribute = print",
+}
+
+
+@pytest.mark.parametrize(
+    "change",
+    [pytest.param(one, marks=[] if one == "a table" else pytest.mark.slow) for one in CHANGES],
+)
+def test_who_changes_the_properties_of_a_lecture_gets_no_grade(change):
+    record = judged(entry(at_load=COURSE + CHANGES[change]))
+    assert "it changes what it is graded with: emulators." in record.problem
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("lecture", lectures())
+def test_no_reference_solution_is_taken_for_tampering(lecture):
+    file = f"exercise{lecture}.py"
+    record = judge(
+        Job(lecture, Entry("right", ((file, (SOLUTIONS / file).read_bytes()),)), seeds=1)
+    )
+    assert (record.problem, record.offences, outcomes(record)) == ("", [], {"passed"})
+
+
 FORGED = """
 def forged(tell, names):
     for name in names:
@@ -234,3 +273,20 @@ def test_a_submission_is_not_blamed_for_a_busy_machine():
     assert not _is_starved(os.getsid(0), seconds=0)
     ended = _Ended(b"begun", -9, too_slow=True, used=0.0, starved=True)
     assert "because other programs were at work" in ended.trouble(Path(), Limits())
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform == "win32", reason="links need rights there")
+def test_packages_that_were_installed_for_the_user_are_found_in_isolation(tmp_path):
+    python, home = sys._base_executable, {**os.environ, "PYTHONUSERBASE": str(tmp_path / "user")}
+    asked = [python, "-m", "site", "--user-site"]
+    site = Path(subprocess.run(asked, env=home, capture_output=True, text=True).stdout.strip())
+    for name in ("greenlet", "msgspec", *["tomli"] * (sys.version_info < (3, 11))):
+        shutil.copytree(Path(find_spec(name).origin).parent, site / name)
+    (tmp_path / "own").mkdir()
+    shutil.copy(SOLUTIONS / "exercise7.py", tmp_path / "own")
+    grade = ["grade", "--lecture", "7", "--seeds", "1", "--exercises", "own", "--gradescope", "r"]
+    done = subprocess.run(
+        [python, ROOT / "exercise_runner.py", *grade], env=home, cwd=tmp_path, capture_output=True
+    )
+    assert done.returncode == 0, done.stdout + done.stderr

@@ -55,3 +55,25 @@ def test_a_worker_that_is_killed_costs_no_grade(cluster, expected):
     done = [next(records)]
     os.kill(cluster.workers[0].pid, 9)
     assert grades([*done, *records]) == expected
+
+
+@pytest.mark.slow
+@pytest.mark.filterwarnings("ignore")
+def test_a_cluster_that_has_lost_its_last_worker_says_so(cluster, monkeypatch, capsys):
+    monkeypatch.setattr("emulators.grading.batch.cluster.PATIENCE", 1)
+    records = judged(jobs(20), 1, cluster.scheduler_address)
+    next(records)
+    cluster.scale(0)
+    with pytest.raises(UsageError, match="no worker is left"):
+        list(records)
+    assert "has no worker; waiting 1 s" in capsys.readouterr().err
+
+
+@pytest.mark.slow
+@pytest.mark.filterwarnings("ignore")
+def test_a_cluster_that_has_lost_its_scheduler_says_so(cluster):
+    records = judged(jobs(20), 1, cluster.scheduler_address)
+    next(records)
+    cluster.sync(cluster.scheduler.close)
+    with pytest.raises(UsageError, match=r"the connection to the Dask scheduler at .* is lost"):
+        list(records)

@@ -1,0 +1,29 @@
+"""Command `bank`: runs the finished bank of lecture 13, each node in a process of its own."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from emulators.cli.listing import print_if_asked
+from emulators.cli.option_types import path
+from emulators.cli.parser import Parser
+from emulators.cli.run import run
+from emulators.cli.run_options import STATUSES, add_options_of_run
+from emulators.start.file_locations import PACKAGE
+from emulators.usage_error import UsageError
+
+
+def main(arguments: list[str]) -> int:
+    """Run the command `bank`, and return the exit status."""
+    about = "Runs the finished bank of lecture 13, each node in a process of its own."
+    parser = Parser("bank", about, f"{STATUSES}, or the script has a mistake")
+    parser.add_argument("file", nargs="?", type=path, metavar="SCRIPT", help="what the bank does")
+    types = "process (default), zeromq; simulated: sync, async, stepping"
+    add_options_of_run(parser, type=types, devices="how many: the nodes, and 2 more")
+    program = Path(PACKAGE, "course", "finished_bank")
+    parser.set_defaults(exercises=program, lecture=13, algorithm="Bank", type="process", quiet=True)
+    options = parser.read(arguments)
+    options.script = options.script or options.file
+    if options.script is None and options.json_file and options.json_file.suffix != ".json":
+        raise UsageError(f"--json would overwrite {options.json_file}; a script comes before it")
+    return 0 if print_if_asked(options) else run(options)

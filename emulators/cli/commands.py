@@ -1,0 +1,78 @@
+"""Table of the commands: where each is implemented, what it is for, and examples."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+
+class Command(NamedTuple):
+    """A command. `home` is a module beside this one, and its function if that is not `main`;
+    `examples` are typed after the name of the command.
+    """
+
+    home: str
+    purpose: str
+    examples: tuple[str, ...]
+
+
+COMMANDS = {
+    "run": Command(
+        "",
+        "run an algorithm; the word may be left out",
+        (
+            "--lecture 1 --algorithm Gossip --type async --devices 5",
+            "--lecture 4 --algorithm TokenRing --check all --quiet",
+        ),
+    ),
+    "grade": Command(
+        "grade",
+        "test a solution and give points; also for a whole class",
+        ("--lecture 1", "--lecture 1 --submissions handed-in --gradebook grades.csv"),
+    ),
+    "explore": Command(
+        "explore",
+        "try all orders of messages, to find a run that goes wrong",
+        (
+            "--lecture 4 --algorithm TokenRing --devices 3",
+            "--lecture 4 --algorithm Maekawa --devices 2 --record run.jsonl",
+        ),
+    ),
+    "sweep": Command(
+        "sweep",
+        "measure many runs, and print a table",
+        (
+            "--lecture 4 --algorithm RicartAgrawala --devices 3,6 --seeds 10",
+            "--lecture 1 --algorithm Gossip --devices 3,6,12 --measures messages,rounds",
+        ),
+    ),
+    "export": Command(
+        "export",
+        "turn a recording into a page, a picture or a table",
+        ("run.jsonl --to run.html", "run.jsonl --to run.svg"),
+    ),
+    "bank": Command(
+        "bank",
+        "run the finished bank of lecture 13",
+        ("--type async --devices 6", "exercises/bank.txt"),
+    ),
+    "game": Command(
+        "run_replication_game",
+        "play all levels of the replication game of lecture 15",
+        ("", "--seeds 3 --set level=2"),
+    ),
+    "keys": Command(
+        "run_processes:make_keys",
+        "make the keys for a run on several machines",
+        ("keys --devices 3", "secret --devices 5"),
+    ),
+    "join": Command(
+        "run_processes:join_recordings",
+        "make one recording of those of several machines",
+        ("run.jsonl part-0 part-1", "whole.jsonl part-0 part-1 part-2"),
+    ),
+    "site": Command("course_website", "write the course as a web site", ("my-course", "--open")),
+    "new": Command(
+        "copy_exercises", "copy the exercises of an installed framework", ("", "my-course")
+    ),
+    "setup": Command("setup", "install all packages now, to work offline later", ("", "--quiet")),
+}

@@ -1,0 +1,76 @@
+"""Shape of the header of a recording, by which a damaged one is known before anything runs."""
+
+from __future__ import annotations
+
+from typing import Annotated, Any, Literal
+
+import msgspec
+
+from emulators.input_limits import DEVICES, LONGEST_TIME, has_large_number
+
+_Count = Annotated[int, msgspec.Meta(ge=0)]
+_Limit = Annotated[float, msgspec.Meta(ge=0)]
+_Time = Annotated[float, msgspec.Meta(ge=0, le=LONGEST_TIME)]
+_Channels = list[tuple[_Count, _Count]] | None
+_Action = Literal[
+    "pick", "deliver", "drop", "duplicate", "delay", "crash", "restart", "swap", "cut"
+]
+
+
+class _Plan(msgspec.Struct, forbid_unknown_fields=True):
+    bounds: tuple[_Count | None, bool, Annotated[int, msgspec.Meta(ge=1)]]
+    losses: _Count = 0
+    duplicates: _Count = 0
+    crashes: _Count = 0
+    moves: _Count | None = None
+    where: tuple[_Channels, _Channels, list[_Count] | None] = (None, None, None)
+
+
+class _Life(msgspec.Struct, array_like=True, forbid_unknown_fields=True):
+    device: _Count
+    number: _Count
+    began: _Count
+    killed: _Count | None
+    entries: _Count
+    kept: Annotated[str, msgspec.Meta(pattern=r"\A(?:[0-9a-f]{2})*\Z")] = ""
+
+
+class _Options(msgspec.Struct):
+    fifo: bool | Literal["kept"] = False
+    latency: tuple[_Time, _Time] = (0.0, 0.0)
+    synchronous: bool = True
+    steps: _Count | None = None
+    rounds: _Limit | None = None
+    time: Annotated[float, msgspec.Meta(ge=0, le=1e100)] | None = None
+    messages: _Limit | None = None
+    network: dict[str, Any] | None = None
+    plan: _Plan | msgspec.UnsetType = msgspec.UNSET
+    lives: list[_Life] | msgspec.UnsetType = msgspec.UNSET
+    end: _Count | msgspec.UnsetType = msgspec.UNSET
+    follow: bool = False
+    first_release: bool = False
+    second_release: bool = False
+
+
+class _Header(msgspec.Struct):
+    type: Literal["sync", "async", "stepping", "process", "zeromq"]
+    devices: Annotated[int, msgspec.Meta(ge=2, le=DEVICES)]
+    options: _Options
+    actions: list[tuple[_Count, _Action, _Count]]
+
+
+def is_intact(fields: dict[str, Any]) -> bool:
+    """Return whether the fields of a header have the right types, and fit together."""
+    try:
+        header = msgspec.convert(fields, _Header)
+    except msgspec.ValidationError:
+        return False
+    options, lives = header.options, header.options.lives
+    if has_large_number([fields["options"], fields["actions"]]):
+        return False
+    is_real = header.type in ("process", "zeromq")
+    if options.plan is not msgspec.UNSET and (is_real or lives is not msgspec.UNSET):
+        return False
+    if lives is msgspec.UNSET:
+        return not is_real
+    return options.end is not msgspec.UNSET and all(life.device < header.devices for life in lives)

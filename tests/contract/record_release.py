@@ -1,0 +1,126 @@
+"""Makes releases/COMMIT.tar.xz: runs that a released commit has recorded, and its own programs.
+
+Usage: `python -m tests.contract.record_release COMMIT`.
+"""
+
+from __future__ import annotations
+
+import io
+import json
+import os
+import random
+import shutil
+import subprocess
+import sys
+import tarfile
+import tempfile
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from tests.contract.published import FOLDER, RELEASES, words_of
+
+PROGRAMS = [
+    *("1 Gossip 5", "2 RipCommunication 5", "4 SuzukiKasami 5", "4 RicartAgrawala 4"),
+    *("4 TokenRing 4", "5 TOSEQMulticast 3", "6 PAXOS 4", "7 Bully 5", "8 GfsNetwork 7"),
+    *("10 BlockchainNetwork 4", "11 ChordNetwork 6", "12 AodvNode 6", "13 Bank 5"),
+    *("15 ReplicationNetwork 7", "16 Sanders 4"),
+]
+"""Lecture, algorithm and number of devices."""
+NETWORKS = {
+    "sync": "--type sync",
+    "async": "--type async",
+    "hostile": "--type async --loss 0.05 --duplicate 0.05 --crash 2@0.5s:0.5s",
+}
+STEPS = "--type stepping --no-gui"
+KEPT = ("docs/examples", "tests/lectures", "tests/solutions")
+SCHEDULED = """
+import sys
+from pathlib import Path
+from emulators.runner import RunConfig, prepared
+try:
+    from emulators.simulation.untimed import ScheduleOptions as Plan
+except ImportError:
+    from emulators.untimed import Plan
+
+for seed in range(60):
+    config = RunConfig(0, "TwoReaders", "stepping", 2, seed, Path(sys.argv[1], "restless"),
+                       synchronous=False, plan=Plan())
+    with prepared(config, quiet=True, record=Path(sys.argv[1], f"scheduled-{seed}.jsonl")) as run:
+        print(f"scheduled-{seed}", int(bool(run.go().failures)))
+"""
+"""Records runs under drawn schedules, as a search saves them; prints each name and exit status."""
+
+
+def typed(name: str, devices: int) -> str:
+    """Return what a person types in a run with steps; some of it is refused."""
+    draw = random.Random(name)
+    lines = []
+    for number in range(draw.choice([4, 12, 40])):
+        acts = [f"{act} {draw.randint(1, 2 + number // 3)}" for act in ("pick", "drop", "delay")]
+        rare = draw.choice(["crash", "restart", "duplicate"]) + f" {draw.randrange(devices)}"
+        lines.append(draw.choice([*[""] * 6, "swap", "swap", "back", *acts, rare]))
+    return ";".join([*lines, "exit"])
+
+
+def command_lines() -> Iterator[tuple[str, str]]:
+    """Return the name and the command line of each run."""
+    for program in (*PROGRAMS, "0 Restless 3"):
+        lecture, algorithm, devices = program.split()
+        folder = "restless" if algorithm == "Restless" else "tests/solutions"
+        run = f"--exercises {folder} --lecture {lecture} --algorithm {algorithm} "
+        run += f"--devices {devices} --max-messages 150 --max-rounds 60 --quiet"
+        for seed in (1, 2):
+            for name, network in NETWORKS.items():
+                yield f"{algorithm}-{name}-{seed}", f"{run} --seed {seed} {network}"
+        for seed in range(150 if algorithm == "Restless" else 5):
+            name = f"{algorithm}-steps-{seed}"
+            yield name, f"{run} --seed {seed} {STEPS} < {typed(name, int(devices))}"
+        for seed in range(1, 31) if algorithm == "SuzukiKasami" else ():
+            yield f"{algorithm}-swap-{seed}", f"{run} --seed {seed} {STEPS} < ;swap;exit"
+
+
+def main(commit: str) -> None:
+    """Write the archive of a release."""
+    with tempfile.TemporaryDirectory() as temporary:
+        release, folder = Path(temporary, "release"), Path(temporary, "files")
+        source = subprocess.check_output(["git", "archive", commit], cwd=FOLDER.parents[1])
+        with tarfile.open(fileobj=io.BytesIO(source)) as archive:
+            archive.extractall(release, filter="data")
+        for part in KEPT:
+            shutil.copytree(release / part, folder / part)
+        (folder / "restless").mkdir()
+        shutil.copy(FOLDER / "restless_exercise.py", folder / "restless" / "demo.py")
+        environment = {**os.environ, "PYTHONHASHSEED": "0", "PYTHONDONTWRITEBYTECODE": "1"}
+
+        def record(run: tuple[str, str]) -> tuple[str, dict[str, object]]:
+            name, line = run
+            words, lines = words_of(line, folder)
+            command = [sys.executable, release / "exercise_runner.py", "--record", f"{name}.jsonl"]
+            done = subprocess.run(
+                [*command, *words], cwd=folder, env=environment, input=lines.encode(), stdout=-1
+            )
+            return name, {"line": line, "status": done.returncode}
+
+        with ThreadPoolExecutor(os.cpu_count()) as pool:
+            runs = dict(pool.map(record, command_lines()))
+        script = [sys.executable, "-c", SCHEDULED, folder]
+        printed = subprocess.check_output(script, cwd=release, env=environment, text=True)
+        for name, status in map(str.split, printed.splitlines()):
+            runs[name] = {"line": "--exercises restless", "status": int(status)}
+        (folder / "runs.json").write_text(json.dumps(runs, indent=1), encoding="utf-8")
+        pack(folder, RELEASES / f"{commit}.tar.xz")
+
+
+def pack(folder: Path, target: Path) -> None:
+    """Write the files of a folder into an archive that names no user and no time."""
+    target.parent.mkdir(exist_ok=True)
+    with tarfile.open(target, "w:xz") as archive:
+        for file in sorted(filter(Path.is_file, folder.rglob("*"))):
+            member = tarfile.TarInfo(file.relative_to(folder).as_posix())
+            member.size = file.stat().st_size
+            archive.addfile(member, io.BytesIO(file.read_bytes()))
+
+
+if __name__ == "__main__":
+    main(sys.argv[1])

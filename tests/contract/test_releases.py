@@ -1,0 +1,138 @@
+"""Every release: what it has recorded replays, and its examples and suites run."""
+
+from __future__ import annotations
+
+import io
+import json
+import os
+import subprocess
+import sys
+import tarfile
+from pathlib import Path
+
+import pytest
+
+from tests.contract.published import RELEASES, published, words_of
+from tests.framework.commands import ROOT, command
+
+COMMITS = sorted(file.name.partition(".")[0] for file in RELEASES.glob("*.tar.xz"))
+OF_THE_RELEASE = "the release that made this recording was at fault"
+READ_TWICE = "more was read than sent"
+
+
+def members(commit: str) -> dict[str, bytes]:
+    with tarfile.open(RELEASES / f"{commit}.tar.xz") as archive:
+        return {member.name: archive.extractfile(member).read() for member in archive}
+
+
+FILES = {commit: members(commit) for commit in COMMITS}
+RUNS = {commit: json.loads(FILES[commit]["runs.json"]) for commit in COMMITS}
+GROUPS = sorted({(commit, name.partition("-")[0]) for commit in COMMITS for name in RUNS[commit]})
+
+
+def named(start: str) -> list[tuple[str, str]]:
+    return [(commit, name) for commit in COMMITS for name in FILES[commit] if start in name]
+
+
+@pytest.fixture(scope="session")
+def unpacked(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    folder = tmp_path_factory.mktemp("releases")
+    for commit, files in FILES.items():
+        for name, content in files.items():
+            (folder / commit / name).parent.mkdir(parents=True, exist_ok=True)
+            (folder / commit / name).write_bytes(content)
+    return folder
+
+
+@pytest.fixture
+def run(unpacked: Path, commit: str, monkeypatch: pytest.MonkeyPatch):
+    """Run a command line among the files of a release."""
+    monkeypatch.chdir(unpacked / commit)
+
+    def run(line: str):
+        words, typed = words_of(line, unpacked)
+        monkeypatch.setattr(sys, "stdin", io.StringIO(typed))
+        return command(*words)
+
+    return run
+
+
+def replay(commit: str, name: str) -> str:
+    exercises = RUNS[commit][name]["line"].split()[1]
+    return f"--replay {name}.jsonl --exercises {exercises} --quiet"
+
+
+def test_both_releases_so_far_have_their_archives():
+    assert {"1392694", "791e26b"} <= set(COMMITS)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("commit", "program"), GROUPS)
+def test_a_recorded_run_replays_opens_in_steps_and_is_made_again(commit, program, run):
+    for name, then in RUNS[commit].items():
+        if not name.startswith(f"{program}-"):
+            continue
+        with published(f"{name}.jsonl of {commit}: {then['line']}"):
+            for more in ("", "--type stepping --no-gui < exit"):
+                status, _, said = run(f"{replay(commit, name)} {more}")
+                assert (status, "something else" in said) == (then["status"], False), said
+            if "--lecture" in then["line"] and OF_THE_RELEASE not in said:
+                assert run(then["line"]).status == then["status"]
+
+
+@pytest.mark.parametrize(
+    ("commit", "failure", "said"),
+    [
+        ("1392694", "1000 times", OF_THE_RELEASE),
+        ("1392694", READ_TWICE, READ_TWICE),
+        ("791e26b", "KeyError", OF_THE_RELEASE),
+    ],
+)
+def test_a_recording_that_holds_a_fault_of_its_release_replays_whole(commit, failure, said, run):
+    holding = [name for name in RUNS[commit] if failure.encode() in FILES[commit][f"{name}.jsonl"]]
+    answer = run(replay(commit, holding[0]))
+    assert said in answer.err
+    assert "something else" not in answer.err
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("commit", "name"), named("docs/examples/"))
+def test_an_example_runs(commit, name, unpacked):
+    done = subprocess.run(
+        [sys.executable, unpacked / commit / name],
+        env={**os.environ, "PYTHONPATH": str(ROOT)},
+        capture_output=True,
+        text=True,
+    )
+    with published(f"{name} of {commit}"):
+        assert (done.returncode, done.stderr) == (0, "")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("commit", "name"), named("tests/lectures/test_lecture"))
+def test_a_suite_passes_the_solution_of_its_release(commit, name, unpacked, tmp_path):
+    from emulators.grading import Submission
+    from emulators.grading.grader import Judging
+    from emulators.grading.suites import suite
+
+    folder = unpacked / commit / "tests"
+    lecture = int(Path(name).stem.removeprefix("test_lecture"))
+    with published(f"{name} of {commit}"):
+        submission = Submission(lecture, folder / "solutions", seeds=1, out=tmp_path)
+        verdicts = list(Judging(suite(lecture, folder / "lectures"), submission).verdicts())
+        assert verdicts
+        assert [(one.case.name, one.happened) for one in verdicts if one.happened] == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("commit", COMMITS)
+def test_a_suite_runs_under_pytest(commit, unpacked):
+    done = subprocess.run(
+        [sys.executable, "-m", "pytest", "-q", "tests/lectures/test_lecture7.py"],
+        cwd=unpacked / commit,
+        env={**os.environ, "PYTHONPATH": str(ROOT)},
+        capture_output=True,
+        text=True,
+    )
+    with published(f"tests/lectures/conftest.py of {commit}"):
+        assert done.returncode == 0, done.stdout + done.stderr

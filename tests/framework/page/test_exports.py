@@ -1,0 +1,62 @@
+"""An export shows all that happened, or says what it does not."""
+
+import csv
+
+import pytest
+
+from tests.framework.commands import PING, command, process, write_exercise
+
+TALKER = """
+from emulators.Device import Device
+from emulators.MessageStub import MessageStub
+
+MANY = 1
+
+class Käse(MessageStub): pass
+
+class Talker(Device):
+    def run(self):
+        for _ in range(MANY if self.index == 0 else 0):
+            self.medium.send(Käse(0, 1))
+"""
+
+
+@pytest.fixture
+def export(tmp_path):
+    def export(ending, many=1):
+        options, recording = write_exercise(tmp_path, TALKER), tmp_path / "run.jsonl"
+        command(*options, "--algorithm", "Talker", "--set", f"MANY={many}", "--record", recording)
+        file = recording.with_suffix(ending)
+        said = command("export", recording, *options[:2], "--to", file).err
+        return file.read_text("utf-8"), said
+
+    return export
+
+
+def test_a_table_begins_with_a_byte_order_mark_and_leaves_empty_cells_empty(export):
+    text, _ = export(".csv")
+    assert text.startswith("\N{BYTE ORDER MARK}")
+    assert {row["text"] for row in csv.DictReader(text.splitlines())} == {"Käse", ""}
+
+
+def test_a_message_that_nobody_reads_is_drawn(export):
+    assert "d0--)d1: Käse (not received)" in export(".mmd")[0]
+    picture, said = export(".svg")
+    assert ("stroke-dasharray" in picture, ">Käse<" in picture, said) == (True, True, "")
+
+
+@pytest.mark.parametrize(
+    ("ending", "said"), [(".mmd", "Mermaid draws at most 50,000"), (".svg", "shows 2,000 of")]
+)
+def test_a_run_that_is_too_long_for_a_format_gets_a_warning(export, ending, said):
+    assert said in export(ending, 2100)[1]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("devices", "status", "said"), [(200, 0, "% of its size"), (700, 2, "export to .svg")]
+)
+def test_a_picture_of_many_devices_is_made_smaller_or_refused(tmp_path, devices, status, said):
+    command(*PING, "--devices", devices, "--quiet", "--record", tmp_path / "run")
+    done = process("exercise_runner.py", "export", tmp_path / "run", "--to", tmp_path / "run.png")
+    assert (done.returncode, said in done.stderr) == (status, True), done.stderr
