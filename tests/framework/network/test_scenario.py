@@ -70,8 +70,7 @@ def test_a_shipped_scenario_has_a_title_does_something_and_survives_being_record
 
 
 def test_edges_are_read_from_a_file_beside_the_scenario_of_the_document(tmp_path):
-    text = (PROJECT / "docs" / "networks.md").read_text(encoding="utf-8")
-    (block,) = re.findall(r"^```toml\n(.*?)^```$", text, re.DOTALL | re.MULTILINE)
+    block = SHOWN[-1]
     file = tmp_path / "net.toml"
     file.write_text(block, encoding="utf-8")
     network = Network.load(file)
@@ -93,9 +92,10 @@ def test_a_class_is_recorded_by_its_name():
 
 
 PAGE = (ROOT / "docs" / "networks.md").read_text(encoding="utf-8")
+SHOWN = re.findall(r"^```toml\n(.*?)^```$", PAGE, re.MULTILINE | re.DOTALL)
 
 
-@pytest.mark.parametrize("text", re.findall(r"^```toml\n(.*?)^```$", PAGE, re.M | re.S), ids=len)
+@pytest.mark.parametrize("text", SHOWN, ids=len)
 def test_a_scenario_of_the_manual_runs(text, tmp_path):
     (tmp_path / "shown.toml").write_text(text, encoding="utf-8")
     answer = command(
