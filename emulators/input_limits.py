@@ -38,11 +38,14 @@ PROCESSES = 500
 DRAWN_DEVICES = 10_000
 """Of a random or geometric topology, in which each pair is looked at."""
 DRAWN_CHANNELS = 5_000_000
+ADDRESS_BITS = 4096
+"""Of an address in Chord."""
 SEEDS = 100_000
 SWEEP_ROWS = 100_000
 SCHEDULE_STEPS = 1_000_000
 PICTURE_PIXELS = 64_000_000
 
+_BYTES_OF_DEVICE = 8000
 _LONG_NUMBER = re.compile(rf"(?<!\d)\d{{{DIGITS + 1}}}")
 _LONG_KEY = re.compile(
     rf"""(?:\.[ \t]*(?:[\w-]+|"(?:[^"\\\n]|\\.)*"|'[^'\n]*')[ \t]*){{{NESTING}}}"""
@@ -54,6 +57,24 @@ def at_most(number: int, most: int, what: str) -> None:
     """Raise `UsageError` if there are more of something than its limit allows."""
     if number > most:
         raise UsageError(f"too many {what}: {number:,}; the limit is {most:,}")
+
+
+def check_memory(devices: int) -> None:
+    """Raise `UsageError` for more devices than fit into the memory that this process can get."""
+    needed = devices * _BYTES_OF_DEVICE
+    if needed < 500 * MB or sys.platform in ("win32", "emscripten"):
+        return
+    import os
+    import resource
+
+    cap, _ = resource.getrlimit(resource.RLIMIT_AS)
+    built_in = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
+    there = built_in if cap == resource.RLIM_INFINITY else min(cap, built_in)
+    if needed > there:
+        raise UsageError(
+            f"{devices:,} devices need at least {needed // MB:,} MB of memory; "
+            f"here are {there // MB:,}"
+        )
 
 
 def too_large(path: Path, what: str, most: int) -> UsageError:

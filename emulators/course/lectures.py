@@ -15,9 +15,10 @@ from functools import lru_cache
 from types import ModuleType
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.input_limits import MB, TEXT_BYTES
+from emulators.input_limits import ADDRESS_BITS, MB, TEXT_BYTES
 from emulators.kernel.time_units import Limits
 from emulators.start.file_locations import ORIGINALS, PROJECT
+from emulators.usage_error import UsageError
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -60,7 +61,10 @@ def _blockchain(algorithm: str, devices: int, module: ModuleType) -> str:
 
 
 def _chord(algorithm: str, devices: int, module: ModuleType) -> str:
-    most = 2 ** min(getattr(module, "address_size", 6), 64) + 1
+    bits = getattr(module, "address_size", 6)
+    if bits > ADDRESS_BITS:
+        raise UsageError(f"address_size is too large: the limit is {ADDRESS_BITS:,} bits")
+    most = 2**bits + 1
     if devices > most:
         return f"{algorithm} has addresses for at most {most} devices (--set address_size=…)"
     if devices >= 4:

@@ -188,6 +188,7 @@ def check(config: RunConfig) -> None:
         raise UsageError(
             f"a network has at most {input_limits.DEVICES:,} devices, not {config.devices}"
         )
+    input_limits.check_memory(config.devices)
     if config.network is not None:
         config.network.check(config.devices)
     path = exercise_file(config)

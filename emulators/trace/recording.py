@@ -359,12 +359,25 @@ _MARK = f'"format":"{FORMAT}"'.encode()
 
 def first_line(file: BinaryIO) -> bytes:
     """Return the first line of a file if it can be the header of a recording, else nothing."""
-    begin = file.readline(1 << 16)
-    if not begin.removeprefix(BOM_UTF8).lstrip().startswith(b"{"):
-        return b""
-    return begin if begin.endswith(b"\n") else begin + file.readline(input_limits.LINE_BYTES)
+    begin = file.readline(_PIECE)
+    is_json = begin.removeprefix(BOM_UTF8).lstrip().startswith(b"{")
+    return (_whole_line(file, begin) or b"") if is_json else b""
 
 
+def _whole_line(file: BinaryIO, begin: bytes) -> bytes | None:
+    """Return the line whose first piece was just read, or None if it is too long."""
+    if len(begin) < _PIECE or begin.endswith(b"\n"):
+        return begin
+    start, length = file.tell(), len(begin)
+    while (piece := file.read(_PIECE)) and b"\n" not in piece:
+        length += len(piece)
+        if length > input_limits.LINE_BYTES:
+            return None
+    file.seek(start)
+    return begin + file.readline()
+
+
+_PIECE = 1 << 16
 _UNREADABLE = (msgspec.MsgspecError, UnicodeDecodeError, RecursionError, MemoryError)
 
 
@@ -429,8 +442,8 @@ class Recorded:
     def _decoded(self) -> Iterator[tuple[bytes, Line]]:
         """Return the text and the content of each line that was written completely."""
         decode, most = msgspec.json.Decoder(Line).decode, input_limits.LINE_BYTES
-        while text := self._file.readline(most + 1):
-            if len(text) > most:
+        while begin := self._file.readline(_PIECE):
+            if (text := _whole_line(self._file, begin)) is None:
                 raise input_limits.too_large(self.path, "a line of a recording", most)
             try:
                 line = decode(text)

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from tests.framework.commands import PING, ROOT, command, process, refusal
+from tests.framework.commands import PING, ROOT, command, process, refusal, write_exercise
 
 HOSTS = (*PING, "--type", "zeromq", "--index", 0, "--hosts")
 READERS = {
@@ -21,6 +21,7 @@ READERS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="needs a sparse file and a cap on memory")
 @pytest.mark.parametrize("what", READERS)
 def test_a_file_of_five_gigabytes_is_refused_with_little_memory(what, tmp_path):
@@ -72,6 +73,7 @@ def test_toml_that_is_too_deep_or_has_a_huge_number_is_refused(reader, text, sai
         ((*PING, "--set", f"P={'-' * 50_000}1"), "nested too deeply"),
         ((*PING, "--set", f"P={'x' * 200_000}"), "too many characters"),
         ((*PING, "--crash", f"{'9' * 5000}@1"), "too long"),
+        (("--lecture", 11, "--algorithm", "ChordNetwork", "--set", "address_size=999999"), "bits"),
         ((*PING, "--max-rounds", 10**400), "too large"),
         ((*PING, "--type", "process", "--devices", 10_000), "too many devices in real"),
         ((*PING, "--topology", "random:0.5", "--devices", 100_000), "too many devices in a"),
@@ -83,9 +85,15 @@ def test_an_option_beyond_its_limit_is_refused(arguments, said):
     assert said in refusal(*arguments)
 
 
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows is not asked for its memory")
+def test_more_devices_than_fit_into_memory_are_refused(monkeypatch):
+    monkeypatch.setattr("resource.getrlimit", lambda kind: (2**30, 2**30))
+    assert "need at least 4,000 MB of memory" in refusal(*PING, "--devices", 500_000)
+
+
 def test_the_manual_has_every_limit_with_its_number():
     source = (ROOT / "emulators" / "input_limits.py").read_text(encoding="utf-8")
-    numbers = re.findall(r"^(?!MB)[A-Z_]+ = ([\d_]+)( \* MB)?$", source, re.MULTILINE)
+    numbers = re.findall(r"^(?!MB)[A-Z][A-Z_]+ = ([\d_]+)( \* MB)?$", source, re.MULTILINE)
     table = (ROOT / "docs" / "limits.md").read_text(encoding="utf-8")
     assert len(numbers) > 10
     for number, in_bytes in numbers:
@@ -138,6 +146,17 @@ def test_a_line_that_is_nested_too_deeply_is_called_damaged(recordings, depth, t
     assert "line 2 is damaged" in replay([recordings[0][0], deep], tmp_path / "run").err
 
 
+def test_a_long_line_is_read_whole_up_to_its_limit(tmp_path, monkeypatch):
+    source = "from emulators.Device import Device\nTEXT = ''\nclass Long(Device):\n"
+    options = write_exercise(tmp_path, source + "    def run(self): self.medium.log(TEXT * 3)")
+    recorded = ("--set", f"TEXT={'x' * 90_000}", "--quiet", "--record", tmp_path / "run")
+    for _ in range(2):  # the second one has to know the first for a recording
+        assert command(*options, "--algorithm", "Long", *recorded).status == 0
+    assert command(*options, "--replay", tmp_path / "run", "--quiet").status == 0
+    monkeypatch.setattr("emulators.input_limits.LINE_BYTES", 150_000)
+    assert "limit for a line" in refusal(*options, "--replay", tmp_path / "run")
+
+
 def places(value, path=()):
     yield path
     if isinstance(value, (dict, list)):
@@ -148,7 +167,8 @@ def places(value, path=()):
 ODD = [None, -1, 0, 7, 10**30, 0.5, 1e300, "", "x", True, [], [[]], [1, 2], {}, {"x": 1}]
 
 
-@settings(max_examples=150)
+@pytest.mark.slow
+@settings(max_examples=1500)
 @given(st.data())
 def test_no_changed_value_in_a_recording_is_a_fault_of_ours(recordings, tmp_path_factory, data):
     lines = [*map(json.loads, data.draw(st.sampled_from(recordings)))]

@@ -28,9 +28,14 @@ def full_disk():
         ("old.jsonl", (*PING, "--record")),
         ("old.json", (*PING, "--json")),
         ("old.html", ("export", "run.jsonl", "--to")),
-        ("old.html", (*GRADE, "--html")),
-        ("old.jsonl", (*PING, "--type", "stepping", "--no-gui", "--record")),
-        pytest.param("old.jsonl", (*PING, "--type", "process", "--record"), marks=pytest.mark.slow),
+        *(
+            pytest.param(*case, marks=pytest.mark.slow)
+            for case in (
+                ("old.html", (*GRADE, "--html")),
+                ("old.jsonl", (*PING, "--type", "stepping", "--no-gui", "--record")),
+                ("old.jsonl", (*PING, "--type", "process", "--record")),
+            )
+        ),
     ],
 )
 def test_an_old_file_stays_where_the_new_one_finds_no_room(name, arguments, tmp_path):

@@ -48,6 +48,7 @@ def test_json_is_printed_alone_or_written_beside_the_usual_output(name, tmp_path
     assert usual[0].isalpha()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", sorted({*WITH_RESULTS} - {"bank"}))
 def test_quiet_prints_less_and_still_the_result(name):
     usual, quiet = (command(*WITH_RESULTS[name], *more).out for more in ((), ["--quiet"]))
@@ -87,6 +88,7 @@ def test_an_option_that_has_no_effect_gets_a_warning(arguments, option):
     assert f"Warning: {option or '--memory'} is ignored" in err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", WITH_RESULTS)
 def test_options_that_have_an_effect_get_no_warning(name):
     assert "Warning" not in command(*WITH_RESULTS[name], "--quiet").err
