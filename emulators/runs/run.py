@@ -23,6 +23,7 @@ from emulators.errors import Failure, UsageError
 from emulators.files import Replacement, temporary_folder
 from emulators.kernel.decisions import DecisionSource, Recording, ReplayDiverged, Seeded, draw_seed
 from emulators.kernel.scheduler import Scheduler, active
+from emulators.kernel.time_units import seconds
 from emulators.network.scenario import Network, byzantine_devices
 from emulators.runs.config import (
     EMULATORS,
@@ -392,13 +393,23 @@ def check_damage(config: RunConfig, recorded: Recorded) -> None:
     """Raise `UsageError` if a replay fails because the recording was changed or two lines swapped.
 
     The same program with the same seed is recorded anew: a program that was changed, or decides
-    something by itself, seldom differs in so few lines.
+    something by itself, seldom differs in so few lines. That run ends soon after the recorded one
+    did, since the limits in the header may be damaged too.
     """
-    if digest(config) != recorded.header.program or recorded.header.follows:
+    is_seeded = not recorded.header.follows and config.plan is None
+    if digest(config) != recorded.header.program or not is_seeded:
         return
+    limits, time, messages = config.limits, seconds(recorded.duration) + 1, recorded.events + 1
+    again = replace(
+        config,
+        checks=(),
+        max_rounds=limits.rounds,
+        max_time=min(time, limits.time or time),
+        max_messages=min(messages, limits.messages or messages),
+    )
     with temporary_folder() as folder:
         path = folder / "again"
-        with without_output(), prepared(replace(config, checks=()), quiet=True, record=path) as run:
+        with without_output(), prepared(again, quiet=True, record=path) as run:
             run.save()
         with recorded.path.open("rb") as old, path.open("rb") as new:
             pairs = enumerate(zip_longest(*(map(bytes.rstrip, one) for one in (old, new))), 1)

@@ -465,7 +465,7 @@ class Recorded:
                 self.has_bare_message = True
             self.has_key_error |= line.e == "fail" and line.s == f"KeyError: {line.d}"
             if line.e == "finish":
-                if not isinstance(line.s, list):
+                if not isinstance(line.s, list) or not line.s:
                     raise self.damaged(self.events + 2)
                 if self._file.read(1 << 16).strip():
                     raise self.damaged(self.events + 3)
@@ -477,6 +477,11 @@ class Recorded:
             total = crc32(text.rstrip() + b"\n", total)
         self.is_cut = True
         return Line("finish", time, s=["interrupted", self.events])
+
+    @property
+    def duration(self) -> int:
+        """The time at which the run ended, in ticks."""
+        return self._finish.t
 
     def damaged(self, line: int) -> UsageError:
         """Return the `UsageError` for a damaged line of the recording."""

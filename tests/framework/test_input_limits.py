@@ -157,6 +157,29 @@ def test_a_long_line_is_read_whole_up_to_its_limit(tmp_path, monkeypatch):
     assert "limit for a line" in refusal(*options, "--replay", tmp_path / "run")
 
 
+def test_a_last_line_that_does_not_say_how_the_run_ended_is_called_damaged(recordings, tmp_path):
+    lines = [recordings[1][0], '{"e":"finish","t":0,"s":[]}']
+    assert "line 2 is damaged" in replay(lines, tmp_path / "run").err
+
+
+def test_a_schedule_that_has_lost_its_length_does_not_run_for_ever(recordings, tmp_path):
+    header, *rest = recordings[1]
+    status, out, err = replay([header.replace('"moves":0', '"moves":null'), *rest], tmp_path / "r")
+    assert (status, "the recording ends here" in out + err) == (1, True)
+
+
+@pytest.mark.parametrize("kind", ["sync", "async"])
+def test_a_recording_whose_limits_have_grown_does_not_run_for_ever(kind, tmp_path):
+    source = "from emulators.Device import Device\nclass Endless(Device):\n    def run(self):\n"
+    loop = "        while True: self.medium.log('on'); self.medium.wait_for_next_round()"
+    options, file = write_exercise(tmp_path, source + loop), tmp_path / "run"
+    command(*options, "--algorithm", "Endless", "--type", kind, "--max-rounds", 5, "--record", file)
+    header, *rest = file.read_text("utf-8").splitlines()
+    header = re.sub(r'"(rounds|time)":[\d.]+', r'"\1":1000000000', header)
+    status, out, err = replay([header, *rest], file, *options)
+    assert (status, "the recording ends here" in out + err) == (1, True)
+
+
 def places(value, path=()):
     yield path
     if isinstance(value, (dict, list)):
