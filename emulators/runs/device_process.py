@@ -276,7 +276,7 @@ class DeviceProcess:
         thread = timing.scheduler.thread
         while not timing.simulation.closed:
             time.sleep(_BUSY)
-            place = location_of_frame(sys._current_frames().get(thread))
+            place = location_of_frame(watchdog.frame_of_thread(thread))
             if place is not None and isinstance(timing.scheduler.current, Task):
                 timing.hurried = True
                 ctypes.pythonapi.PyThreadState_SetAsyncExc(

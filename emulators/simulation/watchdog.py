@@ -129,7 +129,7 @@ class Watchdog:
         while not self._over.wait(_LOOK) and not self._is_left():
             _set_alarm()
             now = self._run.progress()
-            if now != self._progress or _asks_a_person(sys._current_frames().get(self._watched)):
+            if now != self._progress or _asks_a_person(frame_of_thread(self._watched)):
                 self._progress, since, cpu = now, time.monotonic(), time.process_time()
                 self._interrupts = 0
             elif self._is_too_long(time.monotonic() - since, time.process_time() - cpu):
@@ -149,7 +149,7 @@ class Watchdog:
         return (elapsed >= PATIENCE and cpu >= _LEAST_CPU) or elapsed >= _MOST_PATIENCE
 
     def _interrupt(self) -> None:
-        place = location_of_frame(sys._current_frames().get(self._watched))
+        place = location_of_frame(frame_of_thread(self._watched))
         if place is None or not self._inside:
             return  # the framework itself is at work
         self._interrupts += 1
@@ -160,6 +160,21 @@ class Watchdog:
                 ctypes.pythonapi.PyThreadState_SetAsyncExc(
                     ctypes.c_ulong(self._watched), ctypes.py_object(Unresponsive)
                 )
+
+
+def frame_of_thread(thread: int) -> FrameType | None:
+    """Return the frame that a thread is running, or None if the thread has ended.
+
+    Python 3.11 may collect garbage while it holds the lock of all threads for this, and a finalizer
+    can then block the process for ever. So the collector is off for the moment.
+    """
+    was_enabled = gc.isenabled()
+    gc.disable()
+    try:
+        return sys._current_frames().get(thread)
+    finally:
+        if was_enabled:
+            gc.enable()
 
 
 def _asks_a_person(frame: FrameType | None) -> bool:

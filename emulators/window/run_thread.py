@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import contextlib
 import secrets
-import sys
 import threading
 import time
 from collections import deque
@@ -44,6 +43,7 @@ from emulators.runs.run import (
     save_recording,
 )
 from emulators.runs.stepper import Branch, Stepper, without_output
+from emulators.simulation.watchdog import frame_of_thread
 from emulators.start.file_locations import ORIGINALS
 from emulators.todo import is_open
 from emulators.trace.events import Event
@@ -168,7 +168,7 @@ class RunThread(QObject):
 
     def current_line(self) -> tuple[int | None, SourceLocation] | None:
         """Return the device that is running now, and its line of code."""
-        place = location_of_frame(sys._current_frames().get(self.thread_of_run.ident or 0))
+        place = location_of_frame(frame_of_thread(self.thread_of_run.ident or 0))
         if place is None or is_library_file(place.file):
             return None
         task = self.stepper.emulator.scheduler.current if self._loaded else None
