@@ -222,9 +222,7 @@ class Handling:
             sys.settrace(self._on_call)
             for frame in self._frames:
                 frame.f_trace = self._on_line
-                # Since Python 3.12 the code of a suspended frame reports lines only after this.
-                frame.f_trace_opcodes = True
-                frame.f_trace_opcodes = False
+                _report_lines(frame)
 
     def __exit__(self, *error: object) -> None:
         if self._usual is None:
@@ -268,6 +266,21 @@ class Handling:
         if id(message) in self._kept:
             return f"lets {who} wait: {reason}"
         return "" if id(message) in self._followed else f"sends nothing: {reason}"
+
+
+def _report_lines(frame: FrameType) -> None:
+    """Let a frame that was suspended before tracing began report its lines.
+
+    Since Python 3.12 it does so only after the events that are monitored in its code have changed.
+    """
+    if sys.version_info >= (3, 12):
+        monitoring = sys.monitoring
+        tool = next((number for number in range(6) if monitoring.get_tool(number) is None), None)
+        if tool is not None:
+            monitoring.use_tool_id(tool, __name__)
+            monitoring.set_local_events(tool, frame.f_code, monitoring.events.LINE)
+            monitoring.set_local_events(tool, frame.f_code, monitoring.events.NO_EVENTS)
+            monitoring.free_tool_id(tool)
 
 
 def _has(entries: list[Any], message: MessageStub) -> bool:
