@@ -2,18 +2,23 @@
 
 from __future__ import annotations
 
-from collections import ChainMap
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator
 from functools import partial
-from types import ModuleType
-from typing import Any, NamedTuple
+from typing import Any
 
 from emulators.check import consensus
 from emulators.check import reliable_multicast as broadcast
-from emulators.check.deadlock_and_termination import Deadlock, MessageBudget, Termination
+from emulators.check.deadlock_and_termination import MessageBudget
 from emulators.check.election import EveryoneKnows, OneLeader, RightLeader
-from emulators.check.linearizable import Linearizable
-from emulators.check.mutex import EntryOrder, EveryoneEnters, Fairness, MutualExclusion
+from emulators.check.factories import (
+    GENERAL_PROPERTIES,
+    ChosenProperty,
+    Constants,
+    PropertyFactory,
+    by_name,
+    choose,
+    plain,
+)
 from emulators.check.order import CONTENTS, Causal, Fifo, TotalOrder
 from emulators.check.property import Property
 from emulators.course.bank_snapshot_properties import ChannelStates, Conservation, ConsistentCut
@@ -43,49 +48,6 @@ from emulators.course.quorum_and_token_properties import (
     OneToken,
 )
 from emulators.usage_error import UsageError, closest_match
-
-Constants = Mapping[str, Any]
-"""The names of the exercise modules of a run."""
-
-
-class PropertyFactory(NamedTuple):
-    """Creates a property for a run, from constants of the exercise.
-
-    `make` makes it from the constants of the exercise, and from a number where one was given:
-    `numbered` says whether it takes one, `needed` whether there must be one.
-    """
-
-    kind: type[Property]
-    make: Callable[..., Property]
-    numbered: bool = False
-    needed: bool = False
-
-
-def _plain(
-    kind: type[Property], *given: Any, numbered: bool = False, needed: bool = False
-) -> PropertyFactory:
-    """Return a factory for a property that needs no constant of the exercise."""
-    return PropertyFactory(kind, lambda constants, *number: kind(*given, *number), numbered, needed)
-
-
-def _by_name(*offers: PropertyFactory) -> dict[str, PropertyFactory]:
-    return {offer.kind.name: offer for offer in offers}
-
-
-GENERAL_PROPERTIES: dict[str, PropertyFactory] = _by_name(
-    _plain(MutualExclusion),
-    _plain(Deadlock),
-    _plain(EveryoneEnters, numbered=True),
-    _plain(Fairness, numbered=True),
-    _plain(EntryOrder),
-    _plain(Fifo),
-    _plain(Causal),
-    _plain(TotalOrder),
-    _plain(Termination),
-    _plain(MessageBudget, numbered=True, needed=True),
-    _plain(Linearizable),
-)
-"""Properties that need to know no algorithm: they can be asked of any program."""
 
 # -- what the lectures have besides
 
@@ -130,64 +92,64 @@ def _word_counts(constants: Constants) -> Property:
     )
 
 
-_ELECTION = _by_name(_plain(EveryoneKnows), _plain(OneLeader), _plain(RightLeader))
+_ELECTION = by_name(plain(EveryoneKnows), plain(OneLeader), plain(RightLeader))
 _GROUPS = broadcast.ADDRESSED
 
 LECTURE_PROPERTIES: dict[int, dict[str, PropertyFactory]] = {
-    1: _by_name(
-        _plain(EveryoneKnowsAll),
-        _plain(NothingInvented),
-        _plain(NeighborsOnly, ring_of),
+    1: by_name(
+        plain(EveryoneKnowsAll),
+        plain(NothingInvented),
+        plain(NeighborsOnly, ring_of),
         PropertyFactory(
             MessageBudget,
             lambda constants, most=_least_messages_of_gossip: MessageBudget(most),
             numbered=True,
         ),
     ),
-    2: _by_name(_plain(ShortestRoutes), _plain(Delivery), _plain(NoLoops)),
+    2: by_name(plain(ShortestRoutes), plain(Delivery), plain(NoLoops)),
     4: _ELECTION,
-    5: _by_name(
-        _plain(broadcast.Integrity),
-        _plain(broadcast.Validity),
-        _plain(broadcast.Agreement, CONTENTS, _GROUPS),
-        _plain(Fifo, CONTENTS),
-        _plain(Causal, CONTENTS),
-        _plain(TotalOrder, CONTENTS),
+    5: by_name(
+        plain(broadcast.Integrity),
+        plain(broadcast.Validity),
+        plain(broadcast.Agreement, CONTENTS, _GROUPS),
+        plain(Fifo, CONTENTS),
+        plain(Causal, CONTENTS),
+        plain(TotalOrder, CONTENTS),
     ),
-    6: _by_name(
+    6: by_name(
         PropertyFactory(consensus.Agreement, partial(_consensus, consensus.Agreement)),
         PropertyFactory(consensus.Validity, partial(_consensus, consensus.Validity)),
         PropertyFactory(consensus.Decision, partial(_consensus, consensus.Decision)),
         PropertyFactory(consensus.ByzantineIntegrity, _integrity),
-        _plain(consensus.OneChosen),
-        _plain(consensus.OwnNumbers),
+        plain(consensus.OneChosen),
+        plain(consensus.OwnNumbers),
     ),
     7: _ELECTION,
-    8: _by_name(_plain(SameRecords), _plain(Acknowledged)),
-    9: _by_name(PropertyFactory(WordCounts, _word_counts)),
-    10: _by_name(
-        _plain(ValidChains),
-        _plain(CommonPrefix),
-        _plain(LongestChain),
-        _plain(NoTransactionLost),
+    8: by_name(plain(SameRecords), plain(Acknowledged)),
+    9: by_name(PropertyFactory(WordCounts, _word_counts)),
+    10: by_name(
+        plain(ValidChains),
+        plain(CommonPrefix),
+        plain(LongestChain),
+        plain(NoTransactionLost),
     ),
-    11: _by_name(
+    11: by_name(
         *(
             PropertyFactory(kind, _chord(kind))
             for kind in (KeysAtOwners, RightRing, FewHops, DataFound)
         )
     ),
-    12: _by_name(_plain(NeighborsOnly), _plain(NoLoops), _plain(Delivery)),
-    13: _by_name(_plain(Conservation), _plain(ConsistentCut), _plain(ChannelStates)),
-    14: _by_name(_plain(OneToken), _plain(AllCounted)),
-    16: _by_name(_plain(IntersectingCoteries), _plain(OldestFirst)),
+    12: by_name(plain(NeighborsOnly), plain(NoLoops), plain(Delivery)),
+    13: by_name(plain(Conservation), plain(ConsistentCut), plain(ChannelStates)),
+    14: by_name(plain(OneToken), plain(AllCounted)),
+    16: by_name(plain(IntersectingCoteries), plain(OldestFirst)),
 }
 """What only the programs of one lecture can be asked; it comes before a general property."""
 
 ALGORITHM_PROPERTIES: dict[str, dict[str, PropertyFactory]] = {
-    "SingleByzantine": _by_name(PropertyFactory(consensus.ByzantineIntegrity, _generals)),
-    "King": _by_name(PropertyFactory(consensus.Validity, _validity_of_kings)),
-    "BoundedBuffer": _by_name(_plain(AllInBuffer)),
+    "SingleByzantine": by_name(PropertyFactory(consensus.ByzantineIntegrity, _generals)),
+    "King": by_name(PropertyFactory(consensus.Validity, _validity_of_kings)),
+    "BoundedBuffer": by_name(plain(AllInBuffer)),
 }
 """What means something else for one algorithm."""
 
@@ -280,33 +242,16 @@ def lectures_promising(name: str) -> list[int]:
     ]
 
 
-ChosenProperty = tuple[PropertyFactory, tuple[int, ...]]
-"""What was chosen, and the number that was given with it, if any."""
-
-
 def choose_properties(wanted: Iterable[str], lecture: int, algorithm: str) -> list[ChosenProperty]:
     """Parse names of properties, such as ``mutual_exclusion,message_budget=18`` or ``all``.
 
     Raises `UsageError` for a name that does not exist, with what was probably meant.
     """
     known = properties_of(lecture, algorithm)
-    return [_choice(name, known) for name in dict.fromkeys(_names(wanted, lecture, algorithm))]
-
-
-def make_properties(
-    chosen: Iterable[ChosenProperty], modules: Iterable[ModuleType] = ()
-) -> list[Property]:
-    """Create the chosen properties for one run."""
-    constants = ChainMap(*(vars(module) for module in modules))
-    return [offer.make(constants, *number) for offer, number in chosen]
-
-
-def exempt_byzantine(properties: Iterable[Property], faulty: Iterable[int]) -> None:
-    """Exclude byzantine devices from properties that check decisions."""
-    for one in properties:
-        pardoned = getattr(one, "faulty", None)
-        if isinstance(pardoned, set):
-            pardoned |= {*faulty}
+    return [
+        choose(name, known, partial(_unknown, known=known))
+        for name in dict.fromkeys(_names(wanted, lecture, algorithm))
+    ]
 
 
 def _names(wanted: Iterable[str], lecture: int, algorithm: str) -> Iterator[str]:
@@ -326,20 +271,6 @@ def _all(lecture: int, algorithm: str) -> tuple[str, ...]:
             f"--check list --lecture {lecture} shows those that can be asked of it"
         )
     return names
-
-
-def _choice(text: str, known: dict[str, PropertyFactory]) -> ChosenProperty:
-    name, equals, number = text.partition("=")
-    if name not in known:
-        raise UsageError(_unknown(name, known))
-    offer = known[name]
-    if equals and not offer.numbered:
-        raise UsageError(f"--check {text}: {name} takes no number")
-    if equals and not number.isdecimal():
-        raise UsageError(f"--check {text}: a whole number follows the =, as in {name}=10")
-    if offer.needed and not equals:
-        raise UsageError(f"--check {name}: how many? as in --check {name}=18")
-    return offer, (int(number),) if equals else ()
 
 
 def _unknown(name: str, known: dict[str, PropertyFactory]) -> str:

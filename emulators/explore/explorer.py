@@ -14,8 +14,8 @@ from collections.abc import Collection, Iterable
 from dataclasses import replace
 from typing import Any
 
+from emulators.check.factories import exempt_byzantine
 from emulators.check.property import report_method_calls
-from emulators.course.property_registry import exempt_byzantine
 from emulators.errors import UsageError
 from emulators.explore import budget
 from emulators.explore.answer import BOUNDED, HOLDS, REACHED, UNKNOWN, UNVIOLATED, VIOLATED, Answer

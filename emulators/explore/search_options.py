@@ -9,8 +9,9 @@ from types import ModuleType
 from typing import Any, NamedTuple
 
 from emulators.check.deadlock_and_termination import Deadlock, Termination
+from emulators.check.factories import PropertyFactory, make_properties
 from emulators.check.property import Property
-from emulators.course.property_registry import PropertyFactory, choose_properties, make_properties
+from emulators.course.property_registry import choose_properties
 from emulators.errors import UsageError
 from emulators.explore.fault_model import Faults
 from emulators.explore.property_monitors import Condition, Predicate, is_condition

@@ -11,13 +11,9 @@ from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
 from emulators.check.describe_violations import SourceLocations
+from emulators.check.factories import exempt_byzantine, make_properties
 from emulators.check.property import Property, SafeProperty, Violation, report_method_calls
-from emulators.course.property_registry import (
-    choose_properties,
-    exempt_byzantine,
-    make_properties,
-    promised,
-)
+from emulators.course.property_registry import choose_properties, promised
 from emulators.Device import Device
 from emulators.errors import Failure, UsageError
 from emulators.files import Replacement, temporary_folder

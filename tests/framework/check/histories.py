@@ -7,8 +7,9 @@ from dataclasses import dataclass, field
 from types import SimpleNamespace
 from typing import Any
 
+from emulators.check.factories import make_properties
 from emulators.check.property import Property
-from emulators.course.property_registry import choose_properties, make_properties
+from emulators.course.property_registry import choose_properties
 from emulators.kernel.time_units import ROUND
 from emulators.MessageStub import MessageStub
 from emulators.trace.events import RawEvent

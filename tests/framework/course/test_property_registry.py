@@ -2,12 +2,12 @@
 
 import pytest
 
+from emulators.check.factories import make_properties
 from emulators.course.property_registry import (
     GENERAL_PROPERTIES,
     LECTURE_PROPERTIES,
     PROMISED,
     choose_properties,
-    make_properties,
     properties_of,
 )
 from tests.running import run
