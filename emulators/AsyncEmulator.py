@@ -12,6 +12,7 @@ class AsyncEmulator(Simulation):
     """Runs devices in an asynchronous network. `latency`: lowest and highest, virtual seconds."""
 
     name = "async"
+    looks_for_deadlock = True
 
     def __init__(
         self,

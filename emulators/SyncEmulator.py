@@ -12,6 +12,7 @@ class SyncEmulator(Simulation):
     """Runs devices in synchronous rounds of 0.1 virtual seconds."""
 
     name = "sync"
+    looks_for_deadlock = True
 
     def __init__(
         self, number_of_devices: int, kind: Callable[[int, int, Medium], Any], **options: Any

@@ -28,7 +28,8 @@ from emulators.errors import UsageError
 from emulators.files import temporary_folder
 from emulators.kernel.decisions import ReplayDiverged, draw_seed
 from emulators.runs.config import REAL
-from emulators.runs.run import EXERCISES, RunConfig, check, check_damage, prepared, read_recording
+from emulators.runs.recording_reader import check_damage, read_recording
+from emulators.runs.run import EXERCISES, RunConfig, check, prepared
 from emulators.stdlib.loader import capture_output
 from emulators.trace.console_and_log_files import Console, LogFiles, colored, colored_device
 from emulators.trace.events import Observer, RawEvent

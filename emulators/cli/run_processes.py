@@ -19,7 +19,7 @@ from emulators.cli.terminal_output import ENDINGS, handling
 from emulators.processes.history import DAMAGE, GlobalHistory, join_parts
 from emulators.processes.rendezvous import Hosts, public_file, secret_file, write_keys
 from emulators.runs.config import RunConfig
-from emulators.runs.run import open_for_writing
+from emulators.runs.prepared_run import open_for_writing
 from emulators.runs.run_in_processes import LocalDevice, prepared
 from emulators.start.file_locations import command
 from emulators.trace.recording import write_recording

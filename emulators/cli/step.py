@@ -22,6 +22,8 @@ from emulators.cli.terminal_output import no_display, no_window
 from emulators.errors import UsageError
 from emulators.input_limits import ARGUMENT_CHARACTERS
 from emulators.kernel.decisions import draw_seed
+from emulators.runs.prepared_run import open_for_writing, report_unrecorded
+from emulators.runs.recording_reader import check_damage, read_recording
 from emulators.runs.replay import Replay, ReplayDivergence
 from emulators.runs.run import (
     EXERCISES,
@@ -29,13 +31,9 @@ from emulators.runs.run import (
     Run,
     RunConfig,
     check,
-    check_damage,
     config_of,
     in_steps,
-    open_for_writing,
     open_recording,
-    read_recording,
-    report_unrecorded,
     save_recording,
 )
 from emulators.runs.stepper import Stepper

@@ -22,7 +22,8 @@ from emulators.files import write_whole
 from emulators.kernel.time_units import seconds
 from emulators.page.run_data import MOST_EVENTS, RunRecorder
 from emulators.runs.config import EXERCISES, RunConfig
-from emulators.runs.run import Run, check_damage, config_of, prepared, read_recording
+from emulators.runs.recording_reader import check_damage, read_recording
+from emulators.runs.run import Run, config_of, prepared
 from emulators.runs.stepper import without_output
 from emulators.simulation.simulation import Simulation
 from emulators.trace.recording import Recorded

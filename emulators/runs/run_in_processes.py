@@ -28,7 +28,8 @@ from emulators.processes.rendezvous import Hosts
 from emulators.processes.separate_memory import derive_seed
 from emulators.processes.supervisor import Supervisor, check_scenario_for_processes, plan_crashes
 from emulators.runs.config import RealRunRecord, RunConfig, check, digest
-from emulators.runs.run import Result, config_of, header_of, open_for_writing
+from emulators.runs.prepared_run import open_for_writing
+from emulators.runs.run import Result, config_of, header_of
 from emulators.runs.run import prepared as simulated
 from emulators.runs.stepper import without_output
 from emulators.simulation.event_timing import LATENCY

@@ -51,7 +51,7 @@ class DeadlockDetector:
         self._progress = (0, 0)
         self._interval = QUIET
         self._before: tuple[int, bytes] | None = None
-        self.next = QUIET if run.name in ("sync", "async") else sys.maxsize
+        self.next = QUIET if run.looks_for_deadlock else sys.maxsize
 
     def plan_look(self) -> None:
         """Schedule `look` for the moment when no device is running."""

@@ -111,6 +111,8 @@ class Simulation(EmulatorStub):
 
     name = ""
     in_steps = False
+    looks_for_deadlock = False
+    """Whether devices that poll for ever are found; not where a schedule or a real clock rules."""
     scheduler: Scheduler
     picked = 0
     """Number of the message that a person wants to be received next; 0 for none."""

@@ -79,6 +79,7 @@ class SteppingEmulator(Simulation):
         **options: Any,
     ) -> None:
         self.most_steps = float("inf") if steps is None else steps
+        self.looks_for_deadlock = timing is None
         self.steps = 0
         self.target: float = float("inf")
         self.stop_condition: Callable[[], bool] | None = None
@@ -152,7 +153,8 @@ class SteppingEmulator(Simulation):
         if self.ended:
             return
         self.ended = True
-        if self.unfinished() and not self.scheduler.stopped and not self.has_failed:
+        hangs = self.looks_for_deadlock and self.deadlock_detector.hangs()
+        if self.unfinished() and (hangs or not (self.scheduler.stopped or self.has_failed)):
             self.deadlock_detector.report()
 
     def _run(self) -> None:

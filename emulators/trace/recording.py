@@ -483,6 +483,11 @@ class Recorded:
         """The time at which the run ended, in ticks."""
         return self._finish.t
 
+    @property
+    def ended(self) -> str:
+        """How the run ended: ``done``, ``failed``, ``interrupted`` or ``limit``."""
+        return str(self._finish.s[0])
+
     def damaged(self, line: int) -> UsageError:
         """Return the `UsageError` for a damaged line of the recording."""
         return UsageError(f"{self.path}, line {line} is damaged: record the run again")

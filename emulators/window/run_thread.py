@@ -33,15 +33,9 @@ from emulators.page.export_formats import FORMATS, check_path, run_again, write
 from emulators.page.run_data import message_label
 from emulators.runs.breakpoints import BreakCondition, parse_condition, violated
 from emulators.runs.config import exercise_file
-from emulators.runs.run import (
-    RunConfig,
-    config_of,
-    config_of_branch,
-    in_steps,
-    open_recording,
-    read_recording,
-    save_recording,
-)
+from emulators.runs.recording_reader import read_recording
+from emulators.runs.run import RunConfig, config_of, in_steps, open_recording, save_recording
+from emulators.runs.run_in_steps import config_of_branch
 from emulators.runs.stepper import Branch, Stepper, without_output
 from emulators.simulation.watchdog import frame_of_thread
 from emulators.start.file_locations import ORIGINALS

@@ -1,0 +1,100 @@
+"""The one place where a run is built: first its files are loaded, then its emulator is made."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any
+
+from emulators.check.describe_violations import SourceLocations
+from emulators.check.factories import exempt_byzantine, make_properties
+from emulators.check.property import Property, SafeProperty, report_method_calls
+from emulators.course.property_registry import choose_properties, promised
+from emulators.kernel.decisions import draw_seed
+from emulators.kernel.scheduler import Scheduler, active
+from emulators.network.scenario import byzantine_devices
+from emulators.runs.config import (
+    RunConfig,
+    load,
+    network_of,
+)
+from emulators.simulation.simulation import Simulation
+from emulators.stdlib.loader import Loader, Program
+from emulators.trace.console_and_log_files import Console
+
+if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
+    pass
+
+
+class LoadedRun:
+    """A run whose exercise file, network and properties are loaded, and that has no devices yet.
+
+    `config` has its seed. The run is judged by `properties` and those that `config.checks` names.
+    `program` keeps the code of the files for the next run.
+    Raises `UsageError` for everything that is wrong with the exercise file.
+    """
+
+    def __init__(
+        self,
+        config: RunConfig,
+        scheduler: Scheduler,
+        program: Program | None = None,
+        properties: Iterable[Property] = (),
+    ) -> None:
+        self._config, self._scheduler = config, scheduler
+        scheduler.attach()
+        with active(scheduler):
+            self._loader, self.module, self._kind = load(config, program)
+            self._network = network_of(config, self._loader)
+            self._judges, self._witnesses = _judges(config, self._loader, self._kind, properties)
+
+    def emulator(
+        self,
+        observers: Iterable[object],
+        *,
+        quiet: bool,
+        console: Console | None = None,
+        source_lines: bool = True,
+    ) -> Simulation:
+        """Construct the devices, once, and return their emulator.
+
+        Without `source_lines` a violation names no lines of code.
+        """
+        config = self._config
+        emulator = config.emulator()(
+            config.devices,
+            self._kind,
+            seed=config.seed,
+            quiet=quiet,
+            reports=False,
+            limits=config.limits,
+            observers=[*observers, *(self._witnesses if source_lines else ())],
+            scheduler=self._scheduler,
+            properties=self._judges,
+            network=self._network,
+            within=self._loader.in_sys_modules,
+            console=console,
+        )
+        emulator.must_end = "termination" in promised(config.lecture, config.algorithm)
+        return emulator
+
+
+def with_seed(config: RunConfig) -> tuple[RunConfig, int]:
+    """Return a configuration that has a seed, drawn if it had none, and that seed."""
+    seed = draw_seed() if config.seed is None else config.seed
+    return replace(config, seed=seed), seed
+
+
+def _judges(
+    config: RunConfig, loader: Loader, kind: Any, given: Iterable[Property] = ()
+) -> tuple[list[SafeProperty], list[SourceLocations]]:
+    """Return the properties to check in a run, and the observer for lines of code if it is
+    needed.
+    """
+    chosen = choose_properties(config.checks, config.lecture, config.algorithm)
+    judges = [*given, *make_properties(chosen, loader.modules())]
+    exempt_byzantine(judges, byzantine_devices(config.network, config.devices))
+    report_method_calls(loader.modules(), judges)
+    if config.real_run is not None:  # each device has modules of its own
+        kind.prepare(lambda modules: report_method_calls(modules, judges))
+    return [SafeProperty(judge) for judge in judges], [SourceLocations()] if chosen else []

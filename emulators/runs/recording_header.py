@@ -1,0 +1,82 @@
+"""Header of a recording: the configuration of a run, as it is written and read again."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from emulators.network.scenario import Network
+from emulators.runs.config import (
+    EXERCISES,
+    RealRunRecord,
+    RunConfig,
+    digest,
+)
+from emulators.simulation.event_timing import LATENCY
+from emulators.simulation.stepping_emulator import Action
+from emulators.simulation.untimed import ScheduleOptions
+
+if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
+    from emulators.trace.recording import Header
+
+_KEPT = "kept"
+"""In a recording of a stepped run with `--fifo`: messages kept their order. Where it says true, an
+earlier release has recorded the run, and they did not."""
+
+
+def header_of(config: RunConfig) -> Header:
+    """Return the header of a recording of this run."""
+    from emulators.trace.recording import Header
+
+    limits = config.limits
+    order = {"fifo": _KEPT} if config.fifo and config.type == "stepping" else {}
+    return Header(
+        lecture=config.lecture,
+        algorithm=config.algorithm,
+        type=config.type,
+        devices=config.devices,
+        seed=config.seed or 0,
+        program=digest(config),
+        options={
+            **config.options(),
+            **order,
+            "rounds": limits.rounds,
+            "time": limits.time,
+            "messages": limits.messages,
+            **({"network": config.network.plain()} if config.network else {}),
+            **({"plan": config.plan.plain()} if config.plan else {}),
+            **({"follow": True} if config.decisions or config.real_run else {}),
+        },
+        settings=config.settings,
+        actions=[(action.step, action.kind, action.subject) for action in config.actions],
+    )
+
+
+def config_of(header: Header, exercises: Path = EXERCISES) -> RunConfig:
+    """Return the configuration of the run that a recording contains."""
+    options = header.options
+    low, high = options.get("latency", LATENCY)
+    network = options.get("network")
+    fifo = options.get("fifo", False)
+    return RunConfig(
+        lecture=header.lecture,
+        algorithm=header.algorithm,
+        type=header.type,
+        devices=header.devices,
+        seed=header.seed,
+        exercises=exercises,
+        max_rounds=options.get("rounds"),
+        max_time=options.get("time"),
+        max_messages=options.get("messages"),
+        latency=(low, high),
+        fifo=fifo == _KEPT if header.type == "stepping" else fifo,
+        settings=header.settings,
+        actions=tuple(Action(*action) for action in header.actions),
+        synchronous=options.get("synchronous", True),
+        steps=options.get("steps"),
+        first_release=options.get("first_release", False),
+        second_release=options.get("second_release", False),
+        network=Network.parse(network, "the recording") if network is not None else None,
+        plan=ScheduleOptions.parse(options["plan"]) if "plan" in options else None,
+        real_run=RealRunRecord(options["lives"], options["end"]) if "lives" in options else None,
+    )

@@ -1,0 +1,85 @@
+"""Opens a recording for a replay, and finds the line at which a damaged one is wrong."""
+
+from __future__ import annotations
+
+import contextlib
+from dataclasses import replace
+from functools import partial
+from itertools import islice, zip_longest
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from emulators.errors import UsageError
+from emulators.files import temporary_folder
+from emulators.kernel.time_units import seconds
+from emulators.runs.config import (
+    EXERCISES,
+    RunConfig,
+    digest,
+)
+from emulators.runs.prepared_run import prepared, replay_silently
+from emulators.runs.recording_header import config_of
+from emulators.runs.stepper import without_output
+
+if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
+    from emulators.trace.recording import Recorded
+
+
+def read_recording(path: Path, exercises: Path = EXERCISES) -> Recorded:
+    """Open a recording; one of real processes that were killed is put in order first.
+
+    Raises `UsageError` for a damaged one; a replay finds which line is missing or wrong.
+    """
+    from emulators.processes.history import restore
+    from emulators.runs.release_rules import choose_release
+    from emulators.trace.recording import Recorded
+
+    if path.is_file():
+        restore(path)
+    recorded = Recorded(path)
+    try:
+        network = config_of(recorded.header).network
+        if network is not None:
+            network.check(recorded.header.devices)
+    except UsageError as error:
+        recorded.close()
+        raise UsageError(f"{path}, line 1 is damaged: {error}") from None
+    if recorded.is_whole:
+        choose_release(recorded, partial(replay_silently, recorded, exercises))
+        return recorded
+    with contextlib.closing(recorded):
+        events = None
+        with contextlib.suppress(UsageError):
+            if digest(config_of(recorded.header, exercises)) == recorded.header.program:
+                events, _ = replay_silently(recorded, exercises)
+        raise recorded.damaged((recorded.events if events is None else events) + 2)
+
+
+def check_damage(config: RunConfig, recorded: Recorded) -> None:
+    """Raise `UsageError` if a replay fails because the recording was changed or two lines swapped.
+
+    The same program with the same seed is recorded anew: a program that was changed, or decides
+    something by itself, seldom differs in so few lines. That run ends soon after the recorded one
+    did, since the limits in the header may be damaged too.
+    """
+    is_seeded = not recorded.header.follows and config.plan is None
+    if digest(config) != recorded.header.program or not is_seeded:
+        return
+    limits, time, messages = config.limits, seconds(recorded.duration) + 1, recorded.events + 1
+    again = replace(
+        config,
+        checks=(),
+        max_rounds=limits.rounds,
+        max_time=min(time, limits.time or time),
+        max_messages=min(messages, limits.messages or messages),
+    )
+    with temporary_folder() as folder:
+        path = folder / "again"
+        with without_output(), prepared(again, quiet=True, record=path) as run:
+            run.save()
+        with recorded.path.open("rb") as old, path.open("rb") as new:
+            pairs = enumerate(zip_longest(*(map(bytes.rstrip, file) for file in (old, new))), 1)
+            different = (line for line, (then, now) in pairs if line > 1 and then != now)
+            changed = list(islice(different, 3))
+    if 1 <= len(changed) <= 2:
+        raise recorded.damaged(changed[0])

@@ -1,0 +1,47 @@
+"""Finds the release by whose rules a recording replays, since its header does not say."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+from emulators.runs.config import (
+    RELEASES,
+)
+from emulators.simulation.round_timing import LONG_SLEEP
+
+if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
+    from emulators.trace.recording import Recorded
+
+
+def choose_release(recorded: Recorded, repeat: Callable[[], tuple[int | None, str]]) -> None:
+    """Say in a recording's header by the rules of which release it replays furthest.
+
+    Those of the first matter only in a run with steps, a long round, a liar, or a message written
+    as text; those of the second only where a device fails with a KeyError. `repeat` replays it as
+    its header says now, and returns how many events agree and where the next one differs.
+    """
+    header, options = recorded.header, recorded.header.options
+    is_chosen = not options.keys().isdisjoint(RELEASES)
+    options.update({name: options.get(name, False) for name in RELEASES})
+    is_long = header.type == "sync" and recorded.longest_round >= LONG_SLEEP
+    has_liar = "emulators.check.lying" in str(options.get("network"))
+    may_matter = {
+        "first_release": header.type == "stepping"
+        or has_liar
+        or is_long
+        or recorded.has_bare_message,
+        "second_release": recorded.has_key_error,
+    }
+    candidates = [name for name in RELEASES if may_matter[name] and not is_chosen]
+    furthest, departure = repeat() if candidates else (None, "")
+    best = ""
+    for name in candidates:
+        if departure:
+            options[name] = True
+            events, other_departure = repeat()
+            options[name] = False
+            if events is not None and (not other_departure or events > (furthest or 0)):
+                best, furthest, departure = name, events, other_departure
+    if best:
+        options[best] = True
