@@ -95,6 +95,10 @@ class Property(Observer):
             return f"in round {self._round}"
         return f"at {seconds(event[1]):.6g} virtual seconds"
 
+    def attach_to(self, run: Simulation) -> Property:
+        """Return what is to be told of a run in the place of this property."""
+        return self
+
     def begin(self, number_of_devices: int) -> None:
         """Prepare for a run with this number of devices, before its first event."""
         self.number_of_devices = number_of_devices
@@ -215,6 +219,10 @@ class SafeProperty(Observer):
                     self.fault = error
 
         return hear
+
+    def attach_to(self, run: Simulation) -> SafeProperty:
+        """Return what is to be told of a run in the place of the property."""
+        return self
 
     def begin(self, number_of_devices: int) -> None:
         """Prepare the property for a run."""

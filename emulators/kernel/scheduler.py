@@ -85,7 +85,8 @@ class Scheduler:
 
     `on_idle` is called when no task is ready, before the clock moves; it returns True if it made
     one ready. `on_task_end` is called for every task that ended, with its error or None. Tasks that
-    are spawned outside every task belong to `callback_owner`.
+    are spawned outside every task belong to `callback_owner`. All in `after_step` are called with
+    each task or timer that has run, and with None before the first.
     """
 
     clock_read_duration = ticks(0.001)
@@ -110,6 +111,7 @@ class Scheduler:
         self._serial = -1
         self.on_idle: Callable[[], bool] | None = None
         self.on_task_end: Callable[[Task, BaseException | None], None] = lambda task, error: None
+        self.after_step: list[Callable[[Resumable | None], None]] = []
         self.stopped = ""
         self.interrupted = False
         self._halt = False
@@ -306,8 +308,10 @@ class Scheduler:
         Return whether something may be left: True only after a single step (`once`).
         """
         ready, timers = self.ready, self.timers
-        carrier = self._carrier
-        self.switch_directly_ready = carrier is not None and carrier.hops and not once
+        carrier, watchers = self._carrier, self.after_step
+        for watch in watchers:
+            watch(None)
+        self.switch_directly_ready = carrier is not None and carrier.hops and not (once or watchers)
         self.switch_directly_timed = self.switch_directly_ready and self.on_idle is None
         self._halt, self.interrupted = bool(self.stopped), False
         while not self._halt:
@@ -326,6 +330,9 @@ class Scheduler:
             self.steps += 1
             self.current = item
             item.resume()
+            if watchers:
+                for watch in watchers:
+                    watch(item)
             if once:
                 self.current = None
                 return True

@@ -91,6 +91,9 @@ class Judge(Protocol):
     def violation(self) -> Any:
         """The first violation of the property, or None."""
 
+    def attach_to(self, run: Simulation) -> Judge:
+        """Return what is to be told of a run in the place of this property."""
+
     def begin(self, number_of_devices: int) -> None:
         """Prepare for a run with this number of devices."""
 
@@ -176,7 +179,8 @@ class Simulation(EmulatorStub):
         self.listeners: Listeners = {kind: [] for kind in (*KINDS, CALL, FAULT)}
         for observer in (*observers, *([self.statistics] if statistics else [])):
             self.observe(observer)
-        for judge in self.properties:
+        self._judges = [judge.attach_to(self) for judge in self.properties]
+        for judge in self._judges:
             judge.begin(number_of_devices)
             self.observe(judge)
         self.observe(console or Console(messages=not quiet, reports=reports))
@@ -240,8 +244,8 @@ class Simulation(EmulatorStub):
         """
         if not self._judged and self.scheduler.stopped not in ("interrupted", "departed", "fault"):
             self._judged = True
-            for one in self.properties:
-                one.end(self)
+            for judge in self._judges:
+                judge.end(self)
 
     def report_call(self, name: str, value: Any) -> None:
         """Report to the properties that the running device has called a method."""
