@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import sys
 import threading
 from collections.abc import Callable, Collection
-from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
@@ -32,11 +30,6 @@ def repeats_first_release() -> bool:
     """Return whether the active emulator repeats a recording by the rules of the first release."""
     emulator = active_emulator()
     return emulator is not None and emulator.first_release
-
-
-def _page() -> Any:
-    """Return the module that writes pages; a run in a script never loads it."""
-    return import_module("emulators.page.export_formats")
 
 
 class EmulatorStub:
@@ -76,16 +69,6 @@ class EmulatorStub:
     def all_terminated(self) -> bool:
         """Whether `run` of every device has returned."""
         raise NotImplementedError
-
-    def _repr_html_(self) -> str:
-        """Return the run as a page that plays it, which a notebook shows."""
-        html: str = _page().notebook_html(self)
-        return html
-
-    def record_for_notebook(self) -> None:
-        """Record the run that begins, if this process belongs to a notebook."""
-        if "ipykernel" in sys.modules:
-            _page().record_for_notebook(self)
 
     # -- for the medium of a device
 

@@ -16,5 +16,25 @@ kernel           coroutines, scheduler, decisions
 """
 
 from emulators import former_names as former_names
+from emulators.simulation import notebook_hook
+
+TYPE_CHECKING = False  # `typing` takes a while to import
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
 
 __version__ = "1.0"
+
+
+def _record_for_notebook(run: "Simulation") -> None:
+    from emulators.page.notebook_cell import record_for_notebook
+
+    record_for_notebook(run)
+
+
+def _notebook_html(run: "Simulation") -> str:
+    from emulators.page.notebook_cell import notebook_html
+
+    return notebook_html(run)
+
+
+notebook_hook.record, notebook_hook.html = _record_for_notebook, _notebook_html

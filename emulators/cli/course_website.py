@@ -26,7 +26,8 @@ from emulators.Device import Device
 from emulators.files import temporary_folder, write_whole
 from emulators.grading import suites
 from emulators.Medium import Medium
-from emulators.page.export_formats import run_again, write
+from emulators.page.export_formats import write
+from emulators.page.repeated_run import run_again
 from emulators.runs.config import RunConfig
 from emulators.start.file_locations import ORIGINALS, PACKAGE, PROGRAM
 from emulators.start.required_packages import SetupError

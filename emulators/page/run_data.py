@@ -414,3 +414,17 @@ def event_text(kind: str, subject: Any) -> str:
         name, argument, key = subject
         return safe_str(" ".join(str(part) for part in (name, key, argument) if part is not None))
     return safe_str(subject)
+
+
+UNREAD = "not received"
+
+
+def unread_messages(data: dict[str, Any]) -> set[int]:
+    """Return the places of the events that send a message which is neither received nor lost."""
+    sent: dict[int, int] = {}
+    for place, (kind, _, _, message, _, _) in enumerate(data["events"]):
+        if data["kinds"][kind] in ("send", "duplicate"):
+            sent[message] = place
+        elif data["kinds"][kind] in ("receive", "lose"):
+            sent.pop(message, None)
+    return set(sent.values())

@@ -259,7 +259,6 @@ def read_message(pipe: IO[bytes], kinds: Any) -> Any:
 
 # -- for the supervisor
 
-_LAUNCH = f"{CHILD} from emulators.runs.device_process import main; main()"
 _EXCHANGED = ("messages", "received", "largest_inbox")
 _FLAGS = getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0)
 """On Windows a process group of its own keeps Ctrl-C away from a process."""
@@ -361,12 +360,15 @@ Reports = queue.SimpleQueue["tuple[ChildProcess | None, Any]"]
 without a process for Ctrl-C."""
 
 
-def launch(index: int, life: int, reports: Reports) -> ChildProcess:
-    """Start the process of a device, which then waits for its `Job`; a thread reads its reports."""
+def launch(module: str, index: int, life: int, reports: Reports) -> ChildProcess:
+    """Start the process of a device: `main` of `module`, which waits for its `Job`.
+
+    A thread reads its reports.
+    """
     environment = {**os.environ, "PYTHONHASHSEED": "0", "PYTHONIOENCODING": "utf-8"}
     with _without_ctrl_c():
         process = subprocess.Popen(
-            [sys.executable, "-c", _LAUNCH, str(PROJECT)],
+            [sys.executable, "-c", f"{CHILD} from {module} import main; main()", str(PROJECT)],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             env=environment,

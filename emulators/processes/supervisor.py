@@ -104,6 +104,7 @@ def plan_crashes(network: Network, devices: int, seed: int) -> Iterator[PlannedC
 class Supervisor:
     """Runs each device in a process of its own, and ends the run at its limits.
 
+    Each process runs `main` of `module`.
     `planned` are crashes to cause; `logged` receives the log lines of the devices as events,
     `noted` what is added to `histories` and `crashes`.
     `most_time` (seconds) and `most_messages` limit the run. Afterwards `histories` has the recorded
@@ -112,6 +113,7 @@ class Supervisor:
 
     def __init__(
         self,
+        module: str,
         job: Callable[[int], pipes.Job],
         indices: list[int],
         *,
@@ -132,6 +134,7 @@ class Supervisor:
         self.crashes: list[tuple[int, int, int]] = []
         self.secret = secrets.token_bytes(16)
         self.folder = make_socket_folder()
+        self._module = module
         self._job = job
         self._logged = logged
         self._noted = noted
@@ -181,7 +184,7 @@ class Supervisor:
             self.elapsed = time.perf_counter() - self._began
 
     def _start(self, index: int, life: int = 0, kept: bytes = b"") -> None:
-        child = self.children[index] = launch(index, life, self._reports)
+        child = self.children[index] = launch(self._module, index, life, self._reports)
         child.kept = kept
         job = self._job(index)
         if life:

@@ -127,6 +127,7 @@ class RealRun:
         self._keepers = {one.index for one in planned if one.recovery is not None and one.keeps}
         indices = list(range(config.devices)) if here is None else [here.index]
         self.supervisor = Supervisor(
+            "emulators.runs.device_process",
             self._job,
             indices,
             planned=[one for one in planned if one.index in indices],

@@ -38,7 +38,7 @@ from emulators.Medium import CallMedium, Medium
 from emulators.MessageStub import MessageStub
 from emulators.network.scenario import Network, fifo_channels
 from emulators.network.topology import Graph
-from emulators.simulation import watchdog
+from emulators.simulation import notebook_hook, watchdog
 from emulators.simulation.deadlock import DeadlockDetector, OpenRequests, failing_after_entry
 from emulators.simulation.device_lifecycle import DeviceLifecycle
 from emulators.simulation.fault_injector import FaultInjector
@@ -331,7 +331,8 @@ class Simulation(EmulatorStub):
             name = type(self).__name__
             print(f"This run is over; for another one make a new {name}(…)", file=sys.stderr)
             return
-        self.record_for_notebook()
+        if "ipykernel" in sys.modules:
+            notebook_hook.record(self)
         began = time.perf_counter()
         if self.limits.time is not None:
             self.scheduler.deadline = ticks(self.limits.time)
@@ -504,6 +505,10 @@ class Simulation(EmulatorStub):
         """Print totals and averages of the run."""
         for line in self.statistics.lines():
             print(f"\t{line}")
+
+    def _repr_html_(self) -> str:
+        """Return the run as a page that plays it, which a notebook shows."""
+        return notebook_hook.html(self)
 
     # -- what devices ask for
 

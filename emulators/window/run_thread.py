@@ -29,7 +29,8 @@ from emulators.errors import (
     is_library_file,
     location_of_frame,
 )
-from emulators.page.export_formats import FORMATS, check_path, run_again, write
+from emulators.page.export_formats import FORMATS, check_path, write
+from emulators.page.repeated_run import run_again
 from emulators.page.run_data import message_label
 from emulators.runs.breakpoints import BreakCondition, parse_condition, violated
 from emulators.runs.config import exercise_file

@@ -14,11 +14,13 @@ from emulators.MessageStub import MessageStub
 from tests.framework.making import both, loaded, run
 
 
-def test_the_package_imports_nothing_but_its_former_names():
+def test_the_package_imports_nothing_but_its_hooks():
     code = "import sys, emulators; print([n for n in sys.modules if n.startswith('emulators.')])"
     root = Path(__file__).resolve().parents[2]
     found = subprocess.check_output([sys.executable, "-c", code], cwd=root, text=True)
-    assert found.strip() == "['emulators.former_names']"
+    assert found.strip() == str(
+        ["emulators.former_names", "emulators.simulation", "emulators.simulation.notebook_hook"]
+    )
 
 
 def test_modules_for_windows_are_imported_without_any(monkeypatch):

@@ -6,6 +6,7 @@ import subprocess
 import sys
 from collections import Counter
 from graphlib import TopologicalSorter
+from importlib import import_module
 from pathlib import Path
 
 import grimp
@@ -15,6 +16,16 @@ from tests.untouched import changed
 
 ROOT = Path(__file__).resolve().parents[2]
 MACHINE_PATH = re.compile(rb"(?<![\w.~-])/(?:work|root)/")
+tomllib = import_module("tomllib" if sys.version_info >= (3, 11) else "tomli")
+CONTRACTS = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["tool"]["importlinter"]
+LAYERS = [re.findall(r"\w+", layer) for layer in reversed(CONTRACTS["contracts"][0]["layers"])]
+NAMES_A_LAYER = re.compile(r"\bemulators(\.\w+| import [\w, ]+)")
+PUT_TOGETHER = re.compile(
+    r"[\w.]*(import_module|__import__|run_module)\((f?'\.|.*'emulators\.?['{%])"
+)
+"""A call that imports a module of ours whose layer cannot be read in it."""
+IMPORT_BY_TABLE = {"former_names.py"}
+"""It stands for the modules of earlier releases, whatever their layer."""
 SOLVED = ["--config", f"extend-exclude = {[f'exercises/{name}' for name in changed()]}"]
 """A student writes as a student likes."""
 
@@ -59,13 +70,59 @@ def test_imports_go_down_only():
     assert lint.returncode == 0, lint.stdout + lint.stderr
 
 
+def layer_of(name):
+    """Return the height of a folder or module of `emulators` in the contract; -1 if it has none."""
+    return next((height for height, names in enumerate(LAYERS) if name in names), -1)
+
+
+def hidden_imports(source, layer):
+    """List the lines with a string that names a higher layer, or may do so when it is imported."""
+    nodes = [*ast.walk(ast.parse(source))]
+    docstrings = {node.value for node in nodes if isinstance(node, ast.Expr)}
+    found = []
+    for node in nodes:
+        if isinstance(node, ast.Constant) and node not in docstrings:
+            named = NAMES_A_LAYER.findall(str(node.value))
+            names = [name for text in named for name in re.findall(r"\w+", text)]
+            found += [node.lineno for name in names if layer_of(name) > layer]
+        elif isinstance(node, ast.Call) and PUT_TOGETHER.match(ast.unparse(node)):
+            found.append(node.lineno)
+    return found
+
+
+def test_no_string_imports_a_higher_layer():
+    found = []
+    for file in (ROOT / "emulators").rglob("*.py"):
+        path = file.relative_to(ROOT / "emulators")
+        if path.as_posix() not in IMPORT_BY_TABLE:
+            lines = hidden_imports(file.read_bytes(), layer_of(path.parts[0].removesuffix(".py")))
+            found += [f"{path}:{line}" for line in lines]
+    assert found == [], "let the higher layer hand down what is needed"
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        'import_module("emulators.page.html_page")',
+        'importlib.import_module(f"emulators.{name}")',
+        'import_module("emulators." + name)',
+        'import_module("..page", __package__)',
+        '__import__("emulators", fromlist=["page"])',
+        'code = f"{CHILD} from emulators.runs.device_process import main"',
+        'code = "from emulators import errors, cli"',
+    ],
+)
+def test_an_import_by_a_string_is_found(source):
+    assert hidden_imports(source, layer_of("simulation")) == [1]
+
+
 def test_no_modules_import_each_other_in_a_circle():
     graph = grimp.build_graph("emulators", exclude_type_checking_imports=True, cache_dir=None)
     imports = {one: graph.find_modules_directly_imported_by(one) for one in graph.modules}
     assert set(TopologicalSorter(imports).static_order()) == graph.modules
 
 
-MOST_MODULES = 78
+MOST_MODULES = 80
 """Of `emulators`, known to these tests: what is published, the entrances of packages, and
 algorithms with a literature. All others can be renamed or merged without editing a test.
 """

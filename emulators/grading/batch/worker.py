@@ -32,6 +32,10 @@ from emulators.grading.verdict import Outcome, Verdict
 from emulators.simulation import watchdog
 
 _JUDGING_PACKAGES = ("emulators.check", "emulators.course", "emulators.explore")
+_JUDGING_MODULES = (
+    *("emulators.grading.evidence", "emulators.runs.release_rules", "emulators.runs.replay"),
+    "emulators.trace.recording",
+)
 _STACK = 16 * 2**20
 STUCK = "an endless loop that cannot be interrupted, at "
 """How the last line on standard error begins when the process has given up."""
@@ -97,8 +101,8 @@ def _load_all() -> None:
     for package in map(import_module, _JUDGING_PACKAGES):
         for module in iter_modules(package.__path__, f"{package.__name__}."):
             import_module(module.name)
-    for name in ("grading.evidence", "runs.replay", "trace.recording"):
-        import_module(f"emulators.{name}")
+    for name in _JUDGING_MODULES:
+        import_module(name)
     is_stack_readable()
 
 

@@ -10,7 +10,7 @@ from emulators.course.lectures import LECTURES
 from emulators.grading.grader import Report
 from emulators.grading.reports.text_and_json import points_of, total
 from emulators.grading.verdict import Evidence, Outcome, Verdict
-from emulators.page.export_formats import PLAYER, in_html
+from emulators.page.html_page import PLAYER, in_html
 
 _STYLE = Path(__file__).with_name("page.css")
 _OPEN = frozenset({Outcome.FAILED, Outcome.FRAMEWORK_ERROR})

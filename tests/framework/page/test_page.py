@@ -5,6 +5,7 @@ import hashlib
 import io
 import json
 import re
+import subprocess
 import sys
 from types import ModuleType
 from xml.etree import ElementTree as ET
@@ -184,6 +185,20 @@ def test_a_notebook_plays_a_run_and_a_script_records_nothing(monkeypatch):
     assert "<table>" in script._repr_html_()
     assert "<iframe" not in script._repr_html_()
     assert notebook._repr_html_().startswith('<iframe sandbox="allow-scripts"')
+
+
+def test_a_notebook_needs_to_import_no_more_than_an_emulator():
+    code = """
+import sys
+from emulators.AsyncEmulator import AsyncEmulator
+from emulators.Device import Device
+AsyncEmulator(2, Device, quiet=True).run()
+assert "emulators.page" not in sys.modules
+sys.modules["ipykernel"] = sys
+(emulator := AsyncEmulator(2, Device, quiet=True)).run()
+assert emulator._repr_html_().startswith("<iframe")
+"""
+    subprocess.run([sys.executable, "-c", code], cwd=ROOT, check=True, capture_output=True)
 
 
 def test_a_property_that_had_nothing_to_judge_is_left_out(tmp_path):

@@ -1,0 +1,31 @@
+"""A run as an HTML page that plays it."""
+
+from __future__ import annotations
+
+import html
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+PLAYER = Path(__file__).with_name("player.html")
+"""The page without a run, built from `player/`."""
+
+
+def page(data: dict[str, Any]) -> str:
+    """Return the HTML page of a run. Texts of the program stay texts, whatever they contain."""
+    title = html.escape(f"{data['title']}: {data['about']}")
+    before, _, after = PLAYER.read_text(encoding="utf-8").partition(">DATA<")
+    return (
+        before.replace("<title>A run</title>", f"<title>{title}</title>")
+        + f">{in_html(data)}<"
+        + after
+    )
+
+
+def in_html(value: Any) -> str:
+    """Return a value as JSON that stays text within a page, even in a script."""
+    json = msgspec.json.encode(value).decode()
+    for sign, code in (("<", "\\u003c"), (">", "\\u003e"), ("&", "\\u0026")):
+        json = json.replace(sign, code)
+    return json

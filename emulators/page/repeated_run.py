@@ -1,0 +1,41 @@
+"""Repeats a run, from its configuration or its recording, to get the data of a page."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from emulators.page.run_data import RunRecorder
+from emulators.runs.config import EXERCISES, RunConfig
+from emulators.runs.recording_reader import check_damage, read_recording
+from emulators.runs.run import config_of, prepared
+from emulators.runs.stepper import without_output
+from emulators.trace.recording import Recorded
+
+
+def run_again(config: RunConfig, recorded: Recorded | None = None) -> tuple[dict[str, Any], str]:
+    """Repeat a run; return its data, and where the program diverges from its recording."""
+    recorder = RunRecorder()
+    with (
+        without_output(),
+        prepared(config, replay=recorded, observers=[recorder], quiet=True) as run,
+    ):
+        recorder.watch(run.emulator)
+        result = run.go()
+        return recorder.data(result), result.departure
+
+
+def recorded_data(
+    recording: Path, exercises: Path | None = None, checks: tuple[str, ...] = ()
+) -> tuple[dict[str, Any], str]:
+    """Return the data of a recorded run, and where the program diverges from the recording."""
+    recorded = read_recording(recording, exercises or EXERCISES)
+    try:
+        config = config_of(recorded.header, exercises or EXERCISES)
+        data, divergence = run_again(replace(config, checks=checks), recorded)
+        if divergence:
+            check_damage(config, recorded)
+        return data, divergence
+    finally:
+        recorded.close()
