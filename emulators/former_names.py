@@ -44,6 +44,8 @@ FORMER = {
     "program": "runs.config",
     "replay": "runs.replay",
     "runner": "runs.run",
+    "simulation.mistake_hints": "simulation.hints_for_exceptions simulation.shared_variables "
+    "simulation.suspicious_lines simulation.wrong_addresses",
     "stepping.stepper": "runs.stepper",
     "table": "cli.terminal_output",
     "trace.log": "trace.recording",

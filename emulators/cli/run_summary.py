@@ -125,7 +125,7 @@ def _why_without_end(emulator: Simulation) -> Iterator[str]:
     pairs = enumerate(zip(counted.sent_by, counted.received_by, strict=True))
     senders = [index for index, (sent, received) in pairs if sent > max(_MANY, 10 * received)]
     if senders:
-        last, place = emulator.last_sender or (None, None)
+        last, place = emulator.findings.last_sender or (None, None)
         where = f" ({place.file}, line {place.line})" if place and last in senders else ""
         ends = "sends" if len(senders) == 1 else "send"
         yield f"{devices(senders).capitalize()} {ends} without end{where}"

@@ -312,7 +312,7 @@ def speaking(made: Made, finish: Callable[[Result], None]) -> AbstractContextMan
         if isinstance(sys.stdout, FoldedOutput):
             sys.stdout.end()
         sys.stdout = _OutputOfOneThread(sys.stdout)
-        made.emulator.report(_hopeless(made, place))
+        made.emulator.findings.report(_hopeless(made, place))
         finish(made.result())
 
     return last_words(speak)

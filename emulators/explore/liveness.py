@@ -22,7 +22,7 @@ from emulators.explore.local_states import FEW_INTERNAL, not_reaching, strong_co
 from emulators.explore.process_automaton import ABSENT, DeviceState
 from emulators.explore.search_options import CAN_FINISH, GRAPH_CHECKS, LIVELOCK, QUIESCENT_CHECKS
 from emulators.explore.transition import State, Transition
-from emulators.simulation.mistake_hints import hidden_errors
+from emulators.simulation.suspicious_lines import hidden_errors
 from emulators.trace.events import CALL
 
 

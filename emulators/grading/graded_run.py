@@ -264,7 +264,7 @@ def graded_run(
             if not isinstance(judgement, Property):
                 violation = _asked(judgement, run)
                 run.violations += [] if violation is None else [violation]
-        made.emulator.remove_observers()
+        made.emulator.observers.clear()
     return run
 
 

@@ -318,7 +318,8 @@ def ending(result: Result, stuck: bool) -> tuple[bool, str, str]:
         reason = violated[0].reason
         return False, f"{reason[:1].upper()}{reason[1:]}", violated[0].hint or when
     if result.ended.startswith("limit"):
-        stopped = "Not finished: stopped" if result.emulator.must_end else "Stopped"
+        must_end = result.emulator.deadlock_detector.must_end
+        stopped = "Not finished: stopped" if must_end else "Stopped"
         quiet = "; nothing happens any more" if result.emulator.standstill else ""
         return True, f"{stopped} after {result.ended.removeprefix('limit: ')}{quiet}", when
     return True, "All devices have finished", when

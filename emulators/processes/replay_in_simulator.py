@@ -78,8 +78,8 @@ class ReplayedTiming(ProcessTiming):
         recorded = scheduler.choices.between(LOST, NEVER + 1)
         self.latency = self.round_duration = self.poll_duration = recorded
         scheduler.actual_duration = lambda requested: recorded()
-        simulation.grace = NEVER  # a failure does not end the run earlier than the recording
-        for kind, listeners in simulation.listeners.items():
+        simulation.findings.grace = NEVER  # a failure does not end the run before the recording
+        for kind, listeners in simulation.observers.listeners.items():
             if kind not in _NOT_LOGGED:
                 listeners.insert(0, self._count_event)
 
@@ -100,7 +100,7 @@ class ReplayedTiming(ProcessTiming):
     def _crash(self, port: Port) -> None:
         if self._departed:
             return
-        self.simulation.inside.discard(port.index)
+        self.simulation.critical_section.inside.discard(port.index)
         if not port.ended:
             self.simulation.lifecycle.crash(port)
         port.inbox[:] = [one for one in port.inbox if one[0] > self.scheduler.now]

@@ -75,7 +75,8 @@ class LoadedRun:
             within=self._loader.in_sys_modules,
             console=console,
         )
-        emulator.must_end = "termination" in promised(config.lecture, config.algorithm)
+        promises = promised(config.lecture, config.algorithm)
+        emulator.deadlock_detector.must_end = "termination" in promises
         return emulator
 
 

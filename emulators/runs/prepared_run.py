@@ -174,7 +174,7 @@ def report_unrecorded(emulator: Simulation, fault: str) -> None:
     """Report that the recording of a run is incomplete, if there was an error."""
     if fault:
         problem = f"it could not be recorded to its end: {fault}"
-        emulator.report(Failure(None, emulator.when(), problem))
+        emulator.findings.report(Failure(None, emulator.when(), problem))
 
 
 @contextlib.contextmanager
@@ -239,7 +239,7 @@ def prepared(
         announce(config)
         emulator = loaded.emulator(watched, quiet=quiet, console=console)
         if replayed is not None:
-            emulator.may_stop = lambda: replayed.expects("fail")
+            emulator.deadlock_detector.may_stop = lambda: replayed.expects("fail")
         yield Run(config, emulator, loaded.module, recorder, replayed, kept)
 
 

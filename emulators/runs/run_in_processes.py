@@ -273,7 +273,7 @@ class RealRun:
             with simulated(config, quiet=True, replay=recorded) as made:
                 result = made.go()
         self.properties = result.emulator.properties
-        self.observers = result.emulator.observers
+        self.observers = [*result.emulator.observers]
         if result.departure:
             self.supervisor.notes.append(
                 f"Judged is a run that is not the same: {result.departure}"

@@ -64,7 +64,7 @@ class DeviceLifecycle:
             if place is None and isinstance(error, TypeError):
                 error = StudentError(describe(error), _MADE_WITH)
             place = place or location_of_function(self._maker(device))
-            simulation.report_error(port, error, "in its constructor", place)
+            simulation.findings.report_error(port, error, "in its constructor", place)
         finally:
             simulation.scheduler.callback_owner = None
 
@@ -105,12 +105,12 @@ class DeviceLifecycle:
         if error is not None:
             where = "" if task is port.main else f"in its thread {task.name}"
             begun = None if where else location_of_function(type(port.device).run)
-            simulation.report_error(port, error, where, location_of_error(error) or begun)
+            simulation.findings.report_error(port, error, where, location_of_error(error) or begun)
         if task is port.main:
             port.ended = True
             port.device._finished = True
             if error is None:
-                simulation.emit("end", port.index)
+                simulation.observers.emit("end", port.index)
             simulation.timing.device_ended(port)
             self.stop_when_all_ended()
 
@@ -131,18 +131,6 @@ class DeviceLifecycle:
             self._running = next(left, None)
         return self._running is None
 
-    @calls_program
-    def print_result(self, device: Device) -> None:
-        """Call `print_result` of a device, and report its error."""
-        port = self._simulation.ports.get(device._id)
-        try:
-            device.print_result()
-        except (Exception, Unresponsive, SystemExit) as error:
-            if port is None or port.begun:
-                self._simulation.report_error(port, error, "in print_result")
-            else:
-                print(f"Device {port.index}: no result, the run ended before it began")
-
     def crash(self, port: Port) -> None:
         """Stop a running device, as a crash does."""
         simulation = self._simulation
@@ -155,8 +143,8 @@ class DeviceLifecycle:
             simulation.scheduler.kill(task)
         self._forget_the_dead()
         self.crashes[port.index] += 1
-        simulation.inside.discard(port.index)
-        simulation.emit("crash", port.index)
+        simulation.critical_section.inside.discard(port.index)
+        simulation.observers.emit("crash", port.index)
 
     def restart(self, port: Port, stable: bool = True) -> None:
         """Create a crashed device again, and start its `run` from the beginning."""
@@ -166,14 +154,16 @@ class DeviceLifecycle:
         port.connect_medium()
         port.ended = False
         self.construct(port)
-        simulation.device_list = [one.device for one in simulation.ports.values() if one.device]
+        simulation.device_list = [
+            other.device for other in simulation.ports.values() if other.device
+        ]
         kept = self._stable.pop(port.index, {})
         if port.ended:
             return
         if stable:
             for name, value in kept.items():
                 setattr(port.device, name, value)
-        simulation.emit("restart", port.index)
+        simulation.observers.emit("restart", port.index)
         port.main = simulation.scheduler.spawn(port.work, f"device {port.index}", port)
         simulation.timing.join_round(port)
 
@@ -185,7 +175,7 @@ class DeviceLifecycle:
             except Exception:
                 unfit = not_storable(port.device, name)
                 place = location_of_function(type(port.device).run)
-                self._simulation.report_error(port, unfit, place=place)
+                self._simulation.findings.report_error(port, unfit, place=place)
 
     def _forget_the_dead(self) -> None:
         """Remove the tasks of crashed devices from the queues of the scheduler."""

@@ -114,7 +114,9 @@ class Channel:
             changed = corruption.applied(envelope, self.fault_injector.choices)
             if changed is not None:
                 envelope = changed
-                self.fault_injector.simulation.emit("corrupt", self.target.index, envelope)
+                self.fault_injector.simulation.observers.emit(
+                    "corrupt", self.target.index, envelope
+                )
         return envelope
 
 
@@ -293,7 +295,7 @@ class FaultInjector:
         split = Split(sides, partition.hold)
         self._splits.append(split)
         self.barriers = True
-        self.simulation.emit("partition", None, sides)
+        self.simulation.observers.emit("partition", None, sides)
         for port in self.simulation.ports.values():
             for envelope in self.simulation.timing.withdraw(port):
                 self.cross(envelope, port)
@@ -313,7 +315,7 @@ class FaultInjector:
             return
         self._splits.remove(split)
         self._lower_barriers()
-        self.simulation.emit("heal", None, split.sides)
+        self.simulation.observers.emit("heal", None, split.sides)
         held, self._held = self._held, []
         for envelope, port in held:
             arrives = max(envelope[0], self.simulation.scheduler.now)
@@ -406,14 +408,14 @@ class FaultInjector:
         what = None if pause.factor is None else f"{pause.factor:g} times slower"
         self._paused.append((index, pause))
         self._slow_down(index)
-        self.simulation.emit("pause", index, what)
+        self.simulation.observers.emit("pause", index, what)
         if pause.end is not None:
             self._at(pause.end, partial(self._go_on, index, pause))
 
     def _go_on(self, index: int, pause: Pause) -> None:
         self._paused.remove((index, pause))
         self._slow_down(index)
-        self.simulation.emit("resume", index)
+        self.simulation.observers.emit("resume", index)
 
     def _slow_down(self, index: int) -> None:
         """Set how slow a device is now, from all its pauses that overlap."""

@@ -105,8 +105,8 @@ class Port:
         self.medium = medium
         self.simulation = simulation
         self.scheduler = simulation.scheduler
-        self.send_listeners = simulation.listeners["send"]
-        self.receive_listeners = simulation.listeners["receive"]
+        self.send_listeners = simulation.observers.listeners["send"]
+        self.receive_listeners = simulation.observers.listeners["receive"]
         self.known_types = simulation.known_types
         self.ident = self.scheduler.ident
         self.thread = self.scheduler.thread
@@ -175,7 +175,7 @@ class Port:
             for hear in self.send_listeners:
                 hear(event)
         except Exception as error:
-            simulation.observer_failed(hear, event, error)
+            simulation.observers.failed(hear, event, error)
         transmit(target, envelope)
         if serial >= simulation.most_messages:
             simulation.stop_at_message_limit()
@@ -202,7 +202,7 @@ class Port:
             for hear in self.receive_listeners:
                 hear(event)
         except Exception as error:
-            self.simulation.observer_failed(hear, event, error)
+            self.simulation.observers.failed(hear, event, error)
         if envelope[6]:  # what `open_envelope` does, without the call: most messages are plain
             message: MessageStub = new(envelope[4])
             message.__dict__ = envelope[5].copy()

@@ -18,6 +18,7 @@ from emulators.errors import Failure, PollingError, Unresponsive, location_of_fr
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.MessageStub import MessageStub
+from emulators.simulation.findings import last_message
 from emulators.simulation.port import Port
 from emulators.simulation.timing import Timing
 from emulators.trace.events import RawEnvelope
@@ -112,7 +113,9 @@ class RoundTiming(Timing):
             error.hint = OF_THE_RELEASE
         if port.polls > 2 * MOST_POLLS and self.scheduler.task() is not None:
             # The exception is swallowed in the loop: report it from here, and do not come back.
-            self.simulation.report_error(port, error, place=location_of_frame(sys._getframe()))
+            self.simulation.findings.report_error(
+                port, error, place=location_of_frame(sys._getframe())
+            )
             self.scheduler.suspend()
         raise error
 
@@ -243,13 +246,13 @@ class RoundTiming(Timing):
         waiting = {*self.waiting_tasks, *(task for _, task in self._listeners)}
         late = [port for port in simulation.unfinished() if port.main not in waiting]
         alone = late[0] if len(late) == 1 else None
-        simulation.report(
+        simulation.findings.report(
             Failure(
                 device=alone.index if alone else None,
                 when=self.when(),
                 problem=f"the round does not end: it has lasted for {passed:.0f} virtual seconds",
                 place=simulation.place(alone) if alone else None,
-                last_message=simulation.last_message(alone) if alone else "",
+                last_message=last_message(alone) if alone else "",
                 details=[
                     f"device {port.index} is at {simulation.place(port) or 'its beginning'}"
                     for port in late[:20]
@@ -310,7 +313,7 @@ class RoundTiming(Timing):
         simulation = self.simulation
         simulation.number_of_rounds += 1
         self.round_end = self.scheduler.now + ROUND
-        simulation.emit("round", None, simulation.number_of_rounds)
+        simulation.observers.emit("round", None, simulation.number_of_rounds)
         if simulation.fault_injector is not None:
             simulation.fault_injector.begin_round(simulation.number_of_rounds)
         self._hand_out()
@@ -354,7 +357,7 @@ class RoundTiming(Timing):
                 try:
                     getattr(port.device, name)()
                 except (Exception, Unresponsive, SystemExit) as error:
-                    self.simulation.report_error(port, error, f"in {name}")
+                    self.simulation.findings.report_error(port, error, f"in {name}")
                 finally:
                     self.scheduler.callback_owner = None
 

@@ -1,8 +1,8 @@
 """Simulation of a distributed system: devices, scheduler, ports and observers.
 
 A simulation builds the devices, runs each as a task of the scheduler, tells the observers what
-happens and keeps account of failures and limits. When a message can be received, and how long a
-wait lasts, is up to its timing model.
+happens and keeps to the limits. When a message can be received, and how long a wait lasts, is up to
+its timing model. What goes wrong is put into words by its findings.
 """
 
 from __future__ import annotations
@@ -11,23 +11,15 @@ import sys
 import time
 from collections.abc import Callable, Collection, Iterable
 from contextlib import AbstractContextManager, nullcontext
-from typing import Any, Protocol
+from typing import Any
 
-from emulators.blame import fault, fault_of_observer, is_ours
-from emulators.Device import Device, explain_missing_init, misspelt_methods
+from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
 from emulators.errors import (
     Failure,
-    MutualExclusionViolated,
-    PollingError,
     SourceLocation,
     StudentError,
-    describe,
-    location_of_error,
     location_of_frame,
-    location_of_function,
-    safe_str,
-    shown_path,
 )
 from emulators.kernel.coroutines import CoroutineBackend
 from emulators.kernel.decisions import Seeded, draw_seed
@@ -39,17 +31,14 @@ from emulators.MessageStub import MessageStub
 from emulators.network.scenario import Network, fifo_channels
 from emulators.network.topology import Graph
 from emulators.simulation import notebook_hook, watchdog
-from emulators.simulation.deadlock import DeadlockDetector, OpenRequests, failing_after_entry
+from emulators.simulation.critical_section import CriticalSection, failing_after_entry
+from emulators.simulation.deadlock import DeadlockDetector
+from emulators.simulation.device_code import DeviceCode, print_result
 from emulators.simulation.device_lifecycle import DeviceLifecycle
 from emulators.simulation.fault_injector import FaultInjector
-from emulators.simulation.mistake_hints import (
-    SharedVariables,
-    WrongAddresses,
-    hint_of,
-    hint_without_message,
-    slips,
-    swapped_addresses,
-)
+from emulators.simulation.findings import Findings
+from emulators.simulation.judges import Judge, Judges
+from emulators.simulation.observers import Observers
 from emulators.simulation.port import (
     ControlledPort,
     Port,
@@ -60,45 +49,19 @@ from emulators.simulation.port import (
 )
 from emulators.simulation.timing import Timing
 from emulators.simulation.watchdog import rare_garbage_collection
-from emulators.stdlib.patch_imported_files import ActiveRun, PatchedNames, StandIns
+from emulators.simulation.wrong_addresses import WrongAddresses, swapped_addresses
+from emulators.stdlib.patch_imported_files import ActiveRun
 from emulators.trace.console_and_log_files import Console, log_line
 from emulators.trace.events import (
     CALL,
-    FAULT,
-    KINDS,
-    Listeners,
+    Envelope,
     RawEnvelope,
-    RawEvent,
-    add_observer,
     copied_envelope,
     copy_message_fields,
     has_slots,
     lost_envelope,
-    open_envelope,
 )
 from emulators.trace.statistics import Statistics
-
-GRACE = ticks(5.0)
-"""Ticks that the others may go on after a device has failed: 50 rounds, 5 virtual seconds."""
-
-
-class Judge(Protocol):
-    """Interface of a property: an observer that is also called at the start and end of a run."""
-
-    name: str
-
-    @property
-    def violation(self) -> Any:
-        """The first violation of the property, or None."""
-
-    def attach_to(self, run: Simulation) -> Judge:
-        """Return what is to be told of a run in the place of this property."""
-
-    def begin(self, number_of_devices: int) -> None:
-        """Prepare for a run with this number of devices."""
-
-    def end(self, run: Simulation) -> None:
-        """Check what can only be decided when the run is over."""
 
 
 class Simulation(EmulatorStub):
@@ -146,124 +109,63 @@ class Simulation(EmulatorStub):
         self.scheduler = scheduler or Scheduler(Seeded(self.seed))
         self.limits = limits or Limits()
         self.fifo = fifo_channels(fifo, network)
-        self.failures: list[Failure] = []
-        self.warnings: list[Failure] = []
-        self.todos: list[str] = []
-        self._wrong_addresses = WrongAddresses(self)
-        self.closed = False
-        self.deadlocked = False
-        self.must_end = False
-        self.may_stop: Callable[[], bool] = lambda: True
         self.first_release, self.second_release = first_release, second_release
-        self.watchdog = watchdog.Watchdog(self, lingers=self.in_steps)
-        self.deadlock_detector = DeadlockDetector(self)
-        self.standstill = False
-        self.last_sender: tuple[int, SourceLocation | None] | None = None
-        self.open_requests: OpenRequests | None = None
-        self.observers: list[object] = []
-        self.properties: list[Any] = list(properties)
-        self._judged = False
+        self.closed = False
+        self._ids = list(range(number_of_devices))
+        self.ports: dict[Any, Port] = {}
         self.number_of_rounds = 0
         self.due_rounds: dict[int, int] = {}
-        self.statistics = Statistics(number_of_devices)
-        self._kind = kind
-        self._sources: list[Any] = [kind]
-        self._stand_ins = StandIns()
-        self._active_run: ActiveRun | None = None
-        self._within = within
-        self._ids = list(range(number_of_devices))
-        self.inside: set[int] = set()  # the critical section
         self.sent = 0
         self.most_messages = self.limits.messages or sys.maxsize
         self.known_types: set[type] = set()
-        self.listeners: Listeners = {kind: [] for kind in (*KINDS, CALL, FAULT)}
+
+        self.observers = Observers(self.scheduler, self.when)
+        self.findings = Findings(self.scheduler, self.observers, self.when)
+        self._wrong_addresses = WrongAddresses(self.findings, self.ports, self.neighbors)
+        self.critical_section = CriticalSection(self.observers)
+        self.watchdog = watchdog.Watchdog(self, lingers=self.in_steps)
+        self.deadlock_detector = DeadlockDetector(self)
+        self.statistics = Statistics(number_of_devices)
+        self.properties: list[Any] = list(properties)
         for observer in (*observers, *([self.statistics] if statistics else [])):
             self.observe(observer)
-        self._judges = [judge.attach_to(self) for judge in self.properties]
-        for judge in self._judges:
-            judge.begin(number_of_devices)
-            self.observe(judge)
+        attached = [judge.attach_to(self) for judge in self.properties]
+        self._judges = Judges(attached, self.observers, number_of_devices)
         self.observe(console or Console(messages=not quiet, reports=reports))
+
         self.scheduler.attach(carrier)
         self.lifecycle = DeviceLifecycle(self, kind, number_of_devices)
         self.fault_injector = FaultInjector(self, network, number_of_devices) if network else None
         self.graph: Graph | None = self.fault_injector.graph if self.fault_injector else None
         self.serializer: Serializer | None = None
-        self.grace = GRACE
-        self.ports: dict[Any, Port] = {}
         self.timing = timing(self)
-        self._shared_variables = SharedVariables(kind)
+        self._code = DeviceCode(kind, within, self.in_steps)
         with self.active_run(), rare_garbage_collection():
-            self._build()
+            self._build(CallMedium if factory_uses_calls(kind) else Medium)
 
-    # -- observers
+    # -- observers and properties
 
     def observe(self, observer: object) -> None:
         """Add an observer, which hears of every event from now on."""
-        self.observers.append(observer)
-        add_observer(self.listeners, observer)
-
-    def remove_observers(self) -> None:
-        """Remove all observers, so that their memory is freed at once."""
-        self.observers.clear()
-        for listeners in self.listeners.values():
-            listeners.clear()
-
-    def emit(self, kind: str, device: int | None, subject: Any = None) -> None:
-        """Report an event that happens now to all observers."""
-        event: RawEvent = (kind, self.scheduler.now, device, subject)
-        self._tell(self.listeners[kind], event)
-
-    def _tell(self, listeners: list[Callable[[RawEvent], Any]], event: RawEvent) -> None:
-        try:
-            for hear in listeners:
-                hear(event)
-        except Exception as error:
-            self.observer_failed(hear, event, error)
-
-    def observer_failed(
-        self, method: Callable[[RawEvent], Any], event: RawEvent, error: Exception
-    ) -> None:
-        """Report an exception of an observer, whose method is not called again. The run goes on,
-        and the remaining observers hear of the event.
-        """
-        failure = fault_of_observer(method, error, self.when())
-        if failure is None:
-            raise error
-        listeners = self.listeners[event[0]]
-        remaining = listeners[listeners.index(method) + 1 :]
-        for others in self.listeners.values():
-            others[:] = [other for other in others if other != method]
-        self._report_ours(failure)
-        self._tell(remaining, event)
+        self.observers.add(observer)
 
     def judge(self) -> None:
-        """Let all properties check, once, what can only be decided when the run is over.
-
-        A run is not judged if Ctrl-C, a departure from its recording or a fault of ours ended it.
-        """
-        if not self._judged and self.scheduler.stopped not in ("interrupted", "departed", "fault"):
-            self._judged = True
-            for judge in self._judges:
-                judge.end(self)
+        """Let all properties check, once, what can only be decided when the run is over."""
+        self._judges.end(self)
 
     def report_call(self, name: str, value: Any) -> None:
         """Report to the properties that the running device has called a method."""
         owner = self.scheduler.owner()
         if owner is not None:
-            self.emit(CALL, owner.index, (name, value))
+            self.observers.emit(CALL, owner.index, (name, value))
 
     # -- building
 
     def active_run(self) -> ActiveRun:
         """Return the context manager in which student code can run."""
-        if self._active_run is None or not self.in_steps:
-            names = PatchedNames(self._sources, self._stand_ins)
-            self._active_run = ActiveRun(self, self.scheduler, names, self._within())
-        return self._active_run
+        return self._code.running_in(self, self.scheduler)
 
-    def _build(self) -> None:
-        style = CallMedium if factory_uses_calls(self._kind) else Medium
+    def _build(self, style: type[Medium]) -> None:
         ports, injector = self.ports, self.fault_injector
         for index in self._ids:
             faulty = injector is not None and (index in injector.liars or injector.pauses(index))
@@ -273,14 +175,13 @@ class Simulation(EmulatorStub):
             ports[index].ended = not self.timing.is_local(index)
         if self.graph is not None:
             for index, port in ports.items():
-                port.reachable = {one: ports[one] for one in (index, *self.neighbors(index))}
+                port.reachable = {near: ports[near] for near in (index, *self.neighbors(index))}
         self.connect_ports()
         with self.watchdog:
             for port in self.unfinished():
                 self.lifecycle.construct(port)
         self.device_list = [port.device for port in ports.values() if port.device is not None]
-        self._sources += dict.fromkeys(map(type, self.device_list))
-        self._active_run = None
+        self._code.add_classes_of(self.device_list)
         for port in self.ports.values():
             if not port.ended:
                 port.main = self.scheduler.spawn(port.work, f"device {port.index}", port)
@@ -291,7 +192,7 @@ class Simulation(EmulatorStub):
         self.transmit = self.timing.put if injector is None else injector.transmit
         first: Transmit = self.transmit if self.serializer is None else self.serializer.transmit
         if self.second_release:
-            first = failing_after_entry(self, first)
+            first = failing_after_entry(self.critical_section, first)
         for port in self.ports.values():
             port.connect(self.timing, first)
 
@@ -348,17 +249,11 @@ class Simulation(EmulatorStub):
             self.watchdog.stop()
             self.statistics.elapsed += time.perf_counter() - began
             self.statistics.time = self.scheduler.now
-        if len(self._ids) > 1:
-            self.warnings += self._shared_variables.warnings()
-        kinds = [*dict.fromkeys(map(type, self.devices))]
-        self.warnings += misspelt_methods(kinds)
-        self.warnings += slips(kinds, MessageStub)
+        self.findings.warnings += self._code.warnings(self.devices, is_alone=len(self._ids) <= 1)
         self.judge()
 
     def _run(self) -> None:
-        if (
-            self.has_failed
-        ):  # in a constructor: the others would wait for a device that is not there
+        if self.findings.has_failed:  # in a constructor: the others would wait for that device
             return
         self._begin()
         self.scheduler.run()
@@ -394,12 +289,7 @@ class Simulation(EmulatorStub):
     @property
     def all_terminated(self) -> bool:
         """Whether `run` of every device has returned, and none has failed."""
-        return self.lifecycle.all_ended() and not any(one.fatal for one in self.failures)
-
-    @property
-    def has_failed(self) -> bool:
-        """Whether there is a failure that changes the run, as that of an observer does not."""
-        return self.scheduler.stopped == "fault" or not all(one.ours for one in self.failures)
+        return self.lifecycle.all_ended() and not any(failure.fatal for failure in self.failures)
 
     @property
     def stopped_by(self) -> str:
@@ -427,70 +317,43 @@ class Simulation(EmulatorStub):
         """Return the messages that were sent and are neither received nor lost."""
         ports = self.ports.values()
         held = [] if self.fault_injector is None else self.fault_injector.held()
-        return [one for port in ports for one in (*port.inbox, *port.arriving)] + held
-
-    # -- failures
+        return [envelope for port in ports for envelope in (*port.inbox, *port.arriving)] + held
 
     def when(self) -> str:
         """Return the present time of the run in words."""
         return self.timing.when()
-
-    def report_error(
-        self,
-        port: Port | None,
-        error: BaseException,
-        where: str = "",
-        place: SourceLocation | None = None,
-    ) -> None:
-        """Report an exception of a device's code; `where` names what was called, if not `run`.
-
-        One that is a fault of the framework stops the run, and no device is blamed.
-        """
-        if is_ours(error):
-            self._report_ours(fault(error, self.when()))
-            self.scheduler.stop("fault")
-            return
-        error = explain_missing_init(error)
-        self.report(
-            Failure(
-                device=port.index if port else None,
-                when=f"{where} {self.when()}".strip() if where != "in its constructor" else where,
-                problem=describe(error),
-                place=place
-                or location_of_error(error)
-                or location_of_function(getattr(error, "method", None)),
-                last_message=self.last_message(port) if port else "",
-                hint=hint_of(error)
-                or ("" if not port or port.last or where else hint_without_message(error)),
-            )
-        )
-        if isinstance(error, PollingError):
-            self.scheduler.stop("polling")
-
-    def last_message(self, port: Port) -> str:
-        """Return the last message that a device received, as text; empty if there was none."""
-        return safe_str(open_envelope(port.last)) if port.last else ""
-
-    def report(self, failure: Failure) -> None:
-        """Add a failure to the report of the run, and tell the observers.
-
-        After a fatal one the others go on, but not for ever.
-        """
-        self.failures.append(failure)
-        if failure.fatal:
-            self.scheduler.deadline = min(self.scheduler.deadline, self.scheduler.now + self.grace)
-        self.emit("fail", failure.device, failure)
-
-    def _report_ours(self, failure: Failure) -> None:
-        self.failures.append(failure)
-        self.emit(FAULT, None, failure)
 
     def place(self, port: Port) -> SourceLocation | None:
         """Return the line of the student's code at which a suspended device waits."""
         task = port.main
         return location_of_frame(task.coroutine.frame()) if task and task.coroutine else None
 
-    # -- after the run
+    # -- results
+
+    @property
+    def failures(self) -> list[Failure]:
+        """The failures of the run, each as a report."""
+        return self.findings.failures
+
+    @property
+    def warnings(self) -> list[Failure]:
+        """What looks like a mistake, and has not made the run fail."""
+        return self.findings.warnings
+
+    @property
+    def todos(self) -> list[str]:
+        """The parts of the exercise that are not implemented yet."""
+        return self.findings.todos
+
+    @property
+    def deadlocked(self) -> bool:
+        """Whether the run has ended in a deadlock."""
+        return self.deadlock_detector.deadlocked
+
+    @property
+    def standstill(self) -> bool:
+        """Whether all devices were found to wait for ever, as servers may."""
+        return self.deadlock_detector.standstill
 
     def print_result(self, devices: Iterable[Device] | None = None) -> None:
         """Call `print_result` of all devices, or of some, in index order.
@@ -499,7 +362,7 @@ class Simulation(EmulatorStub):
         """
         with self.active_run(), self.watchdog:
             for device in self.devices if devices is None else devices:
-                self.lifecycle.print_result(device)
+                print_result(device, self.ports.get(device._id), self.findings)
 
     def print_statistics(self) -> None:
         """Print totals and averages of the run."""
@@ -566,8 +429,8 @@ class Simulation(EmulatorStub):
             return self.serializer.pack(index, message)
         if not has_slots(type(message)):
             self.known_types.add(type(message))
-        if not self.warnings:
-            self.warnings += swapped_addresses(index, message, self.when)
+        if not self.findings.warnings:
+            self.findings.warnings += swapped_addresses(index, message, self.when)
         return copy_message_fields(message)
 
     def stop_at_message_limit(self) -> None:
@@ -575,7 +438,7 @@ class Simulation(EmulatorStub):
         self.scheduler.stop("messages")
         task = self.scheduler.task()
         if task is not None:
-            self.last_sender = (task.owner.index, location_of_frame(sys._getframe()))
+            self.findings.last_sender = (task.owner.index, location_of_frame(sys._getframe()))
             self.scheduler.suspend()
         elif self.sent > self.most_messages:
             raise StudentError(
@@ -585,20 +448,22 @@ class Simulation(EmulatorStub):
 
     def lose(self, device: Any, envelope: RawEnvelope, reason: str = "") -> None:
         """Report that a message to a device never arrives, whoever has decided that."""
-        self.due_rounds.pop(envelope[1], None)
-        self.emit("lose", device, lost_envelope(envelope, reason) if reason else envelope)
+        self.due_rounds.pop(Envelope(*envelope).serial, None)
+        self.observers.emit("lose", device, lost_envelope(envelope, reason) if reason else envelope)
 
     def duplicate(self, device: Any, envelope: RawEnvelope) -> RawEnvelope:
         """Report that a message to a device is duplicated; return the copy, which is to be sent."""
         self.sent += 1
         copy = copied_envelope(envelope, self.sent)
-        self.emit("duplicate", device, copy)
+        self.observers.emit("duplicate", device, copy)
         return copy
 
-    def report_undeliverable(self, envelope: RawEnvelope) -> None:
+    def report_undeliverable(self, raw: RawEnvelope) -> None:
         """Count a message to a device that does not exist; report it once per address."""
-        self.emit("undeliverable", envelope[2], envelope)
-        self._wrong_addresses.report(envelope)
+        envelope = Envelope(*raw)
+        self.observers.emit("undeliverable", envelope.sender, raw)
+        life = None if self.serializer is None else self.lifecycle.crashes[envelope.sender]
+        self._wrong_addresses.report(envelope, life)
         if self.sent >= self.most_messages:
             self.stop_at_message_limit()
 
@@ -610,18 +475,16 @@ class Simulation(EmulatorStub):
                 f"the name of a log file is {name!r}",
                 "use letters, digits, - and _: the file is called after it",
             )
-        self.emit("log", index, log_line(text, name))
+        self.observers.emit("log", index, log_line(text, name))
 
     def note(self, index: int, kind: str, subject: Any) -> None:
         """Record an event of a device: an operation that begins or ends, or a snapshot."""
         self.check_thread()
-        self.emit(kind, index, subject)
+        self.observers.emit(kind, index, subject)
 
     def todo(self, text: str, file: str, line: int) -> None:
         """Report, once, that a part of an exercise is not implemented yet."""
-        if text not in self.todos:
-            self.todos.append(text)
-            self.emit("todo", None, (text, shown_path(file), line))
+        self.findings.report_todo(text, file, line)
 
     def is_byzantine(self) -> bool:
         """Return whether the running device is byzantine in this scenario."""
@@ -636,25 +499,14 @@ class Simulation(EmulatorStub):
 
     def ask(self, index: int) -> None:
         """Record that a device wants to enter the critical section."""
-        if self.open_requests is None:
-            self.open_requests = OpenRequests()
-            self.observe(self.open_requests)
-        self.emit("ask", index)
+        self.critical_section.ask(index)
 
     def enter(self, index: int) -> None:
         """Record that a device enters the critical section; raise an error if another is inside."""
         self.check_thread()
-        other = min(self.inside - {index}, default=None)
-        self.emit("enter", index)
-        if other is not None and self.serializer is None:  # no process knows of the others
-            raise MutualExclusionViolated(
-                f"devices {other} and {index} are in the critical section at the same time",
-                f"see what allowed device {index} to enter before device {other} had left",
-            )
-        self.inside.add(index)
+        self.critical_section.enter(index, sees_others=self.serializer is None)  # no process does
 
     def leave(self, index: int) -> None:
         """Record that a device leaves the critical section."""
-        if index in self.inside and not self.closed:
-            self.inside.remove(index)
-            self.emit("leave", index)
+        if not self.closed:
+            self.critical_section.leave(index)

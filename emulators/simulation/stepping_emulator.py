@@ -139,7 +139,7 @@ class SteppingEmulator(Simulation):
         self._started = True
         if self.limits.time is not None:
             self.scheduler.deadline = ticks(self.limits.time)
-        if self.has_failed:
+        if self.findings.has_failed:
             self._finish()
             return
         self._begin()
@@ -154,7 +154,8 @@ class SteppingEmulator(Simulation):
             return
         self.ended = True
         hangs = self.looks_for_deadlock and self.deadlock_detector.hangs()
-        if self.unfinished() and (hangs or not (self.scheduler.stopped or self.has_failed)):
+        has_run_dry = not self.scheduler.stopped and not self.findings.has_failed
+        if self.unfinished() and (hangs or has_run_dry):
             self.deadlock_detector.report()
 
     def _run(self) -> None:
@@ -237,7 +238,7 @@ class SteppingEmulator(Simulation):
     def _do_pick(self, serial: int) -> None:
         """Choose the message that is received next."""
         port, envelope = self._take(serial)
-        self.emit("pick", envelope[3], envelope)
+        self.observers.emit("pick", envelope[3], envelope)
         self.picked, self._picked_for, self._held = serial, port, 0
         self._held_until = self.scheduler.now + _LONGEST_HELD
         if self.synchronous:
@@ -256,7 +257,7 @@ class SteppingEmulator(Simulation):
     def _do_deliver(self, serial: int) -> None:
         """Choose the message that is received next, where a schedule decides."""
         port, place, number = self._find(serial)
-        self.emit("pick", port.index, place[number])
+        self.observers.emit("pick", port.index, place[number])
         self.picked, self._picked_for = serial, port
         self._held_until = self.scheduler.now + _LONGEST_HELD
 
@@ -342,7 +343,7 @@ class SteppingEmulator(Simulation):
         """Delay a message by a round, or until after all others in transit."""
         port, envelope = self._take(serial)
         self._unpick(serial)
-        self.emit("delay", envelope[3], envelope)
+        self.observers.emit("delay", envelope[3], envelope)
         if self.synchronous:
             self.timing.put(port, envelope)
         else:
@@ -389,7 +390,7 @@ class SteppingEmulator(Simulation):
 
     def _do_swap(self, subject: int = 0) -> None:
         """Exchange the timing: messages in transit, and devices that wait, go over into it."""
-        self.emit("swap", None, "async" if self.synchronous else "sync")
+        self.observers.emit("swap", None, "async" if self.synchronous else "sync")
         before = self.timing
         self.timing = self._events if self.synchronous else self._rounds
         self.connect_ports()

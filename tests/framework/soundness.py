@@ -8,10 +8,8 @@ from typing import Any
 
 import pytest
 
-from emulators.AsyncEmulator import AsyncEmulator
 from emulators.errors import StudentError, Unresponsive, describe, is_framework_file
-from emulators.SteppingEmulator import SteppingEmulator
-from emulators.SyncEmulator import SyncEmulator
+from emulators.simulation.findings import Findings
 
 
 def _innermost(error: BaseException) -> str:
@@ -26,7 +24,7 @@ def _innermost(error: BaseException) -> str:
 def watched() -> Iterator[list[str]]:
     """Collect the errors that arise in the framework's own code and are no rule of it."""
     found: list[str] = []
-    (usual,) = {one.report_error for one in (SyncEmulator, AsyncEmulator, SteppingEmulator)}
+    usual = Findings.report_error
 
     def fail(self: Any, port: Any, error: BaseException, *more: Any, **options: Any) -> None:
         if is_framework_file(_innermost(error)) and not isinstance(
@@ -36,6 +34,5 @@ def watched() -> Iterator[list[str]]:
         usual(self, port, error, *more, **options)
 
     with pytest.MonkeyPatch.context() as patch:
-        for emulator in (SyncEmulator, AsyncEmulator, SteppingEmulator):
-            patch.setattr(emulator, "report_error", fail)
+        patch.setattr(Findings, "report_error", fail)
         yield found

@@ -7,7 +7,7 @@ import pytest
 
 from emulators.errors import Failure, SourceLocation, StudentError, group_reports, location_of_error
 from emulators.kernel.decisions import Recording
-from emulators.simulation.mistake_hints import hint_of
+from emulators.simulation.hints_for_exceptions import hint_of
 from tests.framework.commands import ROOT
 
 HERE = Path(__file__).relative_to(ROOT).as_posix()

@@ -182,7 +182,7 @@ def test_a_device_that_crashes_in_the_critical_section_leaves_it_free():
             self.do_work()
 
     walked = stepper(Worker, 2)
-    walked.run_until(lambda event: 0 in walked.emulator.inside)
+    walked.run_until(lambda event: 0 in walked.emulator.critical_section.inside)
     walked.act("crash", 0)
     walked.finish()
     assert [event.device for event in walked.trace.of("enter")] == [0, 1]

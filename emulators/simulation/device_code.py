@@ -1,0 +1,75 @@
+"""The code of devices: the context in which it runs, its results, and warnings about it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager
+from typing import Any
+
+from emulators.blame import calls_program
+from emulators.Device import Device, misspelt_methods
+from emulators.EmulatorStub import EmulatorStub
+from emulators.errors import Failure, Unresponsive
+from emulators.kernel.scheduler import Scheduler
+from emulators.MessageStub import MessageStub
+from emulators.simulation.findings import Findings
+from emulators.simulation.port import Port
+from emulators.simulation.shared_variables import SharedVariables
+from emulators.simulation.suspicious_lines import slips
+from emulators.stdlib.patch_imported_files import ActiveRun, PatchedNames, StandIns
+
+
+class DeviceCode:
+    """The student's code in a run: `kind`, which makes devices, and the classes of those.
+
+    It runs `within` a context. With `in_steps` that is entered often, and is therefore kept.
+    """
+
+    def __init__(
+        self,
+        kind: Callable[..., Any],
+        within: Callable[[], AbstractContextManager[None]],
+        in_steps: bool,
+    ) -> None:
+        self._sources: list[Any] = [kind]
+        self._within = within
+        self._in_steps = in_steps
+        self._stand_ins = StandIns()
+        self._active_run: ActiveRun | None = None
+        self._shared_variables = SharedVariables(kind)
+
+    def add_classes_of(self, devices: list[Device]) -> None:
+        """Let the files that define these devices use the stand-ins, too."""
+        self._sources += _classes(devices)
+        self._active_run = None
+
+    def running_in(self, emulator: EmulatorStub, scheduler: Scheduler) -> ActiveRun:
+        """Return the context manager in which the code can run."""
+        if self._active_run is None or not self._in_steps:
+            names = PatchedNames(self._sources, self._stand_ins)
+            self._active_run = ActiveRun(emulator, scheduler, names, self._within())
+        return self._active_run
+
+    def warnings(self, devices: list[Device], is_alone: bool) -> Iterator[Failure]:
+        """Return the warnings about the code of a run that is over; one device shares nothing."""
+        if not is_alone:
+            yield from self._shared_variables.warnings()
+        kinds = _classes(devices)
+        yield from misspelt_methods(kinds)
+        yield from slips(kinds, MessageStub)
+
+
+def _classes(devices: list[Device]) -> list[type[Device]]:
+    return [*dict.fromkeys(map(type, devices))]
+
+
+@calls_program
+def print_result(device: Device, port: Port | None, findings: Findings) -> None:
+    """Call `print_result` of a device, and report its error."""
+    try:
+        device.print_result()
+    except (Exception, Unresponsive, SystemExit) as error:
+        if port is None or port.begun:
+            findings.report_error(port, error, "in print_result")
+        else:
+            print(f"Device {port.index}: no result, the run ended before it began")

@@ -1,0 +1,111 @@
+"""Findings of a run: its failures, warnings, and the parts of the exercise that are missing."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from emulators.blame import fault, is_ours
+from emulators.Device import explain_missing_init
+from emulators.errors import (
+    Failure,
+    PollingError,
+    SourceLocation,
+    describe,
+    location_of_error,
+    location_of_function,
+    safe_str,
+    shown_path,
+)
+from emulators.kernel.scheduler import Scheduler
+from emulators.kernel.time_units import ticks
+from emulators.simulation.hints_for_exceptions import hint_of, hint_without_message
+from emulators.simulation.observers import Observers
+from emulators.simulation.port import Port
+from emulators.trace.events import FAULT, open_envelope
+
+GRACE = ticks(5.0)
+"""Ticks that the others may go on after a device has failed: 50 rounds, 5 virtual seconds."""
+
+
+class Findings:
+    """What has gone wrong in a run, in words for its reader.
+
+    It tells the `observers` of each failure, and has the `scheduler` end a run that cannot go on.
+    `when` returns the time in words. `last_sender` is who has reached the limit of messages, and
+    where.
+    """
+
+    def __init__(self, scheduler: Scheduler, observers: Observers, when: Callable[[], str]) -> None:
+        self._scheduler = scheduler
+        self._observers = observers
+        self.when = when
+        self.failures: list[Failure] = []
+        self.warnings: list[Failure] = []
+        self.todos: list[str] = []
+        self.last_sender: tuple[int, SourceLocation | None] | None = None
+        self.grace = GRACE
+        observers.on_fault = self._report_ours
+
+    @property
+    def has_failed(self) -> bool:
+        """Whether there is a failure that changes the run, as that of an observer does not."""
+        is_stopped = self._scheduler.stopped == "fault"
+        return is_stopped or not all(failure.ours for failure in self.failures)
+
+    def report(self, failure: Failure) -> None:
+        """Add a failure to the report of the run, and tell the observers.
+
+        After a fatal one the others go on, but not for ever.
+        """
+        self.failures.append(failure)
+        if failure.fatal:
+            scheduler = self._scheduler
+            scheduler.deadline = min(scheduler.deadline, scheduler.now + self.grace)
+        self._observers.emit("fail", failure.device, failure)
+
+    def report_error(
+        self,
+        port: Port | None,
+        error: BaseException,
+        where: str = "",
+        place: SourceLocation | None = None,
+    ) -> None:
+        """Report an exception of a device's code; `where` names what was called, if not `run`.
+
+        One that is a fault of the framework stops the run, and no device is blamed.
+        """
+        if is_ours(error):
+            self._report_ours(fault(error, self.when()))
+            self._scheduler.stop("fault")
+            return
+        error = explain_missing_init(error)
+        self.report(
+            Failure(
+                device=port.index if port else None,
+                when=f"{where} {self.when()}".strip() if where != "in its constructor" else where,
+                problem=describe(error),
+                place=place
+                or location_of_error(error)
+                or location_of_function(getattr(error, "method", None)),
+                last_message=last_message(port) if port else "",
+                hint=hint_of(error)
+                or ("" if not port or port.last or where else hint_without_message(error)),
+            )
+        )
+        if isinstance(error, PollingError):
+            self._scheduler.stop("polling")
+
+    def _report_ours(self, failure: Failure) -> None:
+        self.failures.append(failure)
+        self._observers.emit(FAULT, None, failure)
+
+    def report_todo(self, text: str, file: str, line: int) -> None:
+        """Report, once, that a part of an exercise is not implemented yet."""
+        if text not in self.todos:
+            self.todos.append(text)
+            self._observers.emit("todo", None, (text, shown_path(file), line))
+
+
+def last_message(port: Port) -> str:
+    """Return the last message that a device received, as text; empty if there was none."""
+    return safe_str(open_envelope(port.last)) if port.last else ""

@@ -1,0 +1,53 @@
+"""The properties of a run, as the simulation knows them: they begin, observe, and judge once."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, Any, Protocol
+
+from emulators.simulation.observers import Observers
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+_UNJUDGED = ("interrupted", "departed", "fault")
+"""Ends of a run that say nothing about its program: Ctrl-C, a departure from its recording, a fault
+of ours."""
+
+
+class Judge(Protocol):
+    """Interface of a property: an observer that is also called at the start and end of a run."""
+
+    name: str
+
+    @property
+    def violation(self) -> Any:
+        """The first violation of the property, or None."""
+
+    def attach_to(self, run: Simulation) -> Judge:
+        """Return what is to be told of a run in the place of this property."""
+
+    def begin(self, number_of_devices: int) -> None:
+        """Prepare for a run with this number of devices."""
+
+    def end(self, run: Simulation) -> None:
+        """Check what can only be decided when the run is over."""
+
+
+class Judges:
+    """The properties of one run, which become its observers."""
+
+    def __init__(
+        self, judges: Iterable[Judge], observers: Observers, number_of_devices: int
+    ) -> None:
+        self._waiting = list(judges)
+        for judge in self._waiting:
+            judge.begin(number_of_devices)
+            observers.add(judge)
+
+    def end(self, run: Simulation) -> None:
+        """Let all check, once, what can only be decided when the run is over."""
+        if run.stopped_by not in _UNJUDGED:
+            judges, self._waiting = self._waiting, []
+            for judge in judges:
+                judge.end(run)
