@@ -12,7 +12,8 @@ from collections.abc import Callable, Collection, Hashable
 from typing import TYPE_CHECKING, Any
 
 from emulators.check.describe_violations import devices, listed
-from emulators.check.property import Property, field, frozen, is_a
+from emulators.check.property import Property, frozen
+from emulators.check.readers import field, is_a
 from emulators.trace.events import RawEvent
 
 if TYPE_CHECKING:
@@ -79,7 +80,7 @@ class Consensus(Property):
         """Check all decisions of correct devices. Subclasses override this."""
 
     def end(self, run: Simulation) -> None:
-        """Read the decisions from attributes of the devices, where a lecture keeps them there."""
+        """Read the decisions from attributes of the devices, where a program keeps them there."""
         for device in run.devices if self._decided else ():
             value = self._decided(device) if self._decided else None
             if value is not None:

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from types import CodeType, FrameType
 from typing import Any
 
-from emulators.check.property import CannotTell, Property, Violation
+from emulators.check.property import CannotTell, Property, PropertyMistake, Violation
 from emulators.errors import (
     SourceLocation,
     describe,
@@ -144,6 +144,8 @@ def report_lines(
         elif isinstance(unknown := broken.get(one.name), CannotTell):
             yield f"{one.name}: cannot tell: {unknown}"
             yield f"  try: {unknown.hint}"
+        elif isinstance(unknown, PropertyMistake):
+            yield f"{one.name} not judged: it has a mistake"
         elif one.name in broken:
             yield f"{one.name} could not be judged: {describe(broken[one.name])}"
             yield "  this is a mistake of the property, not of the program: please report it"

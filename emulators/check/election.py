@@ -10,7 +10,8 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
 from emulators.check.describe_violations import devices
-from emulators.check.property import Property, attribute
+from emulators.check.property import Property
+from emulators.check.readers import attribute
 from emulators.trace.events import RawEvent
 
 if TYPE_CHECKING:

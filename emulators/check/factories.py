@@ -2,17 +2,25 @@
 
 from __future__ import annotations
 
+import re
 from collections import ChainMap
 from collections.abc import Callable, Iterable, Mapping
+from inspect import cleandoc
 from types import ModuleType
 from typing import Any, NamedTuple
 
 from emulators.check.deadlock_and_termination import Deadlock, MessageBudget, Termination
+from emulators.check.guard import without_endless_loop
+from emulators.check.invariant import invariant
 from emulators.check.linearizable import Linearizable
+from emulators.check.mistakes import PropertyMistake, is_outside, mistake_in, mistakes_of
 from emulators.check.mutex import EntryOrder, EveryoneEnters, Fairness, MutualExclusion
 from emulators.check.order import Causal, Fifo, TotalOrder
 from emulators.check.property import Property
-from emulators.usage_error import UsageError
+from emulators.check.property_files import Reference, reference_in
+from emulators.check.sequential_objects import SPECIFICATIONS, is_specification
+from emulators.trace.events import CALL, CHANGE, KINDS, QUIET
+from emulators.usage_error import UsageError, closest_match
 
 Constants = Mapping[str, Any]
 """The names of the exercise modules of a run."""
@@ -35,6 +43,7 @@ def plain(
     kind: type[Property], *given: Any, numbered: bool = False, needed: bool = False
 ) -> PropertyFactory:
     """Return a factory for a property that needs no constant of the exercise."""
+    _complete(kind)
     return PropertyFactory(kind, lambda constants, *number: kind(*given, *number), numbered, needed)
 
 
@@ -48,11 +57,40 @@ def by_name(*declared: Declared) -> dict[str, PropertyFactory]:
 
 
 def factory_of(declared: Declared) -> PropertyFactory:
-    """Return the factory of a declared property."""
+    """Return the factory of a declared property. Raises `PropertyMistake` for anything else.
+
+    One without a name or a sentence gets them from its name in Python and from its docstring.
+    """
     if isinstance(declared, PropertyFactory):
         return declared
-    assert isinstance(declared, type)
-    return plain(declared)
+    if not _can_be_property(declared):
+        raise mistake_in(f"{declared!r:.60} is {_NO_PROPERTY}", declared)
+    return plain(declared if isinstance(declared, type) else invariant(declared))
+
+
+_NO_PROPERTY = "neither a class that extends Property nor a function of the list of devices"
+
+
+def _can_be_property(value: object) -> bool:
+    return issubclass(value, Property) if isinstance(value, type) else callable(value)
+
+
+def _complete(kind: type[Property]) -> type[Property]:
+    """Give a class the name and the sentence that it lacks."""
+    name = re.sub(r"(?<=[a-z0-9])(?=[A-Z])", "_", kind.__name__).lower()
+    paragraph = " ".join(cleandoc(kind.__doc__ or "").partition("\n\n")[0].split())
+    sentence = paragraph or f"{name.replace('_', ' ').strip().capitalize()}."
+    for attribute, text in (("name", name), ("sentence", sentence)):
+        present = getattr(kind, attribute)
+        if not present or (isinstance(present, _Derived) and attribute not in vars(kind)):
+            setattr(kind, attribute, _Derived(text))
+    return kind
+
+
+class _Derived(str):
+    """A name or a sentence that its class does not state, and so does not pass on."""
+
+    __slots__ = ()
 
 
 GENERAL_PROPERTIES: dict[str, PropertyFactory] = by_name(
@@ -79,12 +117,17 @@ def choose(
 ) -> ChosenProperty:
     """Return the property that one name of ``--check`` means. Raises `UsageError`.
 
-    `unknown` returns the words for a name that is not `known`.
+    `unknown` returns the words for a name that is not `known`. A file is executed only when the
+    property is made, and its property is called as it was typed: ``safety.py:one_leader``.
     """
     name, equals, number = text.partition("=")
     if name not in known:
-        raise UsageError(unknown(name))
+        if (reference := reference_in(text)) is None:
+            raise UsageError(unknown(name))
+        return _from_file(reference, text), ()
     offer = known[name]
+    if equals and offer.kind is Linearizable:
+        return _linearizable(number), ()
     if equals and not offer.numbered:
         raise UsageError(f"--check {text}: {name} takes no number")
     if equals and not number.isdecimal():
@@ -94,17 +137,77 @@ def choose(
     return offer, (int(number),) if equals else ()
 
 
+def _linearizable(text: str) -> PropertyFactory:
+    """Return the factory for ``linearizable=queue`` or ``linearizable=spec.py:Name``."""
+    if text in SPECIFICATIONS:
+        return plain(Linearizable, text)
+    reference = reference_in(text)
+    if reference is None:
+        names = ", ".join(SPECIFICATIONS)
+        raise UsageError(f"--check linearizable={text}: there are {names}, and FILE.py:NAME")
+
+    def make(constants: ChainMap[str, Any]) -> Property:
+        specification = reference.load(constants.maps)
+        if not is_specification(specification):
+            problem = f"{reference.name} does not extend SequentialSpecification"
+            raise PropertyMistake(str(reference.path), 0, problem)
+        return Linearizable(specification)
+
+    return PropertyFactory(Linearizable, make)
+
+
+def _from_file(reference: Reference, text: str) -> PropertyFactory:
+    """Return the factory for a property in a file; its `kind` only has the name."""
+
+    def make(constants: ChainMap[str, Any]) -> Property:
+        found = reference.load(constants.maps)
+        if not isinstance(found, Property) and not _can_be_property(found):
+            raise PropertyMistake(str(reference.path), 0, f"{reference.name} is {_NO_PROPERTY}")
+        if isinstance(found, Property):
+            made = found
+            made.sentence = made.sentence or _complete(type(made)).sentence
+        else:
+            with without_endless_loop():
+                made = _made(factory_of(found), constants)
+        _require_handlers(made, reference)
+        made.name, made.sealed = text, is_outside(made)
+        return made
+
+    return PropertyFactory(type(reference.name, (Property,), {"name": text}), make)
+
+
+_HANDLERS = [f"on_{kind}" for kind in ("event", *KINDS, CALL, CHANGE, QUIET)]
+
+
+def _require_handlers(judge: Property, reference: Reference) -> None:
+    """Raise `PropertyMistake` for a property that would hold because nobody ever asks it."""
+    kind = type(judge)
+    own = [name for name in dir(judge) if name.startswith("on_") and name not in _HANDLERS]
+    for name in own:
+        if meant := closest_match(name, _HANDLERS, 0.8):
+            raise mistake_in(f"nobody calls {name}: did you mean {meant}?", getattr(judge, name))
+    asked = (name for name in (*_HANDLERS, "end") if hasattr(judge, name))
+    if all(getattr(kind, name, 0) is getattr(Property, name, 1) for name in asked):
+        problem = f"{reference.name} checks nothing: give it on_change, on_quiet, on_send or end"
+        raise PropertyMistake(str(reference.path), 0, problem)
+
+
+def _made(offer: PropertyFactory, constants: Constants, *number: int) -> Property:
+    with mistakes_of(offer.kind.__init__, offer.make, offer.kind):
+        return offer.make(constants, *number)
+
+
 def make_properties(
     chosen: Iterable[ChosenProperty], modules: Iterable[ModuleType] = ()
 ) -> list[Property]:
-    """Create the chosen properties for one run."""
+    """Create the chosen properties for one run. Raises `PropertyMistake`."""
     constants = ChainMap(*(vars(module) for module in modules))
-    return [offer.make(constants, *number) for offer, number in chosen]
+    return [_made(offer, constants, *number) for offer, number in chosen]
 
 
 def exempt_byzantine(properties: Iterable[Property], faulty: Iterable[int]) -> None:
     """Exclude byzantine devices from properties that check decisions."""
-    for one in properties:
-        pardoned = getattr(one, "faulty", None)
+    for judge in properties:
+        pardoned = getattr(judge, "faulty", None)
         if isinstance(pardoned, set):
             pardoned |= {*faulty}

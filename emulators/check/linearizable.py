@@ -13,7 +13,6 @@ more of them than another one that is otherwise the same is not searched.
 
 from __future__ import annotations
 
-import contextlib
 import math
 import textwrap
 import time
@@ -24,13 +23,17 @@ from dataclasses import dataclass, field
 from itertools import pairwise
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.check.property import CannotTell, Property
+from emulators.check.property import CannotTell, Property, SafeProperty
 from emulators.check.sequential_objects import (
+    SPECIFICATIONS,
     History,
     Operation,
     Register,
     SequentialSpecification,
+    Specified,
+    UnknownOperation,
     hashable,
+    specification_of,
     timeline,
 )
 from emulators.trace.events import RawEvent
@@ -520,17 +523,27 @@ _EARLY = 1.0
 
 
 class Linearizable(Property):
-    """Property that the operations of all clients are linearizable."""
+    """Property that the operations of all clients are linearizable.
+
+    The `specification` of their object is a name such as ``queue``, a class or an object.
+    """
 
     name = "linearizable"
     sentence = "The operations of the clients fit one order, each between its call and its answer."
     safety = True
     vacuous = ("_history", "no client has called anything")
 
-    def __init__(self) -> None:
+    def __init__(self, specification: Specified = Register) -> None:
         super().__init__()
+        self._specification = specification_of(specification)
         self._history = History()
         self._early = _EARLY
+
+    def attach_to(self, run: Simulation) -> Property | SafeProperty:
+        """Return what is to be told of a run: a guard, if the specification may make mistakes."""
+        if type(self._specification) in SPECIFICATIONS.values():
+            return super().attach_to(run)
+        return SafeProperty(self, raises=True).attach_to(run)
 
     def on_invoke(self, event: RawEvent) -> None:
         """Note that a client begins an operation."""
@@ -541,8 +554,12 @@ class Linearizable(Property):
         self._history.on_respond(event)
         if len(self._history) <= _MOST and self._early > 0:
             began = time.monotonic()
-            with contextlib.suppress(CannotTell):  # in the end there is more time
+            try:
                 self._judge(self._early, event)
+            except UnknownOperation:
+                self._early = 0  # so that the end says it
+            except CannotTell:  # in the end there is more time
+                pass
             self._early -= time.monotonic() - began
 
     def end(self, run: Simulation) -> None:
@@ -552,7 +569,7 @@ class Linearizable(Property):
 
     def _judge(self, patience: float, *events: RawEvent) -> None:
         if self.violation is None:
-            verdict = linearize(self._history.operations, patience=patience)
+            verdict = linearize(self._history.operations, self._specification, patience)
             if not verdict.linearizable:
                 self.violated(explain(verdict.conflict), *events, hint=HINT)
 

@@ -11,7 +11,8 @@ from collections.abc import Collection, Hashable
 from itertools import combinations, pairwise
 from typing import TYPE_CHECKING, Any, Protocol
 
-from emulators.check.property import Property, frozen, parts
+from emulators.check.property import Property, frozen
+from emulators.check.readers import parts
 from emulators.trace.events import CALL, RawEvent
 
 if TYPE_CHECKING:
@@ -83,7 +84,7 @@ class Broadcasts:
 
 
 class Contents:
-    """View in which applications call `send` and `deliver` with a content (lecture 5).
+    """View in which applications call `send` and `deliver` with a content.
 
     A multicast may hand up all that it has received: (sender, number, content).
     """

@@ -15,7 +15,8 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.check.describe_violations import devices
 from emulators.check.order import CONTENTS, SENDING, View, seen_among
-from emulators.check.property import Property, carried, frozen
+from emulators.check.property import Property, frozen
+from emulators.check.readers import carried
 from emulators.kernel.time_units import ROUND
 from emulators.trace.events import RawEvent
 

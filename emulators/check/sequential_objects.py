@@ -11,8 +11,10 @@ import copy
 from collections.abc import Callable, Hashable, Sequence
 from typing import Any, NamedTuple
 
+from emulators.check.mistakes import mistake_in, mistakes_of
+from emulators.check.violation import CannotTell
 from emulators.kernel.time_units import ROUND
-from emulators.trace.events import Observer, RawEvent
+from emulators.trace.events import Observer, RawEvent, is_of_framework
 
 
 class Operation(NamedTuple):
@@ -153,6 +155,69 @@ class Lock(SequentialSpecification):
         raise _unknown(self, name)
 
 
+SPECIFICATIONS: dict[str, type[SequentialSpecification]] = {
+    kind.__name__.lower(): kind for kind in (Register, Counter, Queue, Stack, Lock)
+}
+"""The specifications that have a name, as in ``--check linearizable=queue``."""
+Specified = str | SequentialSpecification | type[SequentialSpecification]
+
+
+def is_specification(value: object) -> bool:
+    """Return whether a value is a specification, or a class of them."""
+    return issubclass(value if isinstance(value, type) else type(value), SequentialSpecification)
+
+
+def specification_of(given: Specified) -> SequentialSpecification:
+    """Return the specification for a name, a class or an object. Raises `PropertyMistake`."""
+    if isinstance(given, str):
+        if given not in SPECIFICATIONS:
+            raise ValueError(f"no specification {given!r}; there are {', '.join(SPECIFICATIONS)}")
+        given = SPECIFICATIONS[given]
+    if isinstance(given, type):
+        with mistakes_of(given.__init__, given):
+            given = given()
+    return given if is_of_framework(type(given)) else _Checked(given)
+
+
+class _Checked(SequentialSpecification):
+    """A specification from outside the framework, whose mistakes are told with their lines."""
+
+    def __init__(self, own: SequentialSpecification) -> None:
+        self._own = own
+        if type(own).apply is SequentialSpecification.apply:
+            raise self._mistake("it needs a method apply(self, state, name, argument)")
+        self.initial, self.reads = self._state(own.initial), frozenset(own.reads)
+
+    def _mistake(self, problem: str) -> Exception:
+        return mistake_in(problem, self._own.apply, type(self._own))
+
+    def _state(self, state: object) -> Hashable:
+        try:
+            hash(state)
+        except TypeError as error:
+            problem = f"a state must be a tuple, a frozenset or the like ({error})"
+            raise self._mistake(problem) from None
+        return state
+
+    def apply(self, state: Any, name: str, argument: Any) -> tuple[Any, Any]:
+        """Return the next state and the result, in the form in which a history has results."""
+        argument = copy.deepcopy(argument._value) if isinstance(argument, _Equal) else argument
+        with mistakes_of(self._own.apply, type(self._own)):
+            answer: object = self._own.apply(state, name, argument)
+        if not isinstance(answer, tuple) or len(answer) != 2:
+            raise self._mistake(f"apply returns {answer!r:.40} for {name!r}, not (state, result)")
+        if name in self.reads and answer[0] != state:
+            raise self._mistake(f"{name!r} is among its reads, but changes the state")
+        return self._state(answer[0]), _plain(answer[1])
+
+    def about(self, operation: Operation) -> Hashable | None:
+        """Return the value that an operation writes, reads or removes, or None."""
+        if type(self._own).about.__module__ == __name__:  # a subclass may have other rules
+            return None
+        with mistakes_of(self._own.about, type(self._own)):
+            return self._own.about(operation)
+
+
 def _item(operation: Operation, adds: str) -> Hashable | None:
     """Return the item that an operation adds or removes, or None if that is not known."""
     if operation.name == adds:
@@ -160,8 +225,15 @@ def _item(operation: Operation, adds: str) -> Hashable | None:
     return None if operation.end is None else hashable(operation.result)
 
 
-def _unknown(specification: SequentialSpecification, name: str) -> ValueError:
-    return ValueError(f"a {type(specification).__name__} has no operation {name!r}")
+class UnknownOperation(CannotTell, ValueError):
+    """Raised for an operation that a specification does not have."""
+
+
+def _unknown(specification: SequentialSpecification, name: str) -> UnknownOperation:
+    return UnknownOperation(
+        f"a {type(specification).__name__} has no operation {name!r}",
+        f"say what the object is: --check linearizable={'|'.join(SPECIFICATIONS)}|FILE.py:NAME",
+    )
 
 
 def hashable(value: Any) -> Hashable:

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators import input_limits
 from emulators.blame import raise_if_ours
+from emulators.check.guard import raise_mistake
 from emulators.cli.listing import print_if_asked
 from emulators.cli.option_types import natural_number, positive_number, seconds
 from emulators.cli.options_to_config import config_from
@@ -70,8 +71,8 @@ def parser() -> Parser:
         (*_REFUSED, *UNUSED_BY_MANY, "max_time"),
         type="async, or sync for rounds (default: what the algorithm is made for)",
         seed="seed of the random runs",
-        checks="a property, as in mutual_exclusion; all: those of the algorithm; or a condition "
-        "over devices (default: deadlock)",
+        checks="a property, as in mutual_exclusion; all: those of the algorithm; FILE.py:NAME: one "
+        "of your own; or a condition over devices (default: deadlock)",
         quiet="the answer only: no progress bar, and no steps of a run that was found",
         record="write a run that was found to a file; also --save, --out",
         html="write a page that plays a run that was found",
@@ -185,7 +186,9 @@ def _explore(arguments: list[str], options: argparse.Namespace, kept: bool = Tru
     example = answer.counterexample
     if example is not None:  # for the page of the run
         known = properties_of(question.config.lecture, question.config.algorithm)
-        options.checks = [name for name in known if name == example.violation.property]
+        name = example.violation.property
+        typed = [text for text in question.run_properties if name in (text, text.partition("=")[0])]
+        options.checks = typed or [name] * (name in known)
         example.recording = example.recording if kept else None
     if not options.json:
         print(
@@ -254,7 +257,7 @@ def _judged_by_a_run(question: SearchOptions, answer: Answer) -> Answer:
     if answer.counts:  # the search has gone further than a run does
         is_open = answer.verdict == UNKNOWN and not answer.todos
     has_liars = byzantine_devices(config.network, config.devices)
-    if not is_open or not question.names_at_end or has_liars or answer.interrupted:
+    if not is_open or not answer.at_end or has_liars or answer.interrupted:
         return answer
     config = replace(config, checks=question.run_checks.checks, seed=config.seed or 0)
     sent = _LastSend()
@@ -265,6 +268,7 @@ def _judged_by_a_run(question: SearchOptions, answer: Answer) -> Answer:
         sent.stop = made.emulator.scheduler.stop
         result = made.go()
     raise_if_ours(result.failures)
+    raise_mistake(result.emulator.properties)
     if result.ended == "interrupted":
         return replace(answer, unjudged=[])
     found = result.violations

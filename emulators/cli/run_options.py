@@ -79,7 +79,7 @@ def _add_program(parser: Parser, group: Options) -> None:
         default=[],
         metavar="NAME",
         help="judge by a property, as in mutual_exclusion,fifo; all: those of the algorithm; "
-        "list shows them",
+        "list shows them; FILE.py:NAME: one of your own",
     )
     add(
         "--set",

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, TextIO
 
 from emulators.check.describe_violations import report_lines, verdict_as_dict
+from emulators.check.guard import raise_mistake
 from emulators.cli.parser import write_json
 from emulators.cli.terminal_output import FoldedOutput
 from emulators.course.property_registry import promised
@@ -150,7 +151,8 @@ def _print_reports(result: Result) -> None:
 
 
 def status(result: Result) -> int:
-    """Return the exit status for the result of a run."""
+    """Return the exit status for the result of a run. Raises `PropertyMistake`."""
+    raise_mistake(result.emulator.properties)
     if result.ended == "interrupted":
         return 130
     return 1 if result.failures or result.departure or result.violations or result.faults else 0

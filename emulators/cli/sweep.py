@@ -17,6 +17,8 @@ from typing import Any
 
 from emulators import input_limits
 from emulators.blame import raise_if_ours
+from emulators.check.guard import raise_mistake
+from emulators.check.tally import Tally, tally_lines
 from emulators.cli.listing import print_if_asked
 from emulators.cli.option_types import number_of_seeds
 from emulators.cli.options_to_config import config_from, prepare_data
@@ -36,19 +38,21 @@ from emulators.trace.events import Observer, RawEvent
 from emulators.usage_error import UsageError
 
 _SEEDS = 10
-_REFUSED, _IGNORED = (*OF_ONE_RUN, "record"), (*UNUSED_BY_MANY, "html", "checks")
+_REFUSED, _IGNORED = (*OF_ONE_RUN, "record"), (*UNUSED_BY_MANY, "html")
 
 
 def parser() -> Parser:
     """Return the parser for the command-line options of `sweep`."""
     about = "Runs an algorithm with many parameters and seeds, and prints a table."
-    whole = Parser("sweep", about, "0 done; 1 a run has failed")
+    whole = Parser("sweep", about, "0 done; 1 a run has failed, or violates a property")
     made = add_options_of_run(
         whole,
         "the table",
         (*_REFUSED, *_IGNORED),
         type="sync (default) or async",
         seed="the first seed (default: 1)",
+        checks="judge each run by a property, as in mutual_exclusion or safety.py:one_leader; "
+        "all: those of the algorithm",
         quiet="the table only: no heading, and no progress bar",
     )
     made.add_argument(
@@ -88,7 +92,7 @@ def main(arguments: list[str]) -> int:
     config = config_from(options, None, "sweep")
     if config.type == "stepping":
         raise UsageError("a sweep runs by itself: --type sync or async")
-    config = replace(config, seed=1 if config.seed is None else config.seed, checks=())
+    config = replace(config, seed=1 if config.seed is None else config.seed)
     seeds, sizes = options.seeds, parse_device_counts(options.sizes)
     values = dict(map(parse_setting, options.values))
     rows_in_all = len(sizes) * math.prod(map(len, values.values()))
@@ -113,7 +117,7 @@ def main(arguments: list[str]) -> int:
     if interrupted:
         print(f"Interrupted after {len(rows)} of {len(grid)} rows", file=sys.stderr)
         return 130
-    return 1 if any(row.failed for row in rows) else 0
+    return 1 if any(row.failed or any(tally.is_bad for tally in row.tallies) for row in rows) else 0
 
 
 def _measures(asked: str | None, config: RunConfig, point: Point) -> list[str]:
@@ -138,6 +142,7 @@ def _row(
     first = config.seed or 0
     values: list[list[float]] = []
     failed = 0
+    tallies: list[Tally] = []
     for seed in range(first, first + seeds):
         asked = replace(
             config, devices=point.devices, settings={**config.settings, **point.settings}, seed=seed
@@ -152,6 +157,10 @@ def _row(
             if result.ended == "interrupted":
                 raise KeyboardInterrupt
             raise_if_ours(result.failures)
+            raise_mistake(result.emulator.properties)
+            tallies = tallies or [Tally(judge.name) for judge in result.properties]
+            for tally, guard in zip(tallies, result.emulator.properties, strict=True):
+                tally.count(guard, _options_of(point, seed))
             failed += result.ended == "failed"
             todos.update(dict.fromkeys(result.todos))
             values.append([measure(name, result.emulator, entries) for name in measures])
@@ -160,7 +169,13 @@ def _row(
         for name, column in zip(measures, zip(*values, strict=True), strict=True)
     }
     figures = published_figures(config.lecture, config.algorithm, asked.limits.rounds, point)
-    return Row(point, seeds, told, figures, failed)
+    return Row(point, seeds, told, figures, failed, tallies)
+
+
+def _options_of(point: Point, seed: int) -> str:
+    """Return the options that set one run of a sweep apart from the others."""
+    settings = (f"--set {name}={value!r}" for name, value in point.settings.items())
+    return " ".join([f"--devices {point.devices}", *settings, f"--seed {seed}"])
 
 
 def _print(config: RunConfig, seeds: int, rows: list[Row], options: argparse.Namespace) -> None:
@@ -174,6 +189,8 @@ def _print(config: RunConfig, seeds: int, rows: list[Row], options: argparse.Nam
         )
     for line in table_lines(rows):
         print(line)
+    for tallies in zip(*(row.tallies for row in rows), strict=True):
+        print(*tally_lines(tallies), sep="\n")
     failed = sum(row.failed for row in rows)
     if failed:
         print(f"{failed} of {seeds * len(rows)} runs failed", file=sys.stderr)
@@ -331,6 +348,7 @@ class Row:
     measures: Mapping[str, Summary]
     published: Mapping[str, float] = field(default_factory=dict)
     failed: int = 0
+    tallies: Sequence[Tally] = ()
 
     def as_dict(self) -> dict[str, Any]:
         """Return the row as a dictionary for JSON."""
@@ -341,6 +359,7 @@ class Row:
             "failed": self.failed,
             **{name: told.as_dict() for name, told in self.measures.items()},
             "published": dict(self.published),
+            **({"properties": [*map(asdict, self.tallies)]} if self.tallies else {}),
         }
 
 
@@ -357,7 +376,8 @@ def table_lines(rows: Sequence[Row]) -> Iterator[str]:
 
 def _heading(row: Row) -> list[str]:
     measures = [part for name in row.measures for part in (name, "range")]
-    return ["devices", *row.point.settings, *measures, "published"]
+    checks = [tally.name for tally in row.tallies]
+    return ["devices", *row.point.settings, *measures, *checks, "published"]
 
 
 def _cells(row: Row) -> list[str]:
@@ -365,4 +385,4 @@ def _cells(row: Row) -> list[str]:
     for told in row.measures.values():
         cells += [f"{told.mean:.1f} ± {told.sd:.1f}", f"{told.min:g} to {told.max:g}"]
     figures = [f"{figure:g} {name}" for name, figure in row.published.items()]
-    return [*cells, ", ".join(figures)]
+    return [*cells, *map(str, row.tallies), ", ".join(figures)]

@@ -62,8 +62,9 @@ class Answer:
 
     `states`, `moves` and `depth` are what was seen: different states, moves between them, and the
     most moves on a shortest way. `seconds` is real time. `ended`: what stopped the
-    search, if anything did. `ends` are the ends of runs that were seen; `unjudged` names properties
-    that need one, where there was none. `counts`: a verdict depended on the end of a long count.
+    search, if anything did. `ends` are the ends of runs that were seen; `at_end` names properties
+    that need one, and `unjudged` the same where there was none. `counts`: a verdict depended on the
+    end of a long count.
     """
 
     verdict: str
@@ -80,6 +81,7 @@ class Answer:
     todos: list[str] = field(default_factory=list)
     ended: str = ""
     ends: int = 0
+    at_end: list[str] = field(default_factory=list)
     unjudged: list[str] = field(default_factory=list)
     counts: bool = False
 
@@ -116,6 +118,7 @@ class Answer:
         """Change the verdict to `unknown` if no run came to its end, where the properties `at_end`
         are judged.
         """
+        self.at_end = at_end
         if self.holds and at_end and not self.ends:
             ever = "ever comes" if self.verdict == HOLDS else "came"
             within = "" if self.verdict == HOLDS else " within these bounds"

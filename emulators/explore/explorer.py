@@ -15,7 +15,7 @@ from dataclasses import replace
 from typing import Any
 
 from emulators.check.factories import exempt_byzantine
-from emulators.check.property import report_method_calls
+from emulators.check.method_calls import report_method_calls
 from emulators.errors import UsageError
 from emulators.explore import budget
 from emulators.explore.answer import BOUNDED, HOLDS, REACHED, UNKNOWN, UNVIOLATED, VIOLATED, Answer
@@ -62,7 +62,6 @@ from emulators.runs.run import RunConfig, check
 from emulators.runs.stepper import without_output
 from emulators.simulation import watchdog
 from emulators.simulation.untimed import ScheduleOptions
-from emulators.trace.events import MESSAGE_KINDS
 
 
 def _no_progress(states: int, depth: int, frontier: int) -> None:
@@ -102,7 +101,8 @@ class Explorer:
         answer.seconds = time.monotonic() - began
         answer.asked = [*(options.names or options.quiescent_checks), NoFailure.name]
         answer.admit_what_was_not_searched()
-        answer.admit_what_was_not_judged(options.names_at_end)
+        made = self.system.monitors.chosen if self.system is not None else []
+        answer.admit_what_was_not_judged(options.names_at_end(made))
         return self._saved(answer)
 
     def follow(self, schedule: Schedule) -> Answer:
@@ -150,10 +150,18 @@ class Explorer:
         conditions = [*options.conditions(), *options.guides()]
         if abstraction.shares_variables:
             _refuse_shared(conditions, shared)
-        monitors = PropertyMonitors(properties, conditions, config.devices, options.in_rounds)
+        monitors = PropertyMonitors(
+            properties, conditions, config.devices, options.in_rounds, abstraction
+        )
+        looks = monitors.snapshots is not None
+        if looks and abstraction.shares_variables:
+            names = ", ".join(sorted(shared.variable_names()))
+            raise UnsupportedSharing(f"{names}, which a property may look at")
+        if looks and options.symmetric:
+            raise UsageError("--symmetric: not with a property that looks at the devices")
         # Steps are joined only where nothing can come between them, such as a thread or a timeout.
         joins = options.reduced and not (abstraction.shares_variables or abstraction.has_threads)
-        batches = joins and not options.in_rounds and "receive" not in monitors.kinds
+        batches = joins and not (options.in_rounds or looks or "receive" in monitors.kinds)
         media = (BatchMedium, BatchCallMedium) if batches else (Medium, CallMedium)
         needs_steps = options.strategy in ("random", "pct") or LIVELOCK in options.checks
         program = ProgramModel(
@@ -163,8 +171,9 @@ class Explorer:
             medium=media[factory_uses_calls(kind)],
             bounds=options.bounds,
             synchronous=options.in_rounds,
-            numbered=not monitors.kinds.isdisjoint(MESSAGE_KINDS),
+            numbered=monitors.hears_messages,
             watched=monitors.judges_end or bool(conditions),
+            snapshots=monitors.snapshots,
             graph=faults.graph(config.devices),
             ordered=faults.ordered(config),
             liars=byzantine,
@@ -181,6 +190,8 @@ class Explorer:
     def progress(self) -> int:
         """Return a number for the watchdog, which is constant while a device is in one step."""
         system = self.system
+        if system is not None and system.monitors.caller.at_work:
+            return system.monitors.caller.calls
         if system is None or not system.shared.at_work:
             self._idle_checks += 1
             return -self._idle_checks
@@ -197,6 +208,7 @@ class Explorer:
                     search = strategy(judge, options, self._progress)
                     with watchdog.rare_garbage_collection():
                         result = search.run()
+                    system.monitors.caller.refuse_memory_elsewhere()
                     answer = self._violation(search) or Answer(*self._verdict(search))
             except RestartSearch as restart:
                 self._abstraction = restart.abstraction
@@ -247,6 +259,7 @@ class Explorer:
         system, result = search.system, search.result
         conditions = system.monitors.observed_states.conditions
         doubts = [search.symmetry.refute() if search.symmetry else "", search.judge.doubt]
+        doubts += system.monitors.doubts()
         if conditions:
             devices = [one.inspect(max(one.states)).device for one in system.automata]
             doubts += [one.unknown_attribute(devices) for one in conditions]

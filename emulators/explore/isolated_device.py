@@ -23,6 +23,7 @@ from emulators.EmulatorStub import EmulatorStub, set_active_emulator
 from emulators.errors import SourceLocation, StudentError, describe
 from emulators.explore.device_fingerprint import Fingerprint, chain, fingerprint, ignore_content_of
 from emulators.explore.fault_model import Faults
+from emulators.explore.scene import Reporter, Snapshots
 from emulators.explore.suspended_frame import NotComparable, analysis_of, is_stack_readable
 from emulators.explore.transition import Abstraction, BoundedDecisions, Output, Step
 from emulators.kernel.coroutines import Killed
@@ -68,6 +69,11 @@ RECEIVE_FROM, LISTEN_FROM = "receive from", "listen from"
 WAIT: Request = ("wait",)
 PARKED: Request = ("parked",)
 OVER: Request = ("over",)
+
+
+def is_blocking(request: Request) -> bool:
+    """Return whether only a message, another task or a timeout ends a request."""
+    return request[0] in (LISTEN[0], LISTEN_FROM, PARKED[0])
 
 
 class Sent(NamedTuple):
@@ -128,6 +134,7 @@ class ProgramModel(NamedTuple):
     device the senders of its FIFO channels; `liars` are the byzantine devices. With `timeouts`,
     timers may end at any moment. Internal steps are joined where the search is `reduced`; with
     `keep_all` no other state is left out. `open_parts` gets what is not implemented yet.
+    There are `snapshots` where a property looks at the devices.
     """
 
     kind: Callable[[int, int, Medium], Any]
@@ -138,6 +145,7 @@ class ProgramModel(NamedTuple):
     synchronous: bool
     numbered: bool
     watched: bool
+    snapshots: Snapshots | None
     graph: Graph | None
     ordered: tuple[frozenset[int], ...]
     liars: Mapping[int, Byzantine]
@@ -170,6 +178,8 @@ class IsolatedDevice(EmulatorStub):
         self.index = index
         self.device: Any = None
         self.outputs: list[Output] = []
+        self.before_receive: list[Output] = []
+        self.reporter = None if program.snapshots is None else Reporter(program.snapshots)
         self.left_lazy_loop = False
         self.dead = 0
         self.scheduler = IsolatedScheduler(self)
@@ -200,9 +210,9 @@ class IsolatedDevice(EmulatorStub):
     def advance(self, step: Step, response: Any) -> None:
         """Answer the request of a suspended task, and run the device until its next request.
 
-        Afterwards `outputs` are those of this step.
+        Afterwards `outputs` are those of this step, and `before_receive` precede its message.
         """
-        self.outputs = []
+        self.outputs, self.before_receive = [], []
         scheduler = self.scheduler
         set_active_emulator(self)
         before = set_active_scheduler(scheduler)
@@ -213,11 +223,22 @@ class IsolatedDevice(EmulatorStub):
             else:
                 chosen = list(self.requests)[step.task] if self.requests else self.main
                 self._response = response
+                if step.kind == "message" and self.reporter is not None:
+                    self.before_receive = self.reporter.at_event(self.device)
                 self._resume(chosen)
         finally:
             set_active_scheduler(before)
         if scheduler.ready:
             self._request_turns()
+        if self.reporter is not None and self._is_between_steps():
+            unblocked = [task for task, asked in self.requests.items() if not is_blocking(asked)]
+            self.outputs += self.reporter.after_step(unblocked)
+
+    def _is_between_steps(self) -> bool:
+        """Return whether the device is constructed, and a run would let others go on now."""
+        within = ("draw", "receive") if self.program.synchronous else ("draw",)
+        requests = self.requests.values()
+        return self.device is not None and not any(request[0] in within for request in requests)
 
     def _start_ready_tasks(self) -> None:
         """Run the new tasks that a timer has started; other ready tasks wait for their turn."""
@@ -232,6 +253,9 @@ class IsolatedDevice(EmulatorStub):
         self.requests[task] = PARKED
         task.resume()
         self.scheduler.current = None
+        if self.reporter is not None and self._is_between_steps():
+            is_blocked = is_blocking(self.requests.get(task, PARKED))
+            self.outputs += self.reporter.at_wait(self.device, task, is_blocked)
 
     def _request_turns(self) -> None:
         """Suspend all ready tasks until the search lets each of them continue."""
@@ -299,6 +323,8 @@ class IsolatedDevice(EmulatorStub):
     def tell(self, kind: str, subject: Any = None) -> None:
         """Record an event of the device, such as a send, for the search."""
         if not self.dead and not self.past_responses:
+            if self.reporter is not None and self.device is not None and kind != "todo":
+                self.outputs += self.reporter.at_event(self.device)
             self.outputs.append(Output(kind, subject))
 
     def stop(self) -> None:

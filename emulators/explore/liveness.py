@@ -104,11 +104,7 @@ class Judge:
         """Return the violation of a property that is checked at the end of a run, or None."""
         if not self.system.monitors.judges_end:
             return None
-        run: Any = _FinalRun(self.system, ways)
-        properties = self.system.monitors.properties(state[-2])
-        for one in properties:
-            one.end(run)
-        return next((one.violation for one in properties if one.violation is not None), None)
+        return self.system.monitors.violation_at_end(state[-2], _FinalRun(self.system, ways))
 
     def _wanting_to_work(self, state: State) -> list[int]:
         """Return the devices that have work to do now, or may still get some."""

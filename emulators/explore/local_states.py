@@ -361,9 +361,10 @@ class LocalStates:
                 yield fault("duplicate", message, state, self.insert(inbox, message))
         if left.crashes and where.may_crash(index):
             yield fault("crash", None, ABSENT, ())
+            first = self.program.snapshots is None  # what it did before its first send is unseen
             for one in own:
                 sends = [place for place, output in enumerate(one.outputs) if output.kind == "send"]
-                yield from (self._crash_before(one, place, shared) for place in sends[1:])
+                yield from (self._crash_before(one, place, shared) for place in sends[first:])
 
     def _crash_before(self, one: Transition, place: int, shared: int) -> Transition:
         """Return the part of a transition before one of its outputs, followed by a crash."""

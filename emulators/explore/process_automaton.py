@@ -26,6 +26,7 @@ from emulators.explore.isolated_device import (
     Request,
 )
 from emulators.explore.property_monitors import OBSERVE, PropertyMonitors
+from emulators.explore.scene import LOOK, REST
 from emulators.explore.suspended_frame import NotComparable
 from emulators.explore.transition import (
     SENDS,
@@ -216,7 +217,7 @@ class ProcessAutomaton:
         """Return the events of the last step of a device, with messages as numbers."""
         step, program, index = stimulus[1], self.program, self.index
         received = [step.message] if step.kind == "message" else step.message or ()
-        found = [Output("receive", message) for message in received]
+        found = [*isolated.before_receive, *(Output("receive", message) for message in received)]
         sent = isolated.sent - sum(output.kind in SENDS for output in isolated.outputs)
         for output in isolated.outputs:
             if output.kind in SENDS:
@@ -239,7 +240,8 @@ class ProcessAutomaton:
                 self.not_comparable = self.not_comparable or str(reason)
             key, fingerprint = ("opaque", stimulus), None
         observed = self._observed_by_conditions(isolated, stimulus[0], key)
-        number = self.numbers[key, observed]
+        reported = isolated.reporter and isolated.reporter.state(isolated.requests)
+        number = self.numbers[key, observed, reported]
         if number not in self.states:
             busy = bool(getattr(isolated.device, "_has_work", False))
             worked, alarm = isolated.done_work, bool(isolated.scheduler.alarms)
@@ -353,6 +355,7 @@ class ProcessAutomaton:
         path.reverse()
         self._replayed += 1
         is_trusted = self._replayed >= _ALWAYS_CHECKED and self._replayed % _CHECKED_EACH
+        is_trusted = is_trusted and self.program.snapshots is None  # each step is reported
         if is_trusted and all(
             not shared and step.kind != "alarm" and len(self.states[place].requests) == 1
             for place, step, shared in path
@@ -396,4 +399,5 @@ class ProcessAutomaton:
 
 def _comparable(outputs: Iterable[Output]) -> list[Any]:
     """Return the parts of outputs that must be the same when their step is repeated."""
-    return [one if one.kind in SENDS else one.kind for one in outputs if one.kind != OBSERVE]
+    own = (output for output in outputs if output.kind not in (OBSERVE, LOOK, REST))
+    return [output if output.kind in SENDS else output.kind for output in own]

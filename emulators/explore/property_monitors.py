@@ -11,15 +11,20 @@ import re
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from emulators.check.property import Property, Violation, frozen
+from emulators.check.device_copies import DeviceCopies
+from emulators.check.guard import handlers, without_endless_loop
+from emulators.check.mistakes import is_outside
+from emulators.check.property import Property, Violation
 from emulators.Device import Device
 from emulators.errors import Failure, Unresponsive, UsageError, describe, safe_str
 from emulators.explore.device_fingerprint import Encoder
 from emulators.explore.isolated_device import Failed, MessageTable
+from emulators.explore.outside_properties import Caller
+from emulators.explore.scene import LOOK, REST, Scene, Snapshots
 from emulators.explore.suspended_frame import NotComparable
-from emulators.explore.transition import Observations
+from emulators.explore.transition import Abstraction, Observations
 from emulators.runs.condition_expressions import MISSING, Evaluation, Expression, attribute
-from emulators.trace.events import CALL, KINDS, RawEvent
+from emulators.trace.events import CALL, KINDS, MESSAGE_KINDS, QUIET, RawEvent
 from emulators.usage_error import closest_match
 
 Devices = Mapping[int, Device]
@@ -29,14 +34,20 @@ OBSERVE = "observe"
 """Kind of an output: conditions read other values of the device than before."""
 _NAMES = ("device", "devices")
 _NAMES_DEVICES = re.compile(r"\bdevices?\b")
+_NAME = re.compile(r"\w+(=\w*)?|[^,]+\.py(:\w*)?", re.IGNORECASE)
 _LONGEST = 60
 
 # -- conditions over devices
 
 
+def is_name(text: str) -> bool:
+    """Return whether a text of ``--check`` is one name, as ``fairness=2`` or ``safety.py:safe``."""
+    return _NAME.fullmatch(text) is not None and text not in _NAMES
+
+
 def is_condition(text: str) -> bool:
     """Return whether a text of ``--check`` is a condition over devices, and no property's name."""
-    return _NAMES_DEVICES.search(text) is not None
+    return _NAMES_DEVICES.search(text) is not None and not is_name(text)
 
 
 class Condition:
@@ -301,11 +312,22 @@ class NoFailure(Property):
 
 
 class PropertyMonitors:
-    """Numbers all combined states of the property monitors in a search; 0 is the initial one."""
+    """Numbers all combined states of the property monitors in a search; 0 is the initial one.
+
+    Where a property looks at the devices, there are `snapshots`, and a state has a `Scene`.
+    """
 
     def __init__(
-        self, chosen: list[Property], conditions: list[Condition], devices: int, in_rounds: bool
+        self,
+        chosen: list[Property],
+        conditions: list[Condition],
+        devices: int,
+        in_rounds: bool,
+        abstraction: Abstraction,
     ) -> None:
+        self.chosen, self.caller = chosen, Caller(chosen, abstraction)
+        self._listening = [judge.name for judge in chosen if handlers(judge, QUIET)]
+        self._was_quiet = False
         self.message_table = MessageTable()
         self.observed_states = ObservedStates(conditions, devices)
         of_conditions = [ConditionMonitor(self.observed_states, in_rounds)] if conditions else []
@@ -314,7 +336,12 @@ class PropertyMonitors:
             kind for kind in (*KINDS, CALL, OBSERVE) if any(one.hears(kind) for one in properties)
         }
         """The kinds of events, such as ``send``, that any of the properties handles."""
-        self.judges_end = any(type(one).end is not Property.end for one in chosen)
+        self.hears_messages = not self.kinds.isdisjoint(MESSAGE_KINDS)
+        self.snapshots = Snapshots(bool(self._listening)) if self.caller.looks else None
+        if self.snapshots is not None:
+            self.kinds |= {LOOK, REST, "crash", *((*KINDS, CALL) if self._listening else ())}
+        self.judges_end = any(type(judge).end is not Property.end for judge in chosen)
+        self._scenes: list[Scene | None] = []
         self._numbers: dict[Hashable, int] = {}
         self._properties: list[list[Property]] = []
         self.violations: dict[int, Violation] = {}
@@ -322,26 +349,53 @@ class PropertyMonitors:
         self.stages: list[int] = []
         self.successors: dict[tuple[int, Observations], int] = {}
         self.origins: list[tuple[int, Observations]] = [(0, ())]
-        for one in properties:
-            one.begin(devices)
-        self._number([one.fork() for one in properties])
+        for judge in properties:
+            judge.number_of_devices = devices
+            with without_endless_loop(judge.sealed):
+                self.caller.call(judge, judge.begin, {}, devices)
+        scene = Scene(devices, bool(self._listening)) if self.caller.looks else None
+        self._number([*map(self.caller.fork, properties)], scene)
 
     def after(self, number: int, observed: Observations) -> int:
         """Return the number of the monitors' state after some more events."""
         known = self.successors.get((number, observed))
         if known is None:
-            properties = self.properties(number)
+            properties, scene = self.properties(number), self._scenes[number]
+            scene = scene and scene.fork()
             for kind, device, subject in observed:
-                event: RawEvent = (kind, 0, device, self._subject(kind, device, subject))
-                for one in properties:
-                    for name in ("on_event", f"on_{kind}"):
-                        method = getattr(one, name, None)
-                        if method is not None:
-                            method(event)
-            known = self.successors[number, observed] = self._number(properties)
+                output: RawEvent = (kind, 0, device, self._subject(kind, device, subject))
+                for event in (output,) if scene is None else scene.events_of(output):
+                    self._tell(properties, scene, event)
+            known = self.successors[number, observed] = self._number(properties, scene)
             if known == len(self.origins):
                 self.origins.append((number, observed))
         return known
+
+    def _tell(self, properties: list[Property], scene: Scene | None, event: RawEvent) -> None:
+        self._was_quiet |= event[0] == QUIET
+        for judge in properties:
+            for method in handlers(judge, event[0]):
+                if not (judge.violation and judge.final):
+                    self.caller.tell(judge, method, self._devices(judge, scene), event)
+
+    def _devices(self, judge: Property, scene: Scene | None) -> DeviceCopies | None:
+        snapshots = self.snapshots
+        if scene is None or snapshots is None or not is_outside(judge):
+            return None
+        return DeviceCopies(scene.indices, lambda index: snapshots.at[scene.looks[index]])
+
+    def violation_at_end(self, number: int, run: object) -> Violation | None:
+        """Return what the properties in a state find when their run is over, or None."""
+        properties, scene = self.properties(number), self._scenes[number]
+        for judge in properties:
+            self.caller.call(judge, judge.end, self._devices(judge, scene), run)
+        return next((judge.violation for judge in properties if judge.violation), None)
+
+    def doubts(self) -> list[str]:
+        """Return in words why it proves nothing that no property was violated."""
+        never = [] if self._was_quiet else self._listening
+        unjudged = (f"{name} is not judged: the network was never quiet" for name in never)
+        return [*self.caller.doubts(), *unjudged]
 
     def _subject(self, kind: str, device: int, subject: Any) -> Any:
         if isinstance(subject, Failed):
@@ -350,17 +404,18 @@ class PropertyMonitors:
             return self.message_table.envelopes[subject]
         return subject
 
-    def _number(self, properties: list[Property]) -> int:
+    def _number(self, properties: list[Property], scene: Scene | None) -> int:
         violation = next((one.violation for one in properties if one.violation), None)
         key: Hashable = (
             ("violated", violation.property, violation.reason)
             if violation
-            else tuple((one.state(), _private_keys(one)) for one in properties)
+            else (scene and scene.state(), *map(self.caller.state, properties))
         )
         number = self._numbers.get(key)
         if number is None:
             number = self._numbers[key] = len(self._properties)
             self._properties.append(properties)
+            self._scenes.append(scene)
             if violation is not None:
                 self.violations[number] = violation
             for one in properties:
@@ -372,16 +427,4 @@ class PropertyMonitors:
 
     def properties(self, number: int) -> list[Property]:
         """Return copies of the monitors in a state."""
-        return [one.fork() for one in self._properties[number]]
-
-
-def _private_keys(one: Property) -> Hashable:
-    """Return the contents of a property's private dictionaries and sets.
-
-    They are meant for its report only. With them a property that judges by them is right, too.
-    """
-    return tuple(
-        frozen(set(value))
-        for name, value in vars(one).items()
-        if name.startswith("_") and isinstance(value, (dict, set))
-    )
+        return [*map(self.caller.fork, self._properties[number])]

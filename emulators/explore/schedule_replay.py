@@ -14,6 +14,7 @@ from typing import Any
 
 from emulators.blame import raise_if_ours
 from emulators.check.describe_violations import describe_event
+from emulators.check.guard import raise_mistake
 from emulators.check.property import Violation
 from emulators.errors import SourceLocation, UsageError, location_of_method
 from emulators.explore.answer import Counterexample, Line
@@ -266,6 +267,7 @@ class ScheduledRun(Observer):
             except EndOfSchedule as end:
                 self.mismatch = str(end)
         raise_if_ours(emulator.failures)
+        raise_mistake(emulator.properties)
         is_cut = length is None and emulator.stopped_by  # by a limit: no end that could be judged
         self.violations = [] if is_cut else self._found()
         self.schedule = Schedule(policy.steps, max(1, self._rounds) if policy.in_rounds else 0)

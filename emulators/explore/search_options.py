@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -14,7 +15,7 @@ from emulators.check.property import Property
 from emulators.course.property_registry import choose_properties
 from emulators.errors import UsageError
 from emulators.explore.fault_model import Faults
-from emulators.explore.property_monitors import Condition, Predicate, is_condition
+from emulators.explore.property_monitors import Condition, Predicate, is_condition, is_name
 from emulators.runs.run import RunConfig
 from emulators.simulation.untimed import Bounds
 
@@ -151,10 +152,13 @@ class SearchOptions:
         conditions = [one.name for one in self.conditions()]
         return [*(name for name in names if name not in TIMED), *self.graph_checks, *conditions]
 
-    @property
-    def names_at_end(self) -> list[str]:
-        """Names of the chosen properties that only the end of a run can violate."""
+    def names_at_end(self, made: Iterable[Property]) -> list[str]:
+        """Return the chosen properties that only the end of a run can violate, by their names.
+
+        Of those from files only the ones that were `made` can say it.
+        """
         kinds = {offer.kind.name: offer.kind for offer, _ in self._offers()}
+        kinds |= {judge.name: type(judge) for judge in made if judge.sealed}
         return [name for name in self.names if name in kinds and kinds[name].is_of_the_end()]
 
     @property
@@ -164,7 +168,7 @@ class SearchOptions:
         return [name for name in names if name in TIMED]
 
     def _offers(self) -> Any:
-        """Return the chosen properties of the lectures, with their arguments."""
+        """Return the chosen properties, with their arguments."""
         return choose_properties(self.run_properties, self.config.lecture, self.config.algorithm)
 
     @property
@@ -217,10 +221,23 @@ class SearchOptions:
 
 
 def _is_quiescent_check(offer: PropertyFactory) -> bool:
-    """Return whether a property is one of the built-in `QUIESCENT_CHECKS`, not one of a lecture."""
+    """Return whether a property is one of the built-in `QUIESCENT_CHECKS`, and no namesake."""
     return offer.kind in (Deadlock, Termination)
 
 
 def split_checks(text: str) -> list[str]:
     """Split the text of one ``--check`` into its names; a condition remains in one piece."""
-    return [text] if is_condition(text) else [name.strip() for name in text.split(",")]
+    checks: list[str] = []
+    for piece in text.split(","):
+        if checks and _is_open(checks[-1]):
+            checks[-1] += f",{piece}"
+        else:
+            checks.append(piece)
+    return [check.strip() for check in checks]
+
+
+def _is_open(text: str) -> bool:
+    """Return whether a text begins a condition that goes on after a comma."""
+    outside_quotes = re.sub(r"'[^']*'|\"[^\"]*\"", "", text)
+    depth = sum(map(outside_quotes.count, "([{")) - sum(map(outside_quotes.count, ")]}"))
+    return (depth > 0 or "'" in outside_quotes or '"' in outside_quotes) and not is_name(text)

@@ -107,7 +107,7 @@ class Abstraction(NamedTuple):
 
     With `lazy_loops`, a loop over all messages gets each one when it comes to it. A device that
     `counts` has too many internal steps to follow them all; where a verdict depends on the end of
-    its count, the search `follows_counts` along one path.
+    its count, the search `follows_counts` along one path. No property `looks` at the devices.
     """
 
     shares_variables: bool = False
@@ -117,6 +117,7 @@ class Abstraction(NamedTuple):
     counts: bool = False
     follows_counts: bool = False
     symmetric: bool = True
+    looks: bool = False
 
     def require(self, **facts: bool) -> None:
         """Raise `RestartSearch` unless the fields have these values already."""

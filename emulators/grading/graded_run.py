@@ -16,6 +16,7 @@ from types import ModuleType
 from typing import Any
 
 from emulators.blame import raise_if_ours
+from emulators.check.mistakes import mistakes_of
 from emulators.check.property import Property, Violation
 from emulators.Device import Device
 from emulators.errors import Failure, Unresponsive
@@ -271,7 +272,8 @@ def graded_run(
 def _new(judgement: Judgement) -> Any:
     if isinstance(judgement, Property):
         return judgement.fork()
-    return judgement() if isinstance(judgement, type) else judgement
+    with mistakes_of(judgement):
+        return judgement() if isinstance(judgement, type) else judgement
 
 
 def _asked(judgement: Any, run: GradedRun) -> Violation | None:

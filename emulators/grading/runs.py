@@ -11,7 +11,7 @@ from itertools import groupby
 from pathlib import Path
 from typing import Any
 
-from emulators.check.property import Violation
+from emulators.check.property import PropertyMistake, Violation
 from emulators.errors import Failure, UsageError
 from emulators.explore.answer import Counterexample, Line
 from emulators.explore.explorer import explore
@@ -132,6 +132,8 @@ def _run(
         run = graded_run(config, judgements, repair=repair)
     except UnknownAlgorithm:  # a star import could have brought it
         raise NotYetImplemented(no_class(exercise_file(config), config.algorithm)) from None
+    except PropertyMistake:
+        raise
     except UsageError as error:
         raise CouldNotRun(str(error)) from None
     failures = [one for one in run.failures if _counts(one, run, judged_apart)]
@@ -259,6 +261,8 @@ class Schedules:
                 self.recording.parent.mkdir(parents=True, exist_ok=True)
         try:
             answer = explore(self.config, checks=checks, save=self.recording, **self.asked)
+        except PropertyMistake:
+            raise
         except UsageError as error:
             raise CouldNotRun(str(error)) from None
         example = answer.counterexample

@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.check.describe_violations import SourceLocations
 from emulators.check.factories import exempt_byzantine, make_properties
-from emulators.check.property import Property, SafeProperty, report_method_calls
+from emulators.check.method_calls import report_method_calls
+from emulators.check.property import Property, SafeProperty
 from emulators.course.property_registry import choose_properties, promised
 from emulators.kernel.decisions import draw_seed
 from emulators.kernel.scheduler import Scheduler, active
@@ -96,6 +97,8 @@ def _judges(
     judges = [*given, *make_properties(chosen, loader.modules())]
     exempt_byzantine(judges, byzantine_devices(config.network, config.devices))
     report_method_calls(loader.modules(), judges)
+    known = []
     if config.real_run is not None:  # each device has modules of its own
         kind.prepare(lambda modules: report_method_calls(modules, judges))
-    return [SafeProperty(judge) for judge in judges], [SourceLocations()] if chosen else []
+        known = loader.modules()
+    return [SafeProperty(judge, known) for judge in judges], [SourceLocations()] if chosen else []

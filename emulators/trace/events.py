@@ -1,19 +1,21 @@
 """Events of a run, messages in transit, and the trace that keeps all events in memory.
 
 While a run is at work, events and envelopes are plain tuples, which is fast: `RawEvent` and
-`RawEnvelope`. Reading a trace gives the named tuples `Event` and `Envelope`. Messages are copied
-when they are sent and again when they are received: sender, trace and receiver never share an
-object that can change.
+`RawEnvelope`. A trace, and an observer from outside the framework, get the named tuples `Event` and
+`Envelope`. Messages are copied when they are sent and again when they are received: sender, trace
+and receiver never share an object that can change.
 """
 
 from __future__ import annotations
 
 import copy
 from collections.abc import Callable, Iterator
+from dataclasses import dataclass
 from enum import EnumMeta
 from typing import Any, NamedTuple
 
 from emulators.errors import StudentError, describe
+from emulators.kernel.time_units import seconds
 from emulators.legacy_syntax import CallableFlag, CallableInt, CallableList
 from emulators.MessageStub import MessageStub
 
@@ -226,6 +228,9 @@ The subject is the name of the method with its argument or result. No trace keep
 FAULT = "fault"
 """Kind of a fault of the framework or of an observer, as `Observer.on_fault` gets it. The subject
 is the `Failure`. It is no event of the run, and no trace keeps it."""
+CHANGE, QUIET = "change", "quiet"
+"""Kinds that only a property is told of: attributes of a device have other values than before;
+nothing is in transit, and no device can act without a timeout."""
 MESSAGE_KINDS = frozenset(
     {"send", "receive", "undeliverable", "pick", "lose", "duplicate", "delay", "corrupt"}
 )
@@ -239,6 +244,11 @@ class Event(NamedTuple):
     time: int
     device: int | None
     subject: Any
+
+    @property
+    def seconds(self) -> float:
+        """The time in virtual seconds."""
+        return seconds(self.time)
 
     @property
     def envelope(self) -> Envelope | None:
@@ -265,16 +275,33 @@ Listeners = dict[str, list[Callable[[RawEvent], Any]]]
 """The methods of observers to call for each kind of event."""
 
 
+def is_of_framework(kind: type) -> bool:
+    """Return whether a class is defined in the framework."""
+    return kind.__module__.startswith("emulators.")
+
+
+@dataclass(frozen=True)
+class _WithNames:
+    """Method of an observer that gets events with named fields."""
+
+    method: Callable[[RawEvent], Any]
+
+    @property
+    def __self__(self) -> object:
+        return getattr(self.method, "__self__", self.method)
+
+    def __call__(self, event: RawEvent) -> None:
+        self.method(Event._make(event))
+
+
 def add_observer(listeners: Listeners, observer: object) -> None:
     """Register the methods of an observer for the kinds of events that they handle."""
-    for kind in KINDS:
-        for name in ("on_event", f"on_{kind}"):
+    is_ours = is_of_framework(type(observer))
+    for kind in (*KINDS, CALL, FAULT):
+        for name in (f"on_{kind}",) if kind in (CALL, FAULT) else ("on_event", f"on_{kind}"):
             method = getattr(observer, name, None)
             if method is not None:
-                listeners[kind].append(method)
-    for kind in (CALL, FAULT):
-        if hasattr(observer, f"on_{kind}"):
-            listeners[kind].append(getattr(observer, f"on_{kind}"))
+                listeners[kind].append(method if is_ours else _WithNames(method))
 
 
 class Trace(Observer):

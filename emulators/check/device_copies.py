@@ -1,0 +1,90 @@
+"""The devices as a property sees them: copies, which are made when it asks for them."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from enum import Enum
+from types import ModuleType
+from typing import Any
+
+from emulators.check.snapshot import Snapshot, Translation
+from emulators.check.violation import CannotTell
+from emulators.errors import describe
+
+
+class DeviceCopies(Mapping[int, Any]):
+    """Copies of the devices for one call of a property, by their indices.
+
+    `indices` returns those that have not crashed, and `snapshot` one of them as it is now.
+    """
+
+    def __init__(
+        self,
+        indices: Callable[[], list[int]],
+        snapshot: Callable[[int], Snapshot],
+        translate: Translation | None = None,
+    ) -> None:
+        self._indices, self._snapshot, self._translate = indices, snapshot, translate
+        self._copies: dict[int, Any] = {}
+
+    def __iter__(self) -> Iterator[int]:
+        self._copies = {index: self._copies.get(index) for index in self._indices()}
+        return iter(self._copies)
+
+    def __len__(self) -> int:
+        return len(self._indices())
+
+    def __getitem__(self, index: int) -> Any:
+        if self._copies.get(index) is None:
+            if index not in self._copies and index not in self._indices():
+                raise KeyError(f"device {index!r} has crashed, or does not exist")
+            self._copies[index] = self._snapshot(index).copy(self._translate)
+        return self._copies[index]
+
+
+class _Shown(threading.local):
+    devices: Mapping[int, Any] = {}
+
+
+_shown = _Shown()
+
+
+def shown_devices() -> Mapping[int, Any]:
+    """Return the devices for the property that is at work."""
+    return _shown.devices
+
+
+def show_devices(devices: Mapping[int, Any]) -> Mapping[int, Any]:
+    """Set the devices for the property that is called next; return those before."""
+    before, _shown.devices = _shown.devices, devices
+    return before
+
+
+def snapshot_of(device: object, what: str = "a device") -> Snapshot:
+    """Return a snapshot of a device. Raises `CannotTell` where that is not possible."""
+    try:
+        return Snapshot(device)
+    except Exception as error:
+        hint = "keep what is linked in a long chain in a list"
+        raise CannotTell(f"{what} cannot be copied: {describe(error)}", hint) from None
+
+
+def translation_into(modules: Iterable[ModuleType]) -> Translation:
+    """Return a translation of classes into those with the same names in some modules.
+
+    In the replay of real processes each device has loaded the files for itself.
+    """
+    by_name = {module.__name__: module for module in modules}
+
+    def translate(thing: Any) -> Any:
+        if isinstance(thing, Enum):
+            return translate(type(thing))(thing.value)
+        if not isinstance(thing, type):
+            return thing
+        found: Any = by_name.get(thing.__module__)
+        for name in thing.__qualname__.split("."):
+            found = getattr(found, name, None)
+        return found if isinstance(found, type) else thing
+
+    return translate

@@ -1,0 +1,113 @@
+"""Mistakes in properties from outside the framework: each is told with its file and line."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterator
+from inspect import unwrap
+from traceback import walk_tb
+from types import CodeType
+
+from emulators.check.violation import CannotTell
+from emulators.Device import Device
+from emulators.errors import Unresponsive, describe, is_framework_file, missing_package, shown_path
+from emulators.trace.events import is_of_framework
+from emulators.usage_error import UsageError, closest_match
+
+RAISED = (Exception, SystemExit, Unresponsive)
+"""What the code of a property may raise."""
+
+
+class PropertyMistake(UsageError):
+    """Raised for a mistake in a property: its `file`, its `line` (0: not known), the `problem`.
+
+    `__cause__` is what its code has raised, if anything.
+    """
+
+    def __init__(self, file: str, line: int, problem: str) -> None:
+        super().__init__(file, line, problem)
+        self.file, self.line, self.problem = shown_path(file), line, problem
+
+    def __str__(self) -> str:
+        line = f", line {self.line}" if self.line else ""
+        return f"your property, {self.file}{line}: {self.problem}"
+
+
+def is_outside(judge: object) -> bool:
+    """Return whether the class of a property comes from outside the framework."""
+    return not is_of_framework(type(judge))
+
+
+def codes_of(*authored: object) -> list[CodeType]:
+    """Return the code outside the framework of some functions, or of classes with their bases."""
+    members: list[object] = []
+    for thing in authored:
+        bases = thing.__mro__ if isinstance(thing, type) else ()
+        members += [thing, *(member for base in bases for member in vars(base).values())]
+    inner = (getattr(member, "__func__", getattr(member, "func", member)) for member in members)
+    codes = (getattr(unwrap(member), "__code__", None) for member in inner if callable(member))
+    found = (code for code in codes if isinstance(code, CodeType))
+    return [code for code in found if not is_framework_file(code.co_filename)]
+
+
+def mistake_in(problem: str, *authored: object) -> PropertyMistake:
+    """Return a mistake at the beginning of the first of some functions or classes."""
+    for code in codes_of(*authored):
+        return PropertyMistake(code.co_filename, code.co_firstlineno, problem)
+    return PropertyMistake(str(getattr(authored[-1], "__module__", "")), 0, problem)
+
+
+def mistake_of(error: BaseException, files: set[str], *authored: object) -> PropertyMistake:
+    """Return an exception as a mistake in the last line of these files that it has passed."""
+    passed = [(frame.f_code.co_filename, line) for frame, line in walk_tb(error.__traceback__)]
+    if isinstance(error, SyntaxError) and error.filename:
+        passed.append((error.filename, error.lineno or 0))
+    places = [place for place in passed if place[0] in files]
+    problem = _in_words(error)
+    mistake = PropertyMistake(*places[-1], problem) if places else mistake_in(problem, *authored)
+    mistake.__cause__ = error
+    return mistake
+
+
+def blamed(error: BaseException, judge: object, method: object) -> BaseException:
+    """Return what a method of a property has raised, as a mistake unless the framework made it."""
+    if isinstance(error, (CannotTell, PropertyMistake, MemoryError)):
+        return error
+    given = given_code(judge)
+    passed = {frame.f_code for frame, _ in walk_tb(error.__traceback__)}
+    if not is_outside(judge) and passed.isdisjoint(given):
+        return error
+    files = {code.co_filename for code in (*codes_of(type(judge)), *given)}
+    return mistake_of(error, files, method, type(judge))
+
+
+def given_code(judge: object) -> list[CodeType]:
+    """Return the code of the functions from outside the framework that a property was given."""
+    values = vars(judge).values()
+    return codes_of(*(value for value in values if callable(value) and not isinstance(value, type)))
+
+
+@contextlib.contextmanager
+def mistakes_of(*authored: object) -> Iterator[None]:
+    """Context manager: raise a mistake for an exception, if any of this code is from outside."""
+    try:
+        yield
+    except (UsageError, CannotTell, MemoryError):
+        raise
+    except RAISED as error:
+        files = {code.co_filename for code in codes_of(*authored)}
+        if not files:
+            raise
+        raise mistake_of(error, files, *authored) from error
+
+
+def _in_words(error: BaseException) -> str:
+    if isinstance(error, Unresponsive):
+        return "endless loop: it does not return"
+    if isinstance(error, SyntaxError):
+        return f"SyntaxError: {error.msg}"
+    if isinstance(error, AttributeError) and isinstance(error.obj, Device) and error.name:
+        meant = closest_match(error.name, [*vars(error.obj), *dir(type(error.obj))], 0.75)
+        advice = f"did you mean {meant}?" if meant else "is it set in __init__?"
+        return f"device {error.obj._id} has no attribute {error.name!r}; {advice}"
+    return missing_package(error) or describe(error)

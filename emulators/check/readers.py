@@ -1,0 +1,74 @@
+"""Readers of the fields of messages and the attributes of devices, for programs of other people.
+
+A name may have an underscore before it; an accessor may be an attribute, a property or a method.
+What is not there is None: a file may lack it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import Any
+
+from emulators.trace.events import RawEnvelope, open_envelope
+
+
+def is_a(envelope: RawEnvelope, *names: str) -> bool:
+    """Return whether a message is of a class with one of these names, or of a subclass."""
+    return any(base.__name__ in names for base in envelope[4].__mro__)
+
+
+def field(envelope: RawEnvelope, name: str) -> Any:
+    """Return the value of a message field with one of these names, or None."""
+    fields = envelope[5]
+    for known in (name, f"_{name}"):
+        if known in fields:
+            return fields[known]
+    return _read(open_envelope(envelope), name)
+
+
+def attribute(owner: Any, name: str) -> Any:
+    """Return the value of a device attribute with one of these names, or None."""
+    found = _read(owner, name)
+    return _read(owner, f"_{name}") if found is None else found
+
+
+def has_flag(owner: Any, words: str, value: bool = True) -> bool:
+    """Return whether an attribute named by one of `words`, as ``is_down``, has this value."""
+    flags = (name for name, found in vars(owner).items() if found is value)
+    return any(name.lower().replace("_", "").removeprefix("is") in words.split() for name in flags)
+
+
+def _read(owner: Any, name: str) -> Any:
+    try:
+        found = getattr(owner, name, None)
+        return found() if callable(found) and not isinstance(found, type) else found
+    except Exception:
+        return None
+
+
+def table(owner: Any, name: str) -> dict[Any, Any]:
+    """Return a dictionary that is an attribute of a device, or an empty one."""
+    found = attribute(owner, name)
+    return found if isinstance(found, dict) else {}
+
+
+def parts(value: Any, depth: int = 6) -> Iterator[Any]:
+    """Return a value and all objects inside it, at any depth."""
+    yield value
+    if depth == 0 or isinstance(value, (str, bytes, int, float, type(None), type)):
+        return
+    if isinstance(value, dict):
+        held: Iterable[Any] = [*value.keys(), *value.values()]
+    elif isinstance(value, (list, tuple, set, frozenset)):
+        held = value
+    else:
+        held = getattr(value, "__dict__", {}).values()
+    for part in held:
+        yield from parts(part, depth - 1)
+
+
+def carried(envelope: RawEnvelope) -> Iterator[Any]:
+    """Return all values in a message, at any depth, without sender and destination."""
+    for name, value in envelope[5].items():
+        if name not in ("_source", "_destination"):
+            yield from parts(value)

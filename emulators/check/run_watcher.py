@@ -1,0 +1,126 @@
+"""Watcher of a run for a property: finds out when a device changes, and when the network is quiet.
+
+A device is looked at before each of its events and whenever it waits. These are the moments at
+which a search looks at it, too.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+from emulators.check.device_copies import snapshot_of
+from emulators.check.rest import Rest
+from emulators.check.snapshot import Snapshot
+from emulators.kernel.scheduler import Resumable, Task
+from emulators.trace.events import CHANGE, QUIET, RawEvent
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+FAULTS_OF_CHANNELS = frozenset({"lose", "duplicate", "corrupt", "delay", "pick"})
+"""Kinds of events that name a device, although it does nothing."""
+
+
+class RunWatcher:
+    """Knows the devices of a run that have not crashed, from the moment when all are constructed.
+
+    If it `follows` them, it calls `tell` with each change; if it `listens`, with each quiet.
+    """
+
+    def __init__(
+        self, run: Simulation, tell: Callable[[RawEvent], None], follows: bool, listens: bool
+    ) -> None:
+        self._run, self._tell = run, tell
+        self.follows, self._listens = follows or listens, listens
+        self._snapshots: dict[int, Snapshot] = {}
+        self._rests: dict[int, Rest] = defaultdict(Rest)
+        self._has_begun, self._has_news = False, True
+
+    def indices(self) -> list[int]:
+        """Return the devices that can be looked at."""
+        if self._has_begun:
+            return sorted(self._snapshots)
+        ports = self._run.ports.values()
+        return [port.index for port in ports if port.main is not None]
+
+    def snapshot(self, index: int) -> Snapshot:
+        """Return a device as it is now."""
+        return self._snapshots.get(index) or snapshot_of(self._run.device_at(index))
+
+    def before(self, event: RawEvent) -> None:
+        """Look at the device of an event, before the property hears of the event."""
+        kind, _, index, _ = event
+        if kind == "round":
+            self._begin()
+            for present in self.indices():  # `after_round` may have changed it
+                self._look(present)
+        elif self._has_begun and index is not None:
+            self._has_news = True
+            if kind == "crash":
+                self._snapshots.pop(index, None)
+            elif kind not in FAULTS_OF_CHANNELS and (index in self._snapshots or kind == "restart"):
+                self._look(index)
+                self._rests[index].stir()
+
+    def after(self, event: RawEvent) -> None:
+        """See whether a fault has made the network quiet."""
+        if event[0] in ("lose", "crash") and self._has_begun and self._run.scheduler.task() is None:
+            self._listen()
+
+    def after_step(self, item: Resumable | None) -> None:
+        """Look at the device that has just run, and see whether the network is quiet."""
+        self._begin()
+        scheduler = self._run.scheduler
+        if not isinstance(item, Task) or scheduler.stopped not in ("", "ended"):
+            return
+        index = item.owner.index
+        is_stepped = scheduler.interrupted and item in scheduler.ready
+        if index in self._snapshots and not is_stepped:
+            self._look(index)
+            if self._listens:
+                self._rests[index].note_wait(item, self._is_blocked(item) or self._is_held(index))
+                self._listen()
+
+    def _begin(self) -> None:
+        if not self._has_begun:
+            self._snapshots = {index: self.snapshot(index) for index in self.indices()}
+            self._has_begun = True
+            for index in self._snapshots:
+                self._tell((CHANGE, self._run.scheduler.now, index, None))
+
+    def _look(self, index: int) -> None:
+        before, now = self._snapshots.get(index), snapshot_of(self._run.device_at(index))
+        if before is None or before.key != now.key:
+            self._snapshots[index], self._has_news = now, True
+            self._rests[index].stir()
+            self._tell((CHANGE, self._run.scheduler.now, index, None))
+
+    def _listen(self) -> None:
+        if self._listens and self._has_news and self._is_quiet():
+            self._has_news = False
+            self._tell((QUIET, self._run.scheduler.now, None, None))
+
+    def _is_quiet(self) -> bool:
+        run = self._run
+        for task in run.scheduler.tasks:
+            is_over = task.owner.ended or self._is_blocked(task)
+            if not is_over and not self._rests[task.owner.index].all_poll([task]):
+                return False
+        return all(run.ports[envelope[3]].ended for envelope in run.in_transit())
+
+    def _is_blocked(self, task: Task) -> bool:
+        """Return whether only a message, another task or a timeout lets a task go on."""
+        scheduler = self._run.scheduler
+        question: str = getattr(scheduler, "questions", {}).get(task, "")  # under a schedule
+        if question:
+            return question.startswith("listen")
+        return bool(task.waiting) and task not in scheduler.ready
+
+    def _is_held(self, index: int) -> bool:
+        """Return whether the scenario lets a device wait, so that its waits say nothing of it."""
+        injector = self._run.fault_injector
+        return injector is not None and (
+            index in injector.frozen or injector.slow.get(index, 1) > 1
+        )

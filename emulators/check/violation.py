@@ -1,0 +1,32 @@
+"""What a property may find, other than that it holds: a violation, or that it cannot tell."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from emulators.trace.events import RawEvent
+
+
+@dataclass(frozen=True)
+class Violation:
+    """A violation of a property: the reason in words, and the events that show it.
+
+    `events` are copies of the events that show it, the last one completes it; `sentence` is what
+    should have held. `hint` says what to look at, or nothing. `at_end`: something is missing, which
+    only the end of the run shows.
+    """
+
+    property: str
+    sentence: str
+    reason: str
+    events: tuple[RawEvent, ...] = ()
+    hint: str = ""
+    at_end: bool = False
+
+
+class CannotTell(Exception):
+    """Raised by a property that cannot decide; the text says why and what to try."""
+
+    def __init__(self, reason: str, hint: str) -> None:
+        super().__init__(reason)
+        self.hint = hint
