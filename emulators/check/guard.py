@@ -12,6 +12,7 @@ from emulators.check.device_copies import DeviceCopies, show_devices, snapshot_o
 from emulators.check.mistakes import RAISED, PropertyMistake, blamed, is_outside, mistake_in
 from emulators.check.run_watcher import RunWatcher
 from emulators.check.snapshot import Translation
+from emulators.check.violation import CannotTell
 from emulators.EmulatorStub import set_active_emulator
 from emulators.errors import Unresponsive
 from emulators.kernel.scheduler import set_active_scheduler
@@ -162,6 +163,11 @@ class SafeProperty(Observer):
         if not isinstance(found, Exception):
             raise error
         self.fault = found
+
+    def give_up(self, reason: str, hint: str) -> None:
+        """Note that the devices which a property of one's own has seen were not the real ones."""
+        if self._copies_events and self.fault is None:
+            self.fault = CannotTell(reason, hint)
 
     def begin(self, number_of_devices: int) -> None:
         """Prepare the property for a run. Raises `PropertyMistake`."""

@@ -259,8 +259,10 @@ def lights(result: Result, stuck: bool) -> list[Verdict]:
     """
     found: list[Verdict] = []
     for one in result.properties:
-        name, violation = one.name.replace("_", " "), one.violation
-        if violation is None:
+        name, violation = one.name if one.sealed else one.name.replace("_", " "), one.violation
+        if violation is None and (fault := dict(result.faults).get(one.name)):
+            found.append((name, False, f"not judged: {fault}", ()))
+        elif violation is None:
             if not one.not_judged():
                 found.append((name, not (stuck and one.name == "deadlock"), one.sentence, ()))
         else:

@@ -18,7 +18,8 @@ from emulators.check.property import Property
 from emulators.Device import Device
 from emulators.errors import Failure, UsageError
 from emulators.files import Replacement, temporary_folder
-from emulators.kernel.decisions import draw_seed
+from emulators.kernel.decisions import Seeded, draw_seed
+from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import ticks
 from emulators.network.latency import Latency
 from emulators.network.scenario import Network
@@ -28,6 +29,7 @@ from emulators.processes.rendezvous import Hosts
 from emulators.processes.separate_memory import derive_seed
 from emulators.processes.supervisor import Supervisor, check_scenario_for_processes, plan_crashes
 from emulators.runs.config import RealRunRecord, RunConfig, check, digest
+from emulators.runs.loaded_run import LoadedRun
 from emulators.runs.prepared_run import open_for_writing
 from emulators.runs.run import Result, config_of, header_of
 from emulators.runs.run import prepared as simulated
@@ -275,6 +277,8 @@ class RealRun:
         self.properties = result.emulator.properties
         self.observers = [*result.emulator.observers]
         if result.departure:
+            for guard in result.emulator.properties:
+                guard.give_up("the simulator could not repeat this run", "--type async")
             self.supervisor.notes.append(
                 f"Judged is a run that is not the same: {result.departure}"
             )
@@ -333,6 +337,9 @@ def prepared(
     if config.type == "zeromq":
         _need_zeromq()
     config = replace(config, seed=_seed(here) if config.seed is None else config.seed)
+    if config.checks:  # a property that cannot be made is told before the run
+        with without_output():
+            LoadedRun(replace(config, type="async"), Scheduler(Seeded(0)))
     with contextlib.ExitStack() as stack:
         stack.enter_context(_broken_pipes_raise())
         file = None

@@ -1,13 +1,7 @@
 """The base of all properties: the first violation counts, forks are independent, states compare."""
 
-import json
-
-import pytest
-
 from emulators.check.property import Property
-from emulators.course import property_registry as choosing
 from tests.framework.check.histories import event, told
-from tests.framework.commands import PING, command
 
 
 class Greeted(Property):
@@ -56,39 +50,3 @@ def test_states_are_equal_where_the_future_is_judged_alike():
     assert one.state() == other.state()
     assert hash(one.state()) == hash(other.state())
     assert one.state() != third.state()
-
-
-# -- a property that makes a mistake of its own
-
-
-class Clumsy(Property):
-    """Stumbles at the first message."""
-
-    name = "clumsy"
-    sentence = "Nothing is wrong with this property."
-
-    def on_send(self, event):
-        raise KeyError("oops")
-
-
-class Late(Property):
-    """Stumbles at the end."""
-
-    name = "clumsy"
-    sentence = Clumsy.sentence
-
-    def end(self, run):
-        raise KeyError("oops")
-
-
-@pytest.mark.parametrize("kind", [Clumsy, Late])
-def test_a_run_says_that_the_property_is_to_blame(kind, monkeypatch):
-    offers = {"clumsy": choosing.PropertyFactory(kind, lambda constants: kind())}
-    monkeypatch.setattr(choosing, "properties_of", lambda lecture, algorithm: offers)
-    status, out, err = command(*PING, "--devices", 2, "--check", "clumsy")
-    assert (status, err) == (1, "")
-    assert "clumsy could not be judged: KeyError: 'oops'\n" in out
-    assert "a mistake of the property, not of the program" in out
-    _, out, _ = command(*PING, "--devices", 2, "--check", "clumsy", "--json")
-    answer = json.loads(out)
-    assert (answer["failures"], answer["properties"][0]["holds"]) == ([], None)

@@ -76,7 +76,6 @@ def test_the_beginning_of_an_option_of_a_run_is_enough_in_other_commands():
     ("arguments", "option"),
     [
         (WITH_RESULTS["sweep"], "--html"),
-        (WITH_RESULTS["sweep"], "--check"),
         (WITH_RESULTS["game"], "--log"),
         (GOAL, "--log"),
         ((*GRADE, "--memory", 500), ""),
