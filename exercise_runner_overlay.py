@@ -15,7 +15,7 @@ if __name__ == "__main__":
     library_first()
 ensure()
 
-from emulators.cli.terminal_output import no_display, no_window
+from emulators.cli.display_check import no_display, no_window
 from emulators.start.file_locations import command
 
 

@@ -25,11 +25,13 @@ FORMER = {
     "check.score": "course.replication_game_score",
     "check.snapshot": "course.bank_snapshot_properties",
     "check.words": "check.describe_violations",
+    "cli.terminal_output": "cli.display_check cli.folded_output cli.original_widgets "
+    "cli.progress_bar cli.signal_handlers cli.stuck_run",
     "console.command_line": "cli.main",
-    "console.screen": "cli.terminal_output",
+    "console.screen": "cli.display_check",
     "grading.plugin": "grading.pytest_plugin",
     "grading.schedules": "grading.runs",
-    "exercise_overlay": "cli.terminal_output",
+    "exercise_overlay": "cli.original_widgets",
     "gui.app": "window.app",
     "kernel.clock": "kernel.time_units",
     "kernel.carrier": "kernel.coroutines",
@@ -47,7 +49,7 @@ FORMER = {
     "simulation.mistake_hints": "simulation.hints_for_exceptions simulation.shared_variables "
     "simulation.suspicious_lines simulation.wrong_addresses",
     "stepping.stepper": "runs.stepper",
-    "table": "cli.terminal_output",
+    "table": "cli.original_widgets",
     "trace.log": "trace.recording",
     "untimed": "kernel.decisions simulation.untimed",
 }

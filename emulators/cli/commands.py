@@ -61,12 +61,12 @@ COMMANDS = {
         ("", "--seeds 3 --set level=2"),
     ),
     "keys": Command(
-        "run_processes:make_keys",
+        "make_keys",
         "make the keys for a run on several machines",
         ("keys --devices 3", "secret --devices 5"),
     ),
     "join": Command(
-        "run_processes:join_recordings",
+        "join_recordings",
         "make one recording of those of several machines",
         ("run.jsonl part-0 part-1", "whole.jsonl part-0 part-1 part-2"),
     ),

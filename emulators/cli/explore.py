@@ -16,13 +16,13 @@ from emulators.cli.listing import print_if_asked
 from emulators.cli.option_types import natural_number, positive_number, seconds
 from emulators.cli.options_to_config import config_from
 from emulators.cli.parser import Parser, add_budget, add_record, warn_of_ignored, write_json
+from emulators.cli.progress_bar import progress_bar
 from emulators.cli.run_options import (
     OF_ONE_RUN,
     UNUSED_BY_MANY,
     add_options_of_run,
     check_options_of_many,
 )
-from emulators.cli.terminal_output import progress_bar
 from emulators.course.lectures import LECTURES
 from emulators.course.property_registry import promised, properties_of
 from emulators.errors import listed

@@ -22,7 +22,8 @@ from emulators.cli.parser import (
     confirm,
     warn_of_ignored,
 )
-from emulators.cli.terminal_output import last_words, progress_bar, say
+from emulators.cli.progress_bar import progress_bar
+from emulators.cli.stuck_run import last_words, say
 from emulators.course.lectures import LECTURES
 from emulators.errors import UsageError
 from emulators.files import temporary_folder

@@ -13,17 +13,13 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from emulators.check.election import leader_of
+from emulators.cli.folded_output import FoldedOutput
 from emulators.cli.options_to_config import config_from, prepare_data
 from emulators.cli.parser import warn_of_ignored
+from emulators.cli.progress_bar import progress_bar
 from emulators.cli.run_summary import announce, print_all, print_json, status
-from emulators.cli.terminal_output import (
-    FoldedOutput,
-    interruptible,
-    last_words,
-    progress_bar,
-    say,
-    speaking,
-)
+from emulators.cli.signal_handlers import interruptible
+from emulators.cli.stuck_run import last_words, say, speaking
 from emulators.errors import UsageError
 from emulators.files import temporary_folder
 from emulators.kernel.decisions import ReplayDiverged, draw_seed

@@ -1,6 +1,4 @@
-"""Runs an algorithm with each device in a process of its own, as the command line says; also the
-commands for several machines: `keys` before the run, and `join` for its recordings.
-"""
+"""Runs an algorithm with each device in a process of its own, as the command line says."""
 
 from __future__ import annotations
 
@@ -9,20 +7,13 @@ import contextlib
 import signal
 import sys
 from dataclasses import replace
-from pathlib import Path
 
-from emulators import input_limits
-from emulators.cli.option_types import whole_number
-from emulators.cli.parser import confirm, simple_parser
 from emulators.cli.run_summary import announce, print_all, print_json, status
-from emulators.cli.terminal_output import ENDINGS, handling
-from emulators.processes.history import DAMAGE, GlobalHistory, join_parts
-from emulators.processes.rendezvous import Hosts, public_file, secret_file, write_keys
+from emulators.cli.signal_handlers import ENDINGS, handling
+from emulators.processes.rendezvous import Hosts
 from emulators.runs.config import RunConfig
-from emulators.runs.prepared_run import open_for_writing
 from emulators.runs.run_in_processes import LocalDevice, prepared
 from emulators.start.file_locations import command
-from emulators.trace.recording import write_recording
 from emulators.usage_error import UsageError
 
 
@@ -103,58 +94,3 @@ _VIRTUAL = {
     "remote": "which do not stop to be looked at",
     "check_determinism": "of which no two runs are the same",
 }
-
-
-def make_keys(arguments: list[str]) -> int:
-    """Create the key files for the devices; return the exit status."""
-    parser = simple_parser(
-        "keys",
-        "Makes a pair of CURVE keys for each device of a run on several machines.",
-    )
-    parser.add_argument("folder", type=Path, metavar="DIR", help="where the keys go")
-    parser.add_argument("--devices", type=whole_number, required=True, metavar="N", help="how many")
-    options = parser.read(arguments)
-    if options.devices < 2:
-        raise UsageError(f"a network needs at least 2 devices, not {options.devices}")
-    input_limits.at_most(options.devices, input_limits.PROCESSES, "devices in real processes")
-    write_keys(options.folder, options.devices)
-    last = options.devices - 1
-    confirm(options, f"Public keys, for every machine: {public_file(options.folder, 0)} … {last}")
-    confirm(
-        options,
-        f"Secret keys, each only for its own machine: {secret_file(options.folder, 0)} … {last}",
-    )
-    if sys.platform == "win32":
-        print("Windows lets everybody read them who may read the folder: keep it in your own one")
-    confirm(options, f'In hosts.toml: keys = "{options.folder.as_posix()}"')
-    return 0
-
-
-def join_recordings(arguments: list[str]) -> int:
-    """Merge the recordings of several machines into one; return the exit status."""
-    parser = simple_parser(
-        "join",
-        "Makes one recording of what several machines have recorded.",
-    )
-    parser.add_argument("file", type=Path, metavar="FILE", help="the recording to write")
-    parser.add_argument("parts", type=Path, nargs="+", metavar="PART", help="one of each device")
-    options = parser.read(arguments)
-    if options.file in options.parts:
-        raise UsageError(f"join: {options.file} is a part; the recording comes first")
-    header, ended, histories = join_parts(options.parts)
-    try:
-        merged = GlobalHistory(histories, header.devices, [])
-    except DAMAGE:
-        raise UsageError("join: a part is damaged: record the run again") from None
-    header.options |= {"lives": [life.as_list() for life in merged.lives], "end": merged.end}
-    with open_for_writing(options.file) as target:
-        write_recording(target.file, header, merged.lines(ended))
-        target.finish()
-    if problem := merged.find_inconsistency():
-        raise UsageError(f"join: the parts do not fit together: {problem}")
-    confirm(
-        options,
-        f"{options.file}: {len(merged.items)} decisions and events of {header.devices} devices",
-    )
-    confirm(options, f"Run it again: {command('--replay', options.file)}")
-    return 0

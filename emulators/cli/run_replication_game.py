@@ -22,7 +22,7 @@ from emulators.cli.run_options import (
     add_options_of_run,
     check_options_of_many,
 )
-from emulators.cli.terminal_output import interruptible
+from emulators.cli.signal_handlers import interruptible
 from emulators.course.replication_game_score import GameResult, Score
 from emulators.runs.config import RunConfig, load
 from emulators.runs.run import prepared

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Any, TextIO
 
 from emulators.check.describe_violations import report_lines, verdict_as_dict
 from emulators.check.guard import raise_mistake
+from emulators.cli.folded_output import FoldedOutput
 from emulators.cli.parser import write_json
-from emulators.cli.terminal_output import FoldedOutput
 from emulators.course.property_registry import promised
 from emulators.errors import devices, group_reports
 from emulators.runs.config import REAL, exercise_file

@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from emulators.cli.terminal_output import FoldedOutput
+from emulators.cli.folded_output import FoldedOutput
 from emulators.errors import SourceLocation, UsageError, safe_str
 from emulators.kernel.time_units import seconds
 from emulators.runs.breakpoints import parse_condition
@@ -356,6 +356,11 @@ KEYS = (
     (":", "type a command; :help shows all"),
     ("?", "this list"),
 )
+
+
+def say(problem: object) -> None:
+    """Print an error in one line."""
+    print(f"{problem}", flush=True)
 
 
 def print_keys() -> None:

@@ -23,13 +23,14 @@ from emulators.cli.listing import print_if_asked
 from emulators.cli.option_types import number_of_seeds
 from emulators.cli.options_to_config import config_from, prepare_data
 from emulators.cli.parser import Parser, write_json
+from emulators.cli.progress_bar import progress_bar
 from emulators.cli.run_options import (
     OF_ONE_RUN,
     UNUSED_BY_MANY,
     add_options_of_run,
     check_options_of_many,
 )
-from emulators.cli.terminal_output import interruptible, progress_bar
+from emulators.cli.signal_handlers import interruptible
 from emulators.runs.config import RunConfig, load
 from emulators.runs.run import prepared
 from emulators.simulation.simulation import Simulation

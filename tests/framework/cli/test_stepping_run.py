@@ -8,7 +8,7 @@ import sys
 
 import pytest
 
-from emulators.cli import terminal_output as terminal
+from emulators.cli import display_check
 from tests.framework.commands import PING, command, write_exercise
 
 BASE = " ".join(PING)
@@ -112,7 +112,7 @@ def window(monkeypatch):
     opened = []
     monkeypatch.setenv("DISPLAY", ":0")
     monkeypatch.delenv("QT_QPA_PLATFORM")
-    monkeypatch.setattr(terminal, "_TRY", "")  # Qt opens a window there
+    monkeypatch.setattr(display_check, "_TRY", "")  # Qt opens a window there
     monkeypatch.setattr(
         app, "run_stepping", lambda config, recorded=None: opened.append((config, recorded)) or 0
     )
@@ -145,7 +145,7 @@ def test_json_and_no_gui_open_none(call, window):
     ],
 )
 def test_when_there_is_a_display(platform, environment, there):
-    assert (terminal.no_display(platform, environment) == "") is there
+    assert (display_check.no_display(platform, environment) == "") is there
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="of X only")
@@ -153,14 +153,16 @@ def test_a_display_that_does_not_exist_ends_no_run(monkeypatch):
     monkeypatch.setenv("DISPLAY", "nowhere")
     monkeypatch.delenv("WAYLAND_DISPLAY", raising=False)
     monkeypatch.setenv("QT_QPA_PLATFORM", "xcb")
-    assert terminal.no_window() != ""
+    assert display_check.no_window() != ""
 
 
 def test_the_reason_is_an_import_that_fails_or_a_display_that_hangs(monkeypatch):
     def hang(*arguments, **options):
         raise subprocess.TimeoutExpired("python", 20)
 
-    monkeypatch.setattr(terminal, "_TRY", "import nothing_of_that_name")
-    assert terminal.no_window() == "ModuleNotFoundError: No module named 'nothing_of_that_name'"
+    monkeypatch.setattr(display_check, "_TRY", "import nothing_of_that_name")
+    assert (
+        display_check.no_window() == "ModuleNotFoundError: No module named 'nothing_of_that_name'"
+    )
     monkeypatch.setattr(subprocess, "run", hang)
-    assert terminal.no_window() == "the display does not answer"
+    assert display_check.no_window() == "the display does not answer"

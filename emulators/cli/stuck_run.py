@@ -1,0 +1,99 @@
+"""The last words of a run whose code cannot be interrupted.
+
+Such a run is ended by the watchdog. It calls `say`, or what `speaking` prepares, from its own
+thread, and ends the process.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import io
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager
+from threading import get_ident
+from typing import TYPE_CHECKING, Protocol, TextIO
+
+from emulators.cli.folded_output import FoldedOutput
+from emulators.errors import Failure, SourceLocation, Unresponsive
+from emulators.simulation import watchdog
+
+if TYPE_CHECKING:
+    from emulators.runs.run import Result
+    from emulators.simulation.simulation import Simulation
+
+_ENDLESS = "let the loop end, and do not catch every exception in it"
+
+
+class Made(Protocol):
+    """Interface of a run that may have to be ended: an ordinary or a stepped one."""
+
+    @property
+    def emulator(self) -> Simulation:
+        """The emulator of the run."""
+
+    def result(self, interrupted: bool = False, departure: str = "") -> Result:
+        """Return the result of the run so far."""
+
+
+class _OutputOfOneThread(io.TextIOBase):
+    """Output stream that accepts text of one thread and discards that of all others."""
+
+    def __init__(self, stream: TextIO) -> None:
+        self._stream = stream
+        self._thread = get_ident()
+
+    def write(self, text: str) -> int:
+        """Write the text if this is the right thread."""
+        return self._stream.write(text) if get_ident() == self._thread else len(text)
+
+    def isatty(self) -> bool:
+        """Return whether the stream is a terminal."""
+        return self._stream.isatty()
+
+    def flush(self) -> None:
+        """Flush the stream."""
+        self._stream.flush()
+
+
+def _hopeless(made: Made, place: SourceLocation) -> Failure:
+    task = made.emulator.scheduler.current
+    return Failure(
+        device=getattr(getattr(task, "owner", None), "index", None),
+        when=made.emulator.when(),
+        problem=f"{Unresponsive()}, and it cannot be interrupted",
+        place=place,
+        hint=_ENDLESS,
+    )
+
+
+def say(place: SourceLocation) -> None:
+    """Print that a constructor or `print_result` does not end, and in which line."""
+    print(
+        f"The run cannot go on: the code at {place} does not end and cannot be interrupted\n"
+        f"      {place.source}\n  try: {_ENDLESS}",
+        file=sys.stderr,
+    )
+
+
+@contextlib.contextmanager
+def last_words(say: Callable[[SourceLocation], object]) -> Iterator[None]:
+    """Context manager: call `say` if the watchdog cannot interrupt student code."""
+    before, watchdog.on_unresponsive = watchdog.on_unresponsive, say
+    try:
+        yield
+    finally:
+        watchdog.on_unresponsive = before
+
+
+def speaking(made: Made, finish: Callable[[Result], None]) -> AbstractContextManager[None]:
+    """Context manager: if student code cannot be interrupted, print the results so far."""
+
+    def speak(place: SourceLocation) -> None:
+        if isinstance(sys.stdout, FoldedOutput):
+            sys.stdout.end()
+        sys.stdout = _OutputOfOneThread(sys.stdout)
+        made.emulator.findings.report(_hopeless(made, place))
+        finish(made.result())
+
+    return last_words(speak)
