@@ -6,10 +6,6 @@ import os
 import sys
 from collections.abc import Mapping
 from importlib.util import find_spec
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    pass
 
 _TRY = "import sys; del sys.path[0]; from PyQt6.QtWidgets import QApplication; QApplication([])"
 _PATIENCE = 20

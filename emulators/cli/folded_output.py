@@ -5,10 +5,7 @@ from __future__ import annotations
 import re
 import sys
 from collections import deque
-from typing import TYPE_CHECKING, Any, TextIO
-
-if TYPE_CHECKING:
-    pass
+from typing import Any, TextIO
 
 _ROUND = re.compile(r"## ROUND (\d+) ##")
 _SAME = 3

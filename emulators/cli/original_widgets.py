@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from emulators.errors import UsageError
-
-if TYPE_CHECKING:
-    pass
 
 
 class Table:

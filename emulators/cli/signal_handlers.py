@@ -6,13 +6,10 @@ import contextlib
 import os
 import signal
 from collections.abc import Callable, Iterator, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from emulators.cli.stuck_run import Made
 from emulators.simulation import watchdog
-
-if TYPE_CHECKING:
-    pass
 
 ENDINGS = ("SIGINT", "SIGTERM", "SIGHUP")
 """Signals that end a run in good order: Ctrl-C, `kill`, a terminal that is closed."""

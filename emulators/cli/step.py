@@ -14,11 +14,7 @@ from emulators.cli.parser import warn_of_ignored
 from emulators.cli.step_in_terminal import run_in_terminal
 from emulators.kernel.decisions import draw_seed
 from emulators.runs.recording_reader import read_recording
-from emulators.runs.run import (
-    EXERCISES,
-    RunConfig,
-    check,
-)
+from emulators.runs.run import EXERCISES, RunConfig, check
 
 
 def is_stepped(options: argparse.Namespace) -> bool:

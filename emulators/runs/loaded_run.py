@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from emulators.check.describe_violations import SourceLocations
 from emulators.check.factories import exempt_byzantine, make_properties
@@ -14,17 +14,10 @@ from emulators.course.property_registry import choose_properties, promised
 from emulators.kernel.decisions import draw_seed
 from emulators.kernel.scheduler import Scheduler, active
 from emulators.network.scenario import byzantine_devices
-from emulators.runs.config import (
-    RunConfig,
-    load,
-    network_of,
-)
+from emulators.runs.config import RunConfig, load, network_of
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import Loader, Program
 from emulators.trace.console_and_log_files import Console
-
-if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
-    pass
 
 
 class LoadedRun:

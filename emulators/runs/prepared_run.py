@@ -17,17 +17,11 @@ from emulators.errors import Failure, UsageError
 from emulators.files import Replacement
 from emulators.kernel.decisions import DecisionSource, Recording, ReplayDiverged, Seeded
 from emulators.kernel.scheduler import Scheduler, active
-from emulators.runs.config import (
-    REAL,
-    RELEASES,
-    RunConfig,
-    check,
-)
+from emulators.runs.config import REAL, RELEASES, RunConfig, check
 from emulators.runs.loaded_run import LoadedRun, with_seed
 from emulators.runs.recording_header import config_of, header_of
-from emulators.runs.stepper import without_output
 from emulators.simulation.simulation import Simulation
-from emulators.stdlib.loader import Program
+from emulators.stdlib.loader import Program, capture_output
 from emulators.trace.console_and_log_files import Console, LogFiles
 from emulators.trace.events import Trace
 from emulators.trace.statistics import Statistics
@@ -267,7 +261,7 @@ def replay_silently(recorded: Recorded, exercises: Path) -> tuple[int | None, st
 
     The number is None if the exercise cannot be run.
     """
-    with contextlib.suppress(UsageError, ReplayDiverged), without_output():
+    with contextlib.suppress(UsageError, ReplayDiverged), capture_output():
         config = config_of(recorded.header, exercises)
         with prepared(config, quiet=True, replay=recorded) as run:
             departure = run.go().departure

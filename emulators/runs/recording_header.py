@@ -6,12 +6,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from emulators.network.scenario import Network
-from emulators.runs.config import (
-    EXERCISES,
-    RealRunRecord,
-    RunConfig,
-    digest,
-)
+from emulators.runs.config import EXERCISES, RealRunRecord, RunConfig, digest
 from emulators.simulation.event_timing import LATENCY
 from emulators.simulation.stepping_emulator import Action
 from emulators.simulation.untimed import ScheduleOptions

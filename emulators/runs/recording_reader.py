@@ -12,14 +12,10 @@ from typing import TYPE_CHECKING
 from emulators.errors import UsageError
 from emulators.files import temporary_folder
 from emulators.kernel.time_units import seconds
-from emulators.runs.config import (
-    EXERCISES,
-    RunConfig,
-    digest,
-)
+from emulators.runs.config import EXERCISES, RunConfig, digest
 from emulators.runs.prepared_run import prepared, replay_silently
 from emulators.runs.recording_header import config_of
-from emulators.runs.stepper import without_output
+from emulators.stdlib.loader import capture_output
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.trace.recording import Recorded
@@ -75,7 +71,7 @@ def check_damage(config: RunConfig, recorded: Recorded) -> None:
     )
     with temporary_folder() as folder:
         path = folder / "again"
-        with without_output(), prepared(again, quiet=True, record=path) as run:
+        with capture_output(), prepared(again, quiet=True, record=path) as run:
             run.save()
         with recorded.path.open("rb") as old, path.open("rb") as new:
             pairs = enumerate(zip_longest(*(map(bytes.rstrip, file) for file in (old, new))), 1)

@@ -5,9 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from emulators.runs.config import (
-    RELEASES,
-)
+from emulators.runs.config import RELEASES
 from emulators.simulation.round_timing import LONG_SLEEP
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used

@@ -8,21 +8,16 @@ from typing import TYPE_CHECKING
 
 from emulators.errors import UsageError
 from emulators.kernel.decisions import Seeded
-from emulators.runs.config import (
-    EXERCISES,
-    RunConfig,
-    check,
-)
+from emulators.runs.config import EXERCISES, RunConfig, check
 from emulators.runs.loaded_run import LoadedRun, with_seed
 from emulators.runs.prepared_run import prepared
 from emulators.runs.recording_header import config_of
 from emulators.runs.recording_reader import read_recording
-from emulators.runs.stepper import Stepper, without_output
 from emulators.simulation.stepping_emulator import Action, SteppingEmulator
-from emulators.stdlib.loader import Program
+from emulators.stdlib.loader import Program, capture_output
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
-    pass
+    from emulators.runs.stepper import Stepper
 
 
 def in_steps(
@@ -36,6 +31,8 @@ def in_steps(
     other branch, waits for its limit in a deadlock, as a recording may have it.
     Raises `UsageError` as `prepared` does.
     """
+    from emulators.runs.stepper import Stepper
+
     check(config)
     synchronous = config.synchronous if config.type == "stepping" else config.type == "sync"
     config, seed = with_seed(replace(config, type="stepping", synchronous=synchronous))
@@ -70,7 +67,7 @@ def config_of_branch(config: RunConfig, stepper: Stepper) -> RunConfig:
 def save_recording(config: RunConfig, stepper: Stepper, path: Path) -> None:
     """Write the present branch, as far as it was walked, as a recording that `--replay` reads."""
     saved = config_of_branch(config, stepper)
-    with without_output(), prepared(saved, quiet=True, record=path) as run:
+    with capture_output(), prepared(saved, quiet=True, record=path) as run:
         run.save()
 
 
@@ -90,7 +87,7 @@ def open_recording(
         config = replace(config, decisions=tuple(taken))
     to_limit = recorded.ended == "limit"
     recorded.close()
-    with without_output():
+    with capture_output():
         config, stepper = in_steps(
             config, quiet=quiet, source_lines=source_lines, to_limit=to_limit
         )

@@ -5,10 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from emulators.blame import OF_THE_RELEASE
-from emulators.errors import (
-    MutualExclusionViolated,
-    listed,
-)
+from emulators.errors import MutualExclusionViolated, listed
 from emulators.errors import devices as named
 from emulators.simulation.observers import Observers
 from emulators.trace.events import Envelope, Observer, RawEnvelope, RawEvent

@@ -9,7 +9,7 @@ import re
 import sys
 from pathlib import Path
 from types import FrameType, ModuleType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from emulators.errors import (
     describe,
@@ -21,9 +21,6 @@ from emulators.errors import (
 )
 from emulators.start.file_locations import PROJECT
 from emulators.usage_error import closest_match
-
-if TYPE_CHECKING:
-    pass
 
 
 def hint_of(error: BaseException) -> str:

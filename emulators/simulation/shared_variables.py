@@ -8,17 +8,9 @@ from collections import deque
 from collections.abc import Iterator
 from copy import copy
 from types import NoneType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from emulators.errors import (
-    Failure,
-    SourceLocation,
-    is_framework_file,
-    shown_path,
-)
-
-if TYPE_CHECKING:
-    pass
+from emulators.errors import Failure, SourceLocation, is_framework_file, shown_path
 
 _CONTAINERS = (list, set, dict, deque, bytearray)
 _DATA = (*_CONTAINERS, int, float, str, bytes, tuple, frozenset, NoneType)

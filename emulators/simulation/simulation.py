@@ -15,12 +15,7 @@ from typing import Any
 
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
-from emulators.errors import (
-    Failure,
-    SourceLocation,
-    StudentError,
-    location_of_frame,
-)
+from emulators.errors import Failure, SourceLocation, StudentError, location_of_frame
 from emulators.kernel.coroutines import CoroutineBackend
 from emulators.kernel.decisions import Seeded, draw_seed
 from emulators.kernel.scheduler import Scheduler

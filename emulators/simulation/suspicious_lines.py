@@ -7,17 +7,8 @@ import linecache
 import re
 from collections.abc import Collection, Iterable, Iterator
 from functools import lru_cache
-from typing import TYPE_CHECKING
 
-from emulators.errors import (
-    Failure,
-    SourceLocation,
-    is_framework_file,
-    shown_path,
-)
-
-if TYPE_CHECKING:
-    pass
+from emulators.errors import Failure, SourceLocation, is_framework_file, shown_path
 
 _NOT_CALLED = re.compile(r"^\s*((?:self\.)?medium\.(?:wait_for_next_round|receive|send))\s*$")
 _TYPE_AND_TEXT = re.compile(r"\btype\(([\w.]+)\)\s*(?:==|!=|is)\s*['\"](\w+)['\"]")

@@ -6,22 +6,13 @@ import ast
 import linecache
 import sys
 from collections.abc import Callable, Iterator, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from emulators.errors import (
-    Failure,
-    callers,
-    is_framework_file,
-    location_of_frame,
-    safe_str,
-)
+from emulators.errors import Failure, callers, is_framework_file, location_of_frame, safe_str
 from emulators.MessageStub import MessageStub
 from emulators.simulation.findings import Findings, last_message
 from emulators.simulation.port import Port
 from emulators.trace.events import Envelope
-
-if TYPE_CHECKING:
-    pass
 
 
 class WrongAddresses:
