@@ -11,7 +11,6 @@ from typing import Any, NamedTuple
 
 from emulators.check.deadlock_and_termination import Deadlock, MessageBudget, Termination
 from emulators.check.guard import without_endless_loop
-from emulators.check.invariant import invariant
 from emulators.check.linearizable import Linearizable
 from emulators.check.mistakes import PropertyMistake, is_outside, mistake_in, mistakes_of
 from emulators.check.mutex import EntryOrder, EveryoneEnters, Fairness, MutualExclusion
@@ -65,7 +64,11 @@ def factory_of(declared: Declared) -> PropertyFactory:
         return declared
     if not _can_be_property(declared):
         raise mistake_in(f"{declared!r:.60} is {_NO_PROPERTY}", declared)
-    return plain(declared if isinstance(declared, type) else invariant(declared))
+    if isinstance(declared, type):
+        return plain(declared)
+    from emulators.check.invariant import invariant
+
+    return plain(invariant(declared))
 
 
 _NO_PROPERTY = "neither a class that extends Property nor a function of the list of devices"

@@ -186,6 +186,7 @@ def _difference(field: int, before: int, after: int) -> int:
 
 
 _ROUND = Step("round")
+_NEW_ROUND: Observations = (("round", -1, 0),)
 
 
 class RoundBasedSystem(TransitionSystem):
@@ -241,7 +242,9 @@ class RoundBasedSystem(TransitionSystem):
 
     def _next_round(self, state: State) -> State:
         new = [one.next_round(state[one.index]) for one in self.local_states]
-        return (*new, 0, self.monitors.after(state[-2], (("round", -1, 0),)), state[-1])
+        if self.monitors.may_count_rounds and self._next_turn((*new, 0)) is None:
+            return (*new, 0, *state[-2:])  # a run ends without another round
+        return (*new, 0, self.monitors.after(state[-2], _NEW_ROUND), state[-1])
 
     def _next_turn(self, state: State) -> int | None:
         """Return the position in the round at which the next device can act, or None."""
@@ -259,7 +262,8 @@ class RoundBasedSystem(TransitionSystem):
             turns = states.transitions(local, shared) if states.has_turn(local, False) else ()
             if states.has_turn(local, True) or any(one.changes(local, shared) for one in turns):
                 return False
-        return True
+        monitors = self.monitors
+        return not monitors.may_count_rounds or monitors.after(state[-2], _NEW_ROUND) == state[-2]
 
 
 class _RoundTable(TransitionTable):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Iterator, Mapping
 from functools import partial
 from types import FunctionType, ModuleType
-from typing import Any
+from typing import Any, NoReturn
 
 from emulators.check.guard import ask, follows_devices, private_subject
 from emulators.check.mistakes import codes_of, is_outside, mistake_in
@@ -22,15 +22,17 @@ class _Blind(Mapping[int, Any]):
     wanted = False
 
     def __iter__(self) -> Iterator[int]:
-        self.wanted = True
-        return iter(())
+        self._refuse()
 
     def __len__(self) -> int:
-        return len([*iter(self)])
+        return sum(1 for _ in self)
 
     def __getitem__(self, index: int) -> Any:
+        self._refuse()
+
+    def _refuse(self) -> NoReturn:
         self.wanted = True
-        raise KeyError(index)
+        raise RuntimeError("the search begins again, with the devices")
 
 
 class _TimelessEvent(Event):
@@ -63,10 +65,11 @@ class Caller:
         self.looks = abstraction.looks or any(map(follows_devices, properties))
         self.calls, self.at_work = 0, False
         self._doubts: dict[str, None] = {}
-        sealed = filter(self._is_sealed, properties)
+        sealed = filter(self.is_sealed, properties)
         self._elsewhere = [(judge, _kept_elsewhere(judge)) for judge in sealed]
 
-    def _is_sealed(self, judge: Property) -> bool:
+    def is_sealed(self, judge: Property) -> bool:
+        """Return whether a property gets copies of events, and all its attributes are compared."""
         return judge.sealed or (self.looks and is_outside(judge))
 
     def tell(
@@ -79,7 +82,7 @@ class Caller:
         """Call a method of a property with an event."""
         if is_outside(judge):
             kind, time, device, subject = event
-            subject = private_subject(subject) if self._is_sealed(judge) else subject
+            subject = private_subject(subject) if self.is_sealed(judge) else subject
             event = _TimelessEvent(kind, time, None if kind in _OF_ALL else device, subject)
             event.note = partial(self._doubt, judge)
         self.call(judge, method, devices, event)
@@ -110,13 +113,13 @@ class Caller:
         """Return an independent copy of a property."""
         if not is_outside(judge):
             return judge.fork()
-        is_own = type(judge).fork is not Property.fork or not self._is_sealed(judge)
+        is_own = type(judge).fork is not Property.fork or not self.is_sealed(judge)
         copied: Property = self.call(judge, judge.fork, {}) if is_own else _snapshot(judge).copy()
         return copied
 
     def state(self, judge: Property) -> Hashable:
         """Return a value that is equal for copies of a property that judge every future alike."""
-        if type(judge).state is Property.state and self._is_sealed(judge):
+        if type(judge).state is Property.state and self.is_sealed(judge):
             return _snapshot(judge).key
         state = self.call(judge, judge.state, {}) if is_outside(judge) else judge.state()
         try:

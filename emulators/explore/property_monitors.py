@@ -328,6 +328,7 @@ class PropertyMonitors:
         self.chosen, self.caller = chosen, Caller(chosen, abstraction)
         self._listening = [judge.name for judge in chosen if handlers(judge, QUIET)]
         self._was_quiet = False
+        self.may_count_rounds = any(map(self.caller.is_sealed, chosen))
         self.message_table = MessageTable()
         self.observed_states = ObservedStates(conditions, devices)
         of_conditions = [ConditionMonitor(self.observed_states, in_rounds)] if conditions else []

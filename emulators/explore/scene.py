@@ -113,7 +113,7 @@ class Scene:
     def state(self) -> Hashable:
         """Return a value that is equal for equal scenes."""
         sets = (self.looks.items(), self._resting, self._over, (+self._mail).items())
-        return self._has_news, *map(frozenset, sets)
+        return self._has_begun, self._has_news, *map(frozenset, sets)
 
     def indices(self) -> list[int]:
         """Return the devices that can be looked at: none, until all are constructed."""

@@ -1,0 +1,31 @@
+"""Properties of an election: ``--check docs/examples/properties/safety.py:one_leader``."""
+
+from emulators.check.property import Property, when_quiet
+
+
+def one_leader(devices):
+    """At most one device takes itself for the leader."""
+    return sum(device.leader == device.index for device in devices) <= 1
+
+
+@when_quiet
+def all_agree(devices):
+    """When the network is quiet, all devices know the same leader."""
+    leaders = {device.leader for device in devices}
+    return len(leaders) == 1 and None not in leaders
+
+
+class Faithful(Property):
+    """No device changes its mind about the leader."""
+
+    def __init__(self):
+        super().__init__()
+        self.known = {}
+
+    def on_change(self, event):
+        """Compare the leader that a device knows with the one that it knew."""
+        leader = self.device[event.device].leader
+        before = self.known.get(event.device)
+        if before is not None and leader != before:
+            self.violated(f"device {event.device} goes from {before} to {leader}")
+        self.known[event.device] = leader

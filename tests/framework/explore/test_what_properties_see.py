@@ -1,0 +1,136 @@
+"""A search shows a property every history that some run shows it, and no other.
+
+So whatever it remembers of the devices, it comes to the same verdict in both.
+"""
+
+import random
+
+import pytest
+
+from emulators.check.property import Property
+from emulators.explore.explorer import explore
+from emulators.explore.fault_model import Faults, fault_model_of
+from emulators.kernel.scheduler import Scheduler
+from emulators.runs.run import RunConfig
+from emulators.simulation.untimed import (
+    Bounds,
+    ScheduleOptions,
+    UntimedScheduler,
+    scheduled_emulator,
+)
+from emulators.SyncEmulator import SyncEmulator
+from tests.framework.explore.exhaustive_runs import NONE, TooMany, schedules
+from tests.framework.explore.random_programs import STEPS, WEAVER, planned, program
+from tests.framework.making import loaded
+
+CHRONICLES = """
+from emulators.check.property import Property
+from {module} import note
+
+class Chronicle(Property):
+    def __init__(self):
+        self._told = []
+
+    def tell(self, event):
+        if event.kind == "fail":  # a deadlock, which a search has a check for
+            return
+        got = [(device.index, repr(getattr(device, "got", None))) for device in self.devices]
+        self._told.append((event.kind, event.device, *got))
+        note(tuple(self._told))
+
+class Changes(Chronicle):
+    on_change = Chronicle.tell
+
+class Quiets(Chronicle):
+    on_quiet = Chronicle.tell
+
+class Sends(Chronicle):
+    on_send = Chronicle.tell
+
+class Everything(Chronicle):
+    on_change = on_quiet = on_event = Chronicle.tell
+"""
+KINDS = ("Changes", "Quiets", "Sends", "Everything")
+_histories = set()
+
+
+def note(history):
+    _histories.add(history)
+
+
+def noted(action):
+    _histories.clear()
+    action()
+    return set(_histories)
+
+
+def compared(folder, source, name, devices=2, faults=NONE, kind="async", most=200):
+    """Assert that a chronicle is told the same histories by a search and by all runs."""
+    text = CHRONICLES.format(module=__name__)
+    (folder / "chronicles.py").write_text(text, encoding="utf-8")
+    chronicles = {"__name__": "chronicles"}
+    exec(text, chronicles)
+    device = loaded(folder, "demo", demo=source).Program
+    model = fault_model_of(None, faults, devices, 1)
+
+    def run(choices):
+        judge: Property = chronicles[name]()
+        options = {"quiet": True, "reports": False, "properties": [judge]}
+        if kind == "sync":
+            SyncEmulator(devices, device, scheduler=Scheduler(choices), **options).run()
+        else:
+            plan = ScheduleOptions(Bounds(), *model.faults, where=model.where)
+            scheduler = UntimedScheduler(choices)
+            scheduled_emulator(devices, device, scheduler=scheduler, plan=plan, **options).run()
+
+    def search():
+        config = RunConfig(0, "Program", kind, devices, 1, folder)
+        timeouts = kind == "async" and ("listen for a time" in source or "timer'" in source)
+        checks = (f"{folder / 'chronicles.py'}:{name}",)
+        explore(config, checks=checks, strategy="bfs", faults=faults, timeouts=timeouts)
+
+    in_runs = noted(lambda: list(schedules(run, most)))
+    assert noted(search) == in_runs, (source, name, faults)
+
+
+@pytest.mark.parametrize("name", KINDS)
+@pytest.mark.parametrize(
+    ("faults", "seed"),
+    [(NONE, 5), (Faults(losses=1), 4), (Faults(duplicates=1), 4), (Faults(crashes=1), 3)],
+    ids=str,
+)
+def test_a_small_program_shows_the_same_histories(name, faults, seed, tmp_path):
+    compared(tmp_path, program(seed, 2, 3), name, faults=faults)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", KINDS)
+@pytest.mark.parametrize(
+    "faults", [NONE, Faults(losses=1), Faults(duplicates=1), Faults(crashes=1)], ids=str
+)
+def test_many_programs_show_the_same_histories(name, faults, tmp_path):
+    sources = [program(seed, 2, 3) for seed in range(12)]
+    assert sum(is_compared(tmp_path, source, name, faults=faults) for source in sources) >= 4
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", KINDS)
+def test_so_they_do_in_rounds(name, tmp_path):
+    sources = [program(seed, 3, 4) for seed in range(40)]
+    assert sum(is_compared(tmp_path, source, name, 3, kind="sync") for source in sources) >= 20
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", KINDS)
+def test_so_they_do_with_threads_and_timers(name, tmp_path):
+    dice, steps = random.Random(1), (*STEPS, *("thread", "timer", "join", "locked") * 3)
+    plans = ([dice.choices(steps, k=3), dice.choices(steps, k=1)] for _ in range(20))
+    assert sum(is_compared(tmp_path, planned(plan, WEAVER), name) for plan in plans) >= 8
+
+
+def is_compared(*arguments, **options):
+    try:
+        compared(*arguments, **options)
+    except TooMany:
+        return False
+    return True
