@@ -111,26 +111,25 @@ def _value_in(frame: FrameType, target: str) -> Any:
     return value
 
 
-_COUNTED_NOTHING = re.compile(
+_COUNTED_NOTHING = (
     r"empty (sequence|list|set|dict|iterable)|iterable argument is empty|index out of range|no mode"
     r"|requires at least one|division( or modulo)? by zero"
 )
+"""Like the other patterns here it is not compiled: most runs never need it."""
 
 
 def hint_without_message(error: BaseException) -> str:
     """Return a hint for a device that fails before it has received any message."""
     place = location_of_error(error)
     on_purpose = place is not None and re.search(r"[/%]\s*0\b(?!\.)", place.source)
-    if _COUNTED_NOTHING.search(describe(error)) and not on_purpose:
+    if re.search(_COUNTED_NOTHING, describe(error)) and not on_purpose:
         return "wait for messages before you count them: none had arrived at this device"
     return ""
 
 
 _OF_MEDIUM = ("send", "receive", "receive_all", "wait_for_next_round", "wait_for_message", "ids")
-_USED_AS = re.compile(r"'(method|function|builtin_function_or_method)'")
-_NOT_CALLABLE = re.compile(
-    r"'(int|str|float|bool|list|set|dict|tuple|NoneType)' object is not call"
-)
+_USED_AS = r"'(method|function|builtin_function_or_method)'"
+_NOT_CALLABLE = r"'(int|str|float|bool|list|set|dict|tuple|NoneType)' object is not call"
 
 
 def _probably_meant(error: BaseException) -> str:
@@ -162,9 +161,9 @@ def _meant_name(error: AttributeError | NameError, name: str) -> str:
 
 def _meant_value(error: TypeError, text: str) -> str:
     """Return a hint for a value that is used as another kind of value, or an empty text."""
-    if _NOT_CALLABLE.search(text):
+    if re.search(_NOT_CALLABLE, text):
         return "leave out the (): what stands before them is a value, not a method"
-    if _USED_AS.search(text):
+    if re.search(_USED_AS, text):
         return "call the method with (), to get its value"
     if "Medium.send() takes 2 positional arguments" in text:
         return "send one object: self.medium.send(YourMessage(self.index, destination, …))"
