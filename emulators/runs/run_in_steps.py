@@ -49,7 +49,7 @@ def in_steps(
         emulator = loaded.emulator(observers, quiet=quiet, source_lines=source_lines)
         assert isinstance(emulator, SteppingEmulator)
         if to_limit and (branch.seed, branch.actions) == (config.seed, config.actions):
-            emulator.deadlock_detector.may_stop = lambda: False
+            emulator.looks_for_deadlock = False
         return emulator
 
     return config, Stepper(make, seed, list(config.actions))

@@ -68,6 +68,9 @@ class DeadlockDetector:
         Devices that have had messages, and wait for more, may be servers: they go on.
         """
         run = self._run
+        if not run.looks_for_deadlock:
+            self.next = sys.maxsize
+            return False
         if not self._all_repeat():
             return False
         self.standstill = True

@@ -29,6 +29,8 @@ _MOST_HELD = 10_000
 _LONGEST_HELD = 20 * ROUND
 """How often, and for how long, others are held back for a device that was sent a picked message."""
 ACTIONS = ("pick", "drop", "duplicate", "delay", "crash", "restart", "swap", "cut")
+_REORDERINGS = ("pick", "delay", "swap")
+"""Actions that are no fault. After any other, a program is not blamed for polling for ever."""
 LINK = 1_000_000
 """The link between devices 2 and 5 is the subject 2 * LINK + 5 of an action."""
 
@@ -224,6 +226,8 @@ class SteppingEmulator(Simulation):
     def carry_out(self, kind: str, subject: int) -> None:
         """Carry out one of `ACTIONS`, whether a person or a schedule has decided it."""
         getattr(self, f"_do_{kind}")(subject)
+        if kind not in _REORDERINGS:
+            self.looks_for_deadlock = False
 
     def forget_plans(self) -> None:
         """Cancel the recorded actions that were still to come."""

@@ -52,11 +52,20 @@ def test_a_deadlock_is_told_in_steps_as_in_a_plain_run(config, algorithm):
         assert reports(stepper.emulator) == reports(plain)
 
 
+@pytest.mark.parametrize(("action", "is_blamed"), [("delay", True), ("drop", False)])
+def test_a_program_is_not_blamed_for_a_fault_that_a_person_has_caused(config, action, is_blamed):
+    with closing(in_steps(config)[1]) as stepper:
+        stepper.step()
+        stepper.act(action, stepper.waiting()[0].serial)
+        stepper.finish()
+        assert stepper.emulator.deadlocked == is_blamed
+
+
 def test_a_recorded_deadlock_that_reached_its_limit_still_does(config, tmp_path):
     file = tmp_path / "run.jsonl"
     config = replace(config, type="stepping", synchronous=config.type == "sync")
     with prepared(config, quiet=True, record=file) as run:
-        run.emulator.deadlock_detector.may_stop = lambda: False  # as in the releases
+        run.emulator.looks_for_deadlock = False  # as in the releases
         ended = run.go().ended
     with closing(Recorded(file)) as recorded, prepared(config, quiet=True, replay=recorded) as run:
         again = run.go()
