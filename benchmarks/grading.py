@@ -14,7 +14,7 @@ import time
 from collections.abc import Iterator
 
 from benchmarks.measuring import ROOT, Candidate, in_process, rates, report, table
-from emulators.course.lectures import LECTURES
+from emulators.course.catalog import LECTURES
 from emulators.grading.batch.isolated_process import Job, judged
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.suites import lectures

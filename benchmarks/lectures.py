@@ -17,7 +17,9 @@ from pathlib import Path
 from typing import NamedTuple
 
 from benchmarks.measuring import ROOT, report
-from emulators.course.lectures import LECTURES, Lecture, find_algorithms
+from emulators.course.catalog import LECTURES
+from emulators.course.declaration import Lecture
+from emulators.course.device_classes import find_algorithms
 from emulators.runs.run import EXERCISES, RunConfig, prepared
 
 SOLUTIONS = ROOT / "tests" / "solutions"

@@ -6,13 +6,14 @@ cli, window      people: the command line, the window
 grading          judges submissions
 explore, page    model checker: searches all schedules; a run as an HTML page
 runs             one run, replays, steps, runs in real processes
-course           lectures, given devices; `processes`: devices as operating-system processes
+course           declarations of lectures; `processes`: devices as operating-system processes
 check            properties
 simulation       devices, channels, timing, faults
 stdlib, network, trace   stand-ins for `time`, `random` …; scenarios; events and recordings
 kernel           coroutines, scheduler, decisions
 
-`monitor` is a library of its own, `start` installs missing packages.
+`monitor` is a library of its own, `start` installs missing packages. The lectures are outside, in
+the folder `lectures`.
 """
 
 from emulators import former_names as former_names

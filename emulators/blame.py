@@ -19,6 +19,7 @@ from emulators.errors import (
     StudentError,
     UsageError,
     describe,
+    is_engine_file,
     is_framework_file,
     is_library_file,
     location_of_error,
@@ -32,7 +33,7 @@ REPORT_IT = "please report it, with the command that you gave"
 OF_THE_RELEASE = "run it anew: the release that made this recording was at fault, not your program"
 """Hint of an exception that is raised only because a recording holds it."""
 
-_PROGRAMS = ("course/", "monitor/", "network/byzantine.py")
+_PROGRAMS = ("monitor/", "network/byzantine.py")
 """Parts of the framework that run as devices, as a student's code does."""
 _CHECKS_ITS_CALLERS = (
     *("Device.py", "legacy_syntax.py", "Medium.py", "MessageStub.py", "operations.py"),
@@ -121,7 +122,7 @@ def _frames_after_program(error: BaseException) -> list[FrameType]:
     frames: list[FrameType] = []
     for frame, _ in walk_tb(error.__traceback__):
         file = frame.f_code.co_filename
-        if is_framework_file(file) and not _part(frame).startswith(_PROGRAMS):
+        if is_engine_file(file) and not _part(frame).startswith(_PROGRAMS):
             frames.append(frame)
         elif is_framework_file(file) or not is_library_file(file) or file.startswith("<"):
             frames.clear()

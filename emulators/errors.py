@@ -14,6 +14,8 @@ from pathlib import Path
 from types import FrameType, TracebackType
 from typing import Any
 
+from emulators.start.course_folders import declaration_folders
+from emulators.start.file_locations import COURSE
 from emulators.usage_error import UsageError as UsageError  # noqa: PLC0414  (a published name)
 
 _OWN = os.path.dirname(os.path.abspath(__file__)) + os.sep
@@ -112,8 +114,15 @@ def shown_path(file: str) -> str:
 
 
 def is_framework_file(file: str) -> bool:
-    """Return whether a source file belongs to this framework."""
-    return os.path.abspath(file).startswith(_OWN)
+    """Return whether a source file belongs to this framework, or to a lecture's declaration."""
+    return os.path.abspath(file).startswith((_OWN, *declaration_folders()))
+
+
+def is_engine_file(file: str) -> bool:
+    """Return whether a source file belongs to this framework, and to no course."""
+    return is_framework_file(file) and not os.path.abspath(file).startswith(
+        (COURSE + os.sep, *declaration_folders())
+    )
 
 
 def is_library_file(file: str) -> bool:

@@ -4,6 +4,11 @@ import sys
 from importlib import import_module
 from importlib.machinery import ModuleSpec
 
+TYPE_CHECKING = False  # `typing` takes a while to import
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from typing import Any
+
 FORMER = {
     "bank.master": "course.bank_script_runner",
     "bank.messages": "course.bank_nodes",
@@ -32,10 +37,28 @@ FORMER = {
     "grading.plugin": "grading.pytest_plugin",
     "grading.schedules": "grading.runs",
     "exercise_overlay": "cli.original_widgets",
+    "cli.bank": "lectures.lecture13_bank.command",
+    "cli.run_replication_game": "lectures.lecture15_game.command",
+    "course.bank_nodes": "lectures.lecture13_bank.nodes",
+    "course.bank_script_runner": "lectures.lecture13_bank.script_runner",
+    "course.bank_snapshot_properties": "lectures.lecture13_bank.properties",
+    "course.blockchain_properties": "lectures.lecture10_blockchain.properties",
+    "course.chord_properties": "lectures.lecture11_chord.properties",
+    "course.gfs_and_mapreduce_properties": (
+        "lectures.lecture09_mapreduce.properties lectures.lecture08_gfs.properties"
+    ),
+    "course.gossip_and_routing_properties": (
+        "lectures.lecture01_gossip.properties lectures.lecture02_routing.properties"
+    ),
+    "course.quorum_and_token_properties": (
+        "lectures.lecture14_monitor.properties lectures.lecture16_coteries.properties"
+    ),
+    "course.replication_game_score": "lectures.lecture15_game.score",
+    "course.lectures": "course.catalog course.device_classes",
     "gui.app": "window.app",
-    "kernel.clock": "kernel.time_units",
     "kernel.carrier": "kernel.coroutines",
     "kernel.choices": "kernel.decisions",
+    "kernel.clock": "kernel.time_units",
     "kernel.tasks": "kernel.scheduler",
     "limits": "kernel.time_units",
     "monitor.actions": "monitor.lost_token_recovery",
@@ -52,12 +75,33 @@ FORMER = {
     "table": "cli.original_widgets",
     "trace.log": "trace.recording",
     "untimed": "kernel.decisions simulation.untimed",
+    "window.lecture_pictures": "course.layout window.block_tree",
 }
 """By former name: the modules that have its contents now."""
+MOVED = {
+    "todo": "course.unfinished course.class_source course.fingerprints",
+}
+"""By the name of a module that is still there: the modules that have some of its former names."""
 _RENAMED = {"import_zmq": "zmq_module", "ScheduleOptions": "Plan"}
 """What had another name in such a module."""
 _NAMES = {f"emulators.{old}": new.split() for old, new in FORMER.items()}
 _PACKAGES = {name.rpartition(".")[0] for name in _NAMES}
+
+
+def _module(name: str) -> object:
+    return import_module(name if name.startswith("lectures.") else f"emulators.{name}")
+
+
+def moved_names(module: str) -> "Callable[[str], Any]":
+    """Return a ``__getattr__`` for a module, which finds the names that have left it."""
+
+    def find(name: str) -> "Any":
+        for successor in () if name[:1] == "_" else MOVED[module.partition(".")[2]].split():
+            if hasattr(_module(successor), name):
+                return getattr(_module(successor), name)
+        raise AttributeError(f"module {module!r} has no attribute {name!r}")
+
+    return find
 
 
 class FormerNames:
@@ -75,7 +119,7 @@ class FormerNames:
     def exec_module(self, module):  # type: ignore[no-untyped-def]
         """Copy the contents of the renamed module into the one with the former name."""
         for successor in _NAMES.get(module.__name__, ()):
-            now = vars(import_module(f"emulators.{successor}"))
+            now = vars(_module(successor))
             vars(module).update({name: now[name] for name in now if name[:2] != "__"})
             vars(module).update({old: now[new] for new, old in _RENAMED.items() if new in now})
 

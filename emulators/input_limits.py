@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 MB = 1_000_000
 TEXT_BYTES = 4 * MB
-"""Of a scenario, a file of hosts, a bank script and an exercise file."""
+"""Of a scenario, a file of hosts, a script and an exercise file."""
 TOPOLOGY_BYTES = 16 * MB
 RECORDING_BYTES = 4000 * MB
 LINE_BYTES = 250 * MB
@@ -38,8 +38,6 @@ PROCESSES = 500
 DRAWN_DEVICES = 10_000
 """Of a random or geometric topology, in which each pair is looked at."""
 DRAWN_CHANNELS = 5_000_000
-ADDRESS_BITS = 4096
-"""Of an address in Chord."""
 SEEDS = 100_000
 SWEEP_ROWS = 100_000
 SCHEDULE_STEPS = 1_000_000

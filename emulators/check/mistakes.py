@@ -10,7 +10,7 @@ from types import CodeType
 
 from emulators.check.violation import CannotTell
 from emulators.Device import Device
-from emulators.errors import Unresponsive, describe, is_framework_file, missing_package, shown_path
+from emulators.errors import Unresponsive, describe, is_engine_file, missing_package, shown_path
 from emulators.trace.events import is_of_framework
 from emulators.usage_error import UsageError, closest_match
 
@@ -47,7 +47,7 @@ def codes_of(*authored: object) -> list[CodeType]:
     inner = (getattr(member, "__func__", getattr(member, "func", member)) for member in members)
     codes = (getattr(unwrap(member), "__code__", None) for member in inner if callable(member))
     found = (code for code in codes if isinstance(code, CodeType))
-    return [code for code in found if not is_framework_file(code.co_filename)]
+    return [code for code in found if not is_engine_file(code.co_filename)]
 
 
 def mistake_in(problem: str, *authored: object) -> PropertyMistake:

@@ -2,18 +2,8 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
-
-
-class Command(NamedTuple):
-    """A command. `home` is a module beside this one, and its function if that is not `main`;
-    `examples` are typed after the name of the command.
-    """
-
-    home: str
-    purpose: str
-    examples: tuple[str, ...]
-
+from emulators.course.catalog import current_course
+from emulators.course.declaration import Command
 
 COMMANDS = {
     "run": Command(
@@ -50,16 +40,6 @@ COMMANDS = {
         "turn a recording into a page, a picture or a table",
         ("run.jsonl --to run.html", "run.jsonl --to run.svg"),
     ),
-    "bank": Command(
-        "bank",
-        "run the finished bank of lecture 13",
-        ("--type async --devices 6", "exercises/bank.txt"),
-    ),
-    "game": Command(
-        "run_replication_game",
-        "play all levels of the replication game of lecture 15",
-        ("", "--seeds 3 --set level=2"),
-    ),
     "keys": Command(
         "make_keys",
         "make the keys for a run on several machines",
@@ -76,3 +56,14 @@ COMMANDS = {
     ),
     "setup": Command("setup", "install all packages now, to work offline later", ("", "--quiet")),
 }
+"""The commands of the framework; their `home` is a module beside this one."""
+
+
+def all_commands() -> dict[str, Command]:
+    """Return the commands of the framework, then those of the lectures with their whole `home`."""
+    course, commands = current_course(), dict(COMMANDS)
+    for lecture in course.usable():
+        for name, command in lecture.commands.items():
+            package = course.package(lecture.number)
+            commands.setdefault(name, command._replace(home=f"{package}.{command.home}"))
+    return commands

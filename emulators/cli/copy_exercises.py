@@ -9,7 +9,7 @@ from pathlib import Path
 from emulators.cli.option_types import path
 from emulators.cli.parser import Parser, confirm, simple_parser
 from emulators.files import write_whole
-from emulators.network.scenario import SCENARIOS
+from emulators.network.scenario import scenario_files
 from emulators.start.file_locations import INSTALLED, ORIGINALS, command
 from emulators.usage_error import UsageError
 
@@ -64,7 +64,7 @@ def _files_to_copy() -> Iterator[tuple[Path, Path]]:
         for file in sorted(home.glob(pattern)):
             if file.is_file():
                 yield file, file.relative_to(home)
-    for file in sorted(SCENARIOS.glob("*.toml")):
+    for file in scenario_files().values():
         yield file, Path("networks", file.name)
 
 

@@ -21,7 +21,7 @@ from typing import Any
 
 from emulators.cli.option_types import path
 from emulators.cli.parser import Parser, confirm, simple_parser
-from emulators.course.lectures import LECTURES
+from emulators.course.catalog import LECTURES
 from emulators.Device import Device
 from emulators.files import temporary_folder, write_whole
 from emulators.grading import suites
@@ -139,7 +139,10 @@ def _files_of_python(packages: Path) -> Iterator[tuple[str, Path]]:
     home = Path(ORIGINALS)
     folders = {
         "emulators/": Path(PACKAGE),
-        **{f"{name}/": home / name for name in ("exercises", "ex9data", "tests/lectures")},
+        **{
+            f"{name}/": home / name
+            for name in ("exercises", "ex9data", "lectures", "tests/lectures")
+        },
         "": packages,
     }
     for below, folder in folders.items():

@@ -14,7 +14,7 @@ from emulators.blame import raise_if_ours
 from emulators.check.guard import raise_mistake
 from emulators.cli.listing import print_if_asked
 from emulators.cli.option_types import natural_number, positive_number, seconds
-from emulators.cli.options_to_config import config_from
+from emulators.cli.options_to_config import config_from, prepare_data
 from emulators.cli.parser import Parser, add_budget, add_record, warn_of_ignored, write_json
 from emulators.cli.progress_bar import progress_bar
 from emulators.cli.run_options import (
@@ -23,8 +23,6 @@ from emulators.cli.run_options import (
     add_options_of_run,
     check_options_of_many,
 )
-from emulators.course.lectures import LECTURES
-from emulators.course.property_registry import promised, properties_of
 from emulators.errors import listed
 from emulators.explore import budget
 from emulators.explore.answer import (
@@ -185,7 +183,7 @@ def _explore(arguments: list[str], options: argparse.Namespace, kept: bool = Tru
         raise KeyboardInterrupt
     example = answer.counterexample
     if example is not None:  # for the page of the run
-        known = properties_of(question.config.lecture, question.config.algorithm)
+        known = question.config.known_properties()
         name = example.violation.property
         typed = [text for text in question.run_properties if name in (text, text.partition("=")[0])]
         options.checks = typed or [name] * (name in known)
@@ -218,7 +216,7 @@ def _answer(question: SearchOptions, options: argparse.Namespace) -> Answer:
         needed = " (--type async: without)" if options.type is None else ""
         rounds = f" in rounds{needed}" if question.in_rounds else ""
         print(
-            f"Lecture {config.lecture}, {config.algorithm}: searching all orders of messages of "
+            f"{config.heading}: searching all orders of messages of "
             f"{config.devices} devices{rounds}",
             flush=True,
         )
@@ -304,7 +302,7 @@ def _command_of_run(arguments: list[str], config: RunConfig) -> str:
 def _what_to_type(arguments: list[str], answer: Answer, question: SearchOptions) -> Iterator[str]:
     """Return a hint to print after the answer: the command of a run, or unchecked properties."""
     config, example = question.config, answer.counterexample
-    promises = promised(config.lecture, config.algorithm)
+    promises = config.promises
     left = [name for name in promises if name not in question.quiescent_checks]
     if example is not None and not example.lines and example.recording is None:
         yield f"See it:\n  {_command_of_run(arguments, example.config)}"
@@ -360,11 +358,12 @@ def _search_options(options: argparse.Namespace) -> SearchOptions:
     with_faults = (
         options.most_losses or options.most_duplicates or options.most_crashes or options.timeouts
     )
-    rounds = LECTURES[config.lecture].needs_rounds(config.algorithm) and not with_faults
+    rounds = config.declared.in_rounds and not with_faults
     usual = "sync" if rounds else "async"
     given: dict[str, Any] = {"type": options.type or usual, "checks": ()}
     config = type(config)(**{**vars(config), **given})
     check(config)
+    prepare_data(config)
     input_limits.at_most(config.devices, input_limits.SEARCHED_DEVICES, "devices for a search")
     input_limits.at_most(options.jobs, input_limits.PROCESSES, "processes in --jobs")
     config = with_byzantine_devices(config, options.byzantine)

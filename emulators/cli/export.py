@@ -9,7 +9,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from emulators.cli.option_types import path
-from emulators.cli.parser import Parser, confirm, simple_parser
+from emulators.cli.parser import Parser, add_program, confirm, simple_parser
 from emulators.files import temporary_folder
 from emulators.page.export_formats import FORMATS, check_path, left_out, recorded_data, svg, write
 from emulators.usage_error import UsageError, warn
@@ -78,5 +78,5 @@ def _parser() -> Parser:
     )
     parser.add_argument("recording", type=path, metavar="RECORDING", help="made with --record FILE")
     parser.add_argument("--to", type=path, required=True, metavar="FILE", help="as in run.html")
-    parser.add_argument("--exercises", type=path, metavar="DIR", help="folder of the program")
+    add_program(parser)
     return parser

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import contextlib
+import os
 import re
 import sys
 from collections.abc import Iterable
@@ -17,6 +18,7 @@ from emulators.cli.parser import (
     Parser,
     add_budget,
     add_json,
+    add_program,
     add_quiet,
     add_record,
     confirm,
@@ -24,7 +26,7 @@ from emulators.cli.parser import (
 )
 from emulators.cli.progress_bar import progress_bar
 from emulators.cli.stuck_run import last_words, say
-from emulators.course.lectures import LECTURES
+from emulators.course.catalog import LECTURES, current_course, default_exercises, using_course
 from emulators.errors import UsageError
 from emulators.files import temporary_folder
 from emulators.grading.batch import isolated_process as box
@@ -33,7 +35,7 @@ from emulators.grading.batch.gradebook import table as table_of_class
 from emulators.grading.batch.isolated_process import Job, cores, judge
 from emulators.grading.batch.sandbox import Limits, strongest, weakness
 from emulators.grading.batch.submitted_files import Entry, read
-from emulators.grading.grader import Judging, Report
+from emulators.grading.grader import Judging, Report, prepare_data
 from emulators.grading.mutants import Mutant, mutants, write_seed
 from emulators.grading.reports import text_and_json as terminal
 from emulators.grading.reports.course_platforms import FOR_OTHERS, FORMS, write
@@ -41,9 +43,10 @@ from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, known_suites, names_for, suite
 from emulators.grading.verdict import CouldNotRun, Outcome
 from emulators.input_limits import LONGEST_TIME
-from emulators.runs.run import EXERCISES
+from emulators.start.course_folders import brings_lectures
+from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS
 from emulators.start.required_packages import PACKAGES
-from emulators.usage_error import missing_folder
+from emulators.usage_error import missing_folder, warn
 
 
 def main(arguments: list[str]) -> int:
@@ -63,8 +66,30 @@ def main(arguments: list[str]) -> int:
     _check_options(options)
     if options.submissions is not None:
         return grade_many(options)
-    if not options.exercises.is_dir():
+    options.exercises = options.exercises or default_exercises()
+    if not options.exercises.exists():
         raise missing_folder(options.exercises)
+    with _trusted_course(options):
+        return _grade_one(options)
+
+
+def _trusted_course(options: argparse.Namespace) -> contextlib.AbstractContextManager[object]:
+    """Return a context manager for the course by which to grade one submission.
+
+    For a platform, files that were handed in with the work never replace a lecture of ours.
+    """
+    course, submitted = current_course(), options.exercises.resolve()
+    is_handed_in = Path(course.folder).resolve() in (submitted, submitted.parent)
+    is_for_platform = any(getattr(options, form) for form in FOR_OTHERS)
+    is_named = COURSE_VARIABLE in os.environ or len(course.homes) == 1
+    if is_named or not (is_for_platform and is_handed_in and options.lecture in LECTURES):
+        return contextlib.nullcontext()
+    if brings_lectures(course.folder):
+        warn("graded by the framework's own suite; to use that of this folder, add --course .")
+    return using_course(ORIGINALS)
+
+
+def _grade_one(options: argparse.Namespace) -> int:
     with contextlib.redirect_stdout(sys.stderr if options.json else sys.stdout):
         if any(getattr(options, form) for form in FOR_OTHERS):
             report = grade_apart(options)
@@ -88,7 +113,7 @@ def _files(options: argparse.Namespace) -> dict[str, Path]:
 
 def grade(options: argparse.Namespace) -> Report:
     """Test a submission, and print the verdict of each case at once."""
-    cases = suite(options.lecture)
+    cases, lecture = suite(options.lecture), current_course()[options.lecture]
     submission = Submission(
         options.lecture, options.exercises, seeds=options.seeds, out=options.record
     )
@@ -98,9 +123,8 @@ def grade(options: argparse.Namespace) -> Report:
             submission = submission.named(asked(options, cases, submission.algorithms()))
     except CouldNotRun as error:
         raise UsageError(str(error)) from None
-    confirm(
-        options, f"Grading lecture {options.lecture}, {LECTURES[options.lecture].title}: {file}"
-    )
+    confirm(options, f"Grading lecture {options.lecture}, {lecture.title}: {file}")
+    prepare_data(options.lecture)
     judging = Judging(cases, submission)
     if words := judging.submission.remark:
         print(words)
@@ -122,7 +146,7 @@ def asked(options: argparse.Namespace, cases: list[Case], file_has: list[str]) -
 def grade_apart(options: argparse.Namespace) -> Report:
     """Grade one submission in an isolated process, and return the report."""
     cases = suite(options.lecture)
-    entry = read(options.exercises, f"{LECTURES[options.lecture].file}.py")
+    entry = read(options.exercises, current_course().template(options.lecture).name)
     names = asked(options, cases, [])
     limits = Limits(options.cpu, options.budget, options.memory)
     job = Job(options.lecture, entry, options.seeds, limits, names=tuple(names.items()))
@@ -156,8 +180,7 @@ def parser() -> Parser:
         help="judge this one only, or several; a class of another name takes the place of the "
         "published one, as in Gossip=MyGossip",
     )
-    folder = "folder of the exercise files"
-    own.add_argument("--exercises", type=path, metavar="DIR", default=EXERCISES, help=folder)
+    add_program(own)
     own.add_argument("--seeds", type=number_of_seeds, metavar="N", help="runs of each test")
     recordings = "folder for the recordings of failed runs (default: grading)"
     add_record(own, recordings, "DIR", default=Path("grading"))
@@ -217,6 +240,7 @@ _MARKS = {
     Outcome.NOT_YET_IMPLEMENTED: "t",
     Outcome.COULD_NOT_RUN: "-",
     Outcome.FRAMEWORK_ERROR: "!",
+    Outcome.SUITE_ERROR: "!",
 }
 _SEEDS = range(1, 201)
 

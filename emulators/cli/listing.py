@@ -5,26 +5,37 @@ from __future__ import annotations
 import os
 from typing import TYPE_CHECKING
 
-from emulators.course.lectures import EXERCISES, LECTURES, Lecture, find_algorithms, find_bases
-from emulators.usage_error import UsageError, missing_folder
+from emulators.course.catalog import current_course
+from emulators.course.declaration import Lecture
+from emulators.course.device_classes import find_algorithms, find_bases
+from emulators.start.course_folders import brings_lectures
+from emulators.usage_error import missing_folder
 
 if TYPE_CHECKING:
     import argparse
     from pathlib import Path
+
+    from emulators.runs.config import RunConfig
 
 
 def print_if_asked(options: argparse.Namespace) -> bool:
     """Print the list that the options of a run ask for; return whether there is one."""
     from emulators.cli.parser import warn_of_ignored
 
-    if options.list:
+    if options.list and options.algorithm and options.lecture is not None:
+        used = {"list", "exercises", "lecture", "algorithm"}
+        _print_declared(_config(options))
+    elif options.list:
         used = {"list", "exercises", "lecture"}
         print_lectures(options.exercises, options.lecture)
     elif options.checks == ["list"]:
         from emulators.course.property_registry import print_properties
+        from emulators.runs.config import exercise_file
 
-        used = {"checks", "lecture", "algorithm"}
-        print_properties(options.lecture, options.algorithm)
+        used = {"checks", "lecture", "algorithm", "exercises"}
+        print_properties(
+            options.lecture, options.algorithm, lambda: exercise_file(_config(options))
+        )
     elif options.network == "list":
         from emulators.network.scenario import print_scenarios
 
@@ -36,26 +47,41 @@ def print_if_asked(options: argparse.Namespace) -> bool:
     return True
 
 
+def _config(options: argparse.Namespace) -> RunConfig:
+    from emulators.runs.config import RunConfig
+
+    folder = options.exercises or current_course().exercises
+    return RunConfig(options.lecture, options.algorithm, exercises=folder)
+
+
 def print_lectures(exercises: Path | None = None, number: int | None = None) -> None:
-    """Print the algorithms of all lectures, or of one, that a folder contains."""
-    folder = str(exercises or EXERCISES)
-    if not os.path.isdir(folder):
-        raise missing_folder(folder)
-    if number is not None and number not in LECTURES:
-        known = ", ".join(map(str, LECTURES))
-        raise UsageError(f"there is no lecture {number}; there are {known}")
-    for lecture in LECTURES.values():
-        if number in (None, lecture.number):
-            _print_lecture(lecture, folder)
+    """Print the algorithms of all lectures in a folder, or of one file.
 
-
-def _print_lecture(lecture: Lecture, folder: str) -> None:
-    print(f"Lecture {lecture.number}: {lecture.title}")
-    if not lecture.file:
-        print("    no exercise in this framework: see its text")
+    Raises `UsageError`, after the other lectures, for a mistake in a declaration.
+    """
+    course = current_course()
+    folder = str(exercises or os.path.join(course.folder, "exercises"))
+    if os.path.isfile(folder):
+        _print_classes(Lecture() if number is None else course.lecture(number), folder)
         return
-    name = f"{lecture.file}.py"
-    path = os.path.join(folder, name)
+    has_own = exercises is None and brings_lectures(course.folder)
+    if not has_own and not os.path.isdir(folder):
+        raise missing_folder(folder)
+    for lecture in course.usable() if number is None else [course.lecture(number, exercises)]:
+        print(f"Lecture {lecture.number}: {lecture.title}")
+        file = os.path.join(folder, f"{lecture.file}.py")
+        if not lecture.file:
+            print("    no exercise in this framework: see its text")
+        elif has_own and not os.path.isfile(file):
+            _print_classes(lecture, str(course.template(lecture.number)))
+        else:
+            _print_classes(lecture, file)
+    for known in course if number is None else ():
+        course.lecture(known)
+
+
+def _print_classes(lecture: Lecture, path: str) -> None:
+    name = os.path.basename(path)
     try:
         classes, bases = find_algorithms(path), find_bases(path)
     except OSError:
@@ -73,9 +99,32 @@ def _print_lecture(lecture: Lecture, folder: str) -> None:
 
 def _parts(lecture: Lecture, classes: list[str], bases: dict[str, list[str]]) -> dict[str, str]:
     """Return the classes that are no algorithms by themselves, each with what it is instead."""
-    roles = {role: f"roles in {whole}" for whole, *names in lecture.roles for role in names}
+    declared = lecture.algorithms.items()
+    roles = {role: f"roles in {whole}" for whole, known in declared for role in known.roles}
     for name, extended in bases.items():  # a class that extends a role has that role
         for base in filter(roles.__contains__, extended):
             roles.setdefault(name, roles[base])
-    parts = roles | dict.fromkeys(lecture.bases, "only to be extended")
+    parts = roles | {name: "only to be extended" for name, known in declared if known.only_extended}
     return {name: parts[name] for name in classes if name in parts}
+
+
+def _print_declared(config: RunConfig) -> None:
+    """Print what a lecture says about one algorithm."""
+    from emulators.runs.config import check
+
+    check(config)
+    lecture, known = config.declaration, config.declared
+    rounds, seconds, messages = lecture.limits
+    rows = {
+        "promises": ", ".join(known.promises or ["nothing"]),
+        "must survive": ", ".join(known.survives or ["no fault"]),
+        "is meant for": "{} to {} devices".format(*known.devices) if known.devices else "",
+        "needs": "rounds: --type sync" if known.in_rounds else "",
+        "roles": ", ".join(known.roles),
+        "the grader reads": ", ".join(lecture.reads),
+        "stops after": f"{rounds:,} rounds, {seconds:g} virtual seconds or {messages:,} messages",
+    }
+    print(config.heading)
+    for name, words in rows.items():
+        if words:
+            print(f"    {name:<18}{words}")

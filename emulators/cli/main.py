@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import contextlib
 import errno
+import os
 import sys
 from collections.abc import Sequence
 from typing import Any
 
 from emulators import input_limits
-from emulators.cli.commands import COMMANDS
-from emulators.start.file_locations import PROGRAM, command
+from emulators.cli.commands import COMMANDS, all_commands
+from emulators.course.catalog import current_course, using_course
+from emulators.start.file_locations import COURSE_VARIABLE, PROGRAM, command
 from emulators.usage_error import UsageError
 
 
@@ -81,8 +84,6 @@ def _answer_interrupts() -> None:
 
 def _print_even_without_a_console() -> None:
     """Replace missing output streams, as under `pythonw`, by ones that discard everything."""
-    import os
-
     for name in ("stdout", "stderr"):
         if getattr(sys, name) is None:
             setattr(sys, name, open(os.devnull, "w", encoding="utf-8"))  # noqa: SIM115
@@ -107,8 +108,6 @@ def _show_colors() -> None:
 
 def _silence_stdout() -> None:
     """Redirect standard output to nothing, because its reader has closed the pipe."""
-    import os
-
     os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
 
 
@@ -117,17 +116,48 @@ def _main(given: list[str], arguments_of_process: bool) -> int:
         most = input_limits.ARGUMENT_CHARACTERS
         input_limits.at_most(len(argument), most, "characters in one argument")
         input_limits.check_digits(argument, "the command line")
+    folder, given = _without_course(given)
+    with contextlib.ExitStack() as stack:
+        if folder is not None:
+            stack.enter_context(using_course(folder))
+        try:
+            return _command(given, arguments_of_process)
+        except (UsageError, OSError, MemoryError):
+            raise
+        except Exception as error:
+            from emulators.course.mistakes import mistake_in_course
+
+            if mistake := mistake_in_course(error):
+                raise UsageError(mistake) from None
+            raise
+
+
+def _without_course(given: list[str]) -> tuple[str | None, list[str]]:
+    """Return the folder of ``--course``, or of the variable for it, and the other arguments."""
+    folder, others, words = os.environ.get(COURSE_VARIABLE) or None, [], iter(given)
+    for word in words:
+        name, equals, value = word.partition("=")
+        if name != "--course":
+            others.append(word)
+        elif not (folder := value if equals else next(words, "")):
+            raise UsageError("--course needs the folder of a course, as in --course my-course")
+    return folder and os.path.expanduser(folder), others
+
+
+def _command(given: list[str], arguments_of_process: bool) -> int:
     if given in ([], ["-h"], ["--help"], ["help"]):
         return _show_the_way()
     if given == ["--help", "all"]:
         given = ["--help"]
     name, *options = ["run", *given] if given[0].startswith("-") else given
-    if name not in COMMANDS:
-        raise _unknown(name)
     if name == "run":
         return _run(options, arguments_of_process)
-    module, _, function = COMMANDS[name].home.partition(":")
-    status: int = getattr(_module_of(module, arguments_of_process), function or "main")(options)
+    described = COMMANDS.get(name) or all_commands().get(name)
+    if described is None:
+        raise _unknown(name)
+    home, _, function = described.home.partition(":")
+    module = _module_of(f"emulators.cli.{home}" if name in COMMANDS else home, arguments_of_process)
+    status: int = getattr(module, function or "main")(options)
     return status
 
 
@@ -135,7 +165,7 @@ def _unknown(name: str) -> UsageError:
     from emulators.cli.run_options import parser
     from emulators.cli.suggestions import suggestion
 
-    meant = suggestion(name, [*COMMANDS, *parser()._option_string_actions])
+    meant = suggestion(name, [*all_commands(), *parser()._option_string_actions])
     hint = f"Did you mean {meant}?" if meant else f"{command('--help')} shows what there is"
     return UsageError(f"no command {name!r}. {hint}")
 
@@ -152,25 +182,27 @@ def _run(given: list[str], arguments_of_process: bool) -> int:
     options = parser().read(given)
     if listing.print_if_asked(options):
         return 0
-    status: int = _module_of("run", arguments_of_process).run(options)
+    status: int = _module_of("emulators.cli.run", arguments_of_process).run(options)
     return status
 
 
 def _show_the_way() -> int:
     """Print examples to begin with, and a line for each command; return exit status 0."""
-    gossip = ("--lecture", 1, "--algorithm", "Gossip")
+    from emulators.cli.suggestions import first_runs
+
+    first, task = first_runs()
     ways = {
-        "Run an algorithm": command("--lecture", 0, "--algorithm", "PingPong"),
-        "Watch it step by step": command(*gossip, "--type", "stepping"),
-        "Would my solution pass?": command("grade", "--lecture", 1),
-        "Try all orders of messages": command("explore", *gossip),
+        "Run an algorithm": command(*first),
+        "Watch it step by step": command(*task, "--type", "stepping"),
+        "Would my solution pass?": command("grade", *task[:2]),
+        "Try all orders of messages": command("explore", *task),
         "Lectures and algorithms": command("--list"),
     }
-    print("Distributed algorithms in a simulated network\n")
+    print(f"{current_course().title or 'Distributed algorithms in a simulated network'}\n")
     for what, typed in ways.items():
         print(f"  {what:<28}{typed}")
     print("\nCommands:")
-    for name, described in COMMANDS.items():
+    for name, described in all_commands().items():
         print(f"  {name:<9}{described.purpose}")
     print(f"\nThe options of a command: {command('run', '--help')}")
     return 0
@@ -185,9 +217,9 @@ def _module_of(name: str, arguments_of_process: bool) -> Any:
     from importlib import import_module
 
     if not arguments_of_process:
-        return import_module(f"emulators.cli.{name}")
+        return import_module(name)
     gc.disable()
-    module = import_module(f"emulators.cli.{name}")
+    module = import_module(name)
     gc.freeze()
     gc.enable()
     return module

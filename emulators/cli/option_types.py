@@ -95,3 +95,13 @@ def setting(text: str) -> tuple[str, Any]:
     if not equals or not name.isidentifier():
         raise argparse.ArgumentTypeError(f"{text!r} is not NAME=VALUE")
     return name, input_limits.literal(value, value, f"--set {name}")
+
+
+def python_file(text: str) -> Path:
+    """Convert the text of an option to the path of a Python file that exists."""
+    file = path(text)
+    if not file.is_file():
+        raise argparse.ArgumentTypeError(f"there is no file {text}")
+    if file.suffix != ".py":
+        raise argparse.ArgumentTypeError(f"{text} is no Python file: its name must end in .py")
+    return file

@@ -8,13 +8,14 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from emulators.cli.suggestions import suggestion
-from emulators.course.lectures import LECTURES
+from emulators.cli.suggestions import first_runs, suggestion
+from emulators.course.catalog import current_course
+from emulators.course.declaration import NO_LECTURE
 from emulators.errors import UsageError
 from emulators.input_limits import read_text
 from emulators.network.scenario import Network, network_from_options
 from emulators.runs.config import usual_devices
-from emulators.runs.run import EXERCISES, RunConfig, config_of, digest
+from emulators.runs.run import RunConfig, config_of, digest
 from emulators.start.file_locations import command
 from emulators.usage_error import warn
 
@@ -30,14 +31,21 @@ _CONFIGURED = (
 
 def _example(given: dict[str, Any], called: str) -> str:
     """Return a command that works, with the lecture or the algorithm that was typed."""
-    lecture, algorithm = given.get("lecture"), given.get("algorithm")
-    known = LECTURES.get(1 if lecture is None else lecture)
-    if algorithm is not None:
-        typed = suggestion(algorithm, ())
+    lecture, algorithm = (
+        current_course().get(given.get("lecture", NO_LECTURE)),
+        given.get("algorithm"),
+    )
+    if _is_one_file(given):
+        typed = suggestion(str(given["exercises"]), ()).split()[-1:]
+        words = ["--file", str(given["exercises"]), "--algorithm", *(typed or ["NAME"])]
     else:
-        typed = suggestion(known.file, ()) if known is not None else ""
-    words = typed or "--lecture 1 --algorithm Gossip"
-    return command(*([called] if called else []), *words.split())
+        name = algorithm or (lecture and lecture.file)
+        words = (suggestion(name, ()) if name else "").split() or first_runs()[1]
+    return command(*([called] if called else []), *words)
+
+
+def _is_one_file(given: dict[str, Any]) -> bool:
+    return "exercises" in given and bool(given["exercises"].is_file())
 
 
 def config_from(
@@ -62,29 +70,29 @@ def config_from(
         given["network"] = network
     if recorded is not None:
         return replace(_replayed_config(recorded, given), checks=checks)
+    if _is_one_file(given):
+        given.setdefault("lecture", NO_LECTURE)
     for name in ("lecture", "algorithm"):
         if name not in given:
             raise UsageError(f"--{name} is missing, as in: {_example(given, called)}")
     given.setdefault("type", "sync")
-    if given["lecture"] not in LECTURES:
-        raise UsageError(
-            f"there is no lecture {given['lecture']}; there are {', '.join(map(str, LECTURES))}"
-        )
     config = RunConfig(**given, checks=checks)
     return config if "devices" in given else replace(config, devices=usual_devices(config))
 
 
 def _with_script(path: Path, given: dict[str, Any]) -> dict[str, Any]:
     """Return the settings of a run with the text of a script added."""
-    lecture = LECTURES.get(given.get("lecture", -1))
-    if lecture is None or lecture.needs_of_script is None:
-        scripted = [one.number for one in LECTURES.values() if one.needs_of_script]
-        raise UsageError(f"--script: only lecture {', '.join(map(str, scripted))} has scripts")
+    course = current_course()
+    lecture = course.get(given.get("lecture", NO_LECTURE))
+    if lecture is None or lecture.script is None:
+        scripted = ", ".join(str(other.number) for other in course.usable() if other.script)
+        which = f"only lecture {scripted}" if scripted else "no lecture"
+        raise UsageError(f"--script: {which} has scripts")
     text = read_text(path, "script")
     if not any(line.partition("#")[0].strip() for line in text.splitlines()):
         warn(f"the script {path} has no commands")
     settings = {**given.get("settings", {}), "SCRIPT": text or "\n"}
-    return {"devices": lecture.needs_of_script(text), **given, "settings": settings}
+    return {"devices": lecture.script(text), **given, "settings": settings}
 
 
 def _network(
@@ -107,7 +115,7 @@ def _network(
 
 
 def _replayed_config(recorded: Recorded, given: dict[str, Any]) -> RunConfig:
-    config = config_of(recorded.header, given.pop("exercises", EXERCISES))
+    config = config_of(recorded.header, given.pop("exercises", None))
     if "network" in given and given.pop("network") != config.network:
         raise UsageError(
             f"{recorded.path} was recorded with another network: leave --network, --topology, "
@@ -119,8 +127,6 @@ def _replayed_config(recorded: Recorded, given: dict[str, Any]) -> RunConfig:
                 f"{recorded.path} was recorded with {name} {getattr(config, name)}, "
                 f"not {value}: leave --{name.replace('_', '-')} out"
             )
-    if config.lecture not in LECTURES:
-        raise UsageError(f"{recorded.path} is of lecture {config.lecture}, which does not exist")
     if recorded.is_cut:
         words = f"{recorded.path} was cut off after {recorded.events} events: so far it is replayed"
         print(words, file=sys.stderr)
@@ -130,11 +136,5 @@ def _replayed_config(recorded: Recorded, given: dict[str, Any]) -> RunConfig:
 
 
 def prepare_data(config: RunConfig) -> None:
-    """Unpack the text files that the lecture about MapReduce needs."""
-    if config.lecture == 9 and "BOOKS_FOLDER" not in config.settings:
-        from ex9data.unpack import BooksError, ensure_books
-
-        try:
-            ensure_books()
-        except BooksError as error:
-            raise UsageError(str(error)) from None
+    """Let the lecture of a run make the data that its programs need."""
+    current_course().prepare(config.lecture, config.settings)

@@ -7,8 +7,8 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any, NoReturn
 
 from emulators.cli.closed_pipe import outlive_reader
-from emulators.cli.commands import COMMANDS
-from emulators.cli.option_types import output_path
+from emulators.cli.commands import all_commands
+from emulators.cli.option_types import output_path, path, python_file
 from emulators.cli.suggestions import suggestion
 from emulators.start.file_locations import PROGRAM, command
 from emulators.usage_error import UsageError, warn
@@ -39,7 +39,9 @@ class Parser(argparse.ArgumentParser):
         )
 
     def add_help_option(self, group: Options) -> None:
-        """Add ``--help`` to a group of options."""
+        """Add ``--course`` and ``--help``, which all commands have, to a group of options."""
+        course = "folder of the course, if it is not the current one"
+        group.add_argument("--course", type=_written_in_full, metavar="DIR", help=course)
         group.add_argument("-h", "--help", action="help", help="show this help")
 
     def read(self, arguments: Sequence[str]) -> argparse.Namespace:
@@ -65,7 +67,7 @@ class Parser(argparse.ArgumentParser):
     def format_help(self) -> str:
         """Return the help text, with examples first."""
         name = [] if self._command == "run" else [self._command]
-        typed = [command(*name, *one.split()) for one in COMMANDS[self._command].examples]
+        typed = [command(*name, *one.split()) for one in all_commands()[self._command].examples]
         places = [one for one in self._actions if not one.option_strings]
         words = (
             {"?": "[{}]", "+": "{} ..."}.get(str(one.nargs), "{}").format(one.metavar)
@@ -82,6 +84,11 @@ class Parser(argparse.ArgumentParser):
     def _print_message(self, message: str, file: Any = None) -> None:
         """Print a help text; raise `OSError` where argparse would lose it without a word."""
         print(end=message, file=file, flush=True)
+
+
+def _written_in_full(text: str) -> NoReturn:
+    """Refuse a beginning of ``--course``: main.py reads that option before all others."""
+    raise argparse.ArgumentTypeError("write the name of this option in full")
 
 
 def _is_given(action: argparse.Action, options: argparse.Namespace) -> bool:
@@ -114,6 +121,14 @@ def add_record(group: Options, what: str, metavar: str = "FILE", **more: Any) ->
     """Add ``--record``: where runs are written."""
     names = ("--record", "--save", "--out")
     add_spelled(group, *names, type=output_path, metavar=metavar, help=what, **more)
+
+
+def add_program(group: Options) -> None:
+    """Add ``--exercises`` and ``--file``, which both set `exercises`."""
+    either = group.add_mutually_exclusive_group()
+    folder, file = "folder of the exercise files", "one file in place of that of a lecture"
+    either.add_argument("--exercises", type=path, metavar="DIR", help=folder)
+    either.add_argument("--file", dest="exercises", type=python_file, metavar="FILE", help=file)
 
 
 def add_budget(group: Options, what: str, **more: Any) -> None:

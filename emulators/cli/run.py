@@ -25,7 +25,7 @@ from emulators.files import temporary_folder
 from emulators.kernel.decisions import ReplayDiverged, draw_seed
 from emulators.runs.config import REAL
 from emulators.runs.recording_reader import check_damage, read_recording
-from emulators.runs.run import EXERCISES, RunConfig, check, prepared
+from emulators.runs.run import RunConfig, check, prepared
 from emulators.stdlib.loader import capture_output
 from emulators.trace.console_and_log_files import Console, LogFiles, colored, colored_device
 from emulators.trace.events import Observer, RawEvent
@@ -60,7 +60,7 @@ def _run_in_its_way(options: argparse.Namespace) -> int:
                 return run_stepped(options)
         recorded = None
         if options.replay:
-            recorded = read_recording(options.replay, options.exercises or EXERCISES)
+            recorded = read_recording(options.replay, options.exercises)
             stack.callback(recorded.close)
         config = config_from(options, recorded)
         if options.check_determinism:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators import __version__
 from emulators.cli import option_types as types
-from emulators.cli.parser import Parser, add_json, add_record, warn_of_ignored
+from emulators.cli.parser import Parser, add_json, add_program, add_record, warn_of_ignored
 from emulators.start.file_locations import PROGRAM
 from emulators.usage_error import UsageError
 
@@ -43,7 +43,12 @@ def add_options_of_run(
     _add_output(parser.add_argument_group("output"))
     _add_network(parser.add_argument_group("network and limits"))
     _add_hosts(parser.add_argument_group("several machines, with --type zeromq"))
-    parser.abbreviated = {*parser._option_string_actions} - {"--save", "--out"}
+    parser.abbreviated = {*parser._option_string_actions} - {
+        "--save",
+        "--out",
+        "--file",
+        "--course",
+    }
     for action in parser._actions:
         if action.help is not argparse.SUPPRESS:
             is_hidden = action.dest in hidden
@@ -90,9 +95,9 @@ def _add_program(parser: Parser, group: Options) -> None:
         metavar="NAME=VALUE",
         help="another value for a constant of the exercise file",
     )
-    add("--exercises", type=types.path, metavar="DIR", help="folder of the exercise files")
-    add("--script", type=types.path, metavar="FILE", help="commands for lecture 13")
-    add("--list", action="store_true", help="show lectures and algorithms")
+    add_program(group)
+    add("--script", type=types.path, metavar="FILE", help="commands, for a lecture that takes some")
+    add("--list", action="store_true", help="show lectures and algorithms, or what one promises")
     add("--version", action="version", version=f"{PROGRAM} {__version__}", help="show the version")
     parser.add_help_option(group)
 

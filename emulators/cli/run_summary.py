@@ -12,14 +12,14 @@ from emulators.check.describe_violations import report_lines, verdict_as_dict
 from emulators.check.guard import raise_mistake
 from emulators.cli.folded_output import FoldedOutput
 from emulators.cli.parser import write_json
-from emulators.course.property_registry import promised
+from emulators.course.declaration import NO_LECTURE
+from emulators.course.unfinished import UNTOUCHED, open_parts
 from emulators.errors import devices, group_reports
 from emulators.runs.config import REAL, exercise_file
 from emulators.runs.run import Result, RunConfig
 from emulators.simulation.deadlock import explain_standstill
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import TextCapture
-from emulators.todo import UNTOUCHED, open_parts
 from emulators.trace.console_and_log_files import colored
 
 if TYPE_CHECKING:
@@ -65,7 +65,7 @@ def print_properties(result: Result) -> None:
 def announce(config: RunConfig, recorded: Recorded | None) -> None:
     """Print which algorithm is going to run, and how."""
     kind = _KINDS.get(config.type, f"{config.type} network")
-    print(f"Lecture {config.lecture}, {config.algorithm}: {config.devices} devices, {kind}")
+    print(f"{config.heading}: {config.devices} devices, {kind}")
     if recorded is not None:
         print(f"Seed {config.seed}, replayed from {recorded.path}", flush=True)
     else:
@@ -96,7 +96,7 @@ def _verdict(result: Result) -> Iterator[str]:
         yield "Interrupted: these are the results so far"
     elif result.ended.startswith("limit"):
         number, _, unit = result.ended.removeprefix("limit: ").partition(" ")
-        must_end = "termination" in promised(result.config.lecture, result.config.algorithm)
+        must_end = "termination" in result.config.promises
         stopped = "Not finished: stopped" if must_end else "Stopped"
         shown = f"{int(number):,}" if number.isdecimal() else number
         yield f"{stopped} after {shown} {unit} ({_MORE[unit.split()[0]]} sets another limit)"
@@ -178,7 +178,7 @@ def as_dict(result: Result, results: list[str]) -> dict[str, Any]:
     """Return the result of a run as a dictionary for JSON."""
     config = result.config
     return {
-        "lecture": config.lecture,
+        "lecture": None if config.lecture == NO_LECTURE else config.lecture,
         "algorithm": config.algorithm,
         "type": config.type,
         "devices": config.devices,

@@ -14,7 +14,7 @@ from emulators.cli.parser import warn_of_ignored
 from emulators.cli.step_in_terminal import run_in_terminal
 from emulators.kernel.decisions import draw_seed
 from emulators.runs.recording_reader import read_recording
-from emulators.runs.run import EXERCISES, RunConfig, check
+from emulators.runs.run import RunConfig, check
 
 
 def is_stepped(options: argparse.Namespace) -> bool:
@@ -36,7 +36,7 @@ def _config(options: argparse.Namespace) -> RunConfig:
     if not options.replay:
         config = config_from(options, None)
     else:
-        recorded = read_recording(options.replay, options.exercises or EXERCISES)
+        recorded = read_recording(options.replay, options.exercises)
         with contextlib.closing(recorded):
             given = argparse.Namespace(**{**vars(options), "type": None})
             config = config_from(given, recorded)

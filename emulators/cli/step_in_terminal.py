@@ -22,7 +22,6 @@ from emulators.runs.prepared_run import open_for_writing, report_unrecorded
 from emulators.runs.recording_reader import check_damage, read_recording
 from emulators.runs.replay import Replay, ReplayDivergence
 from emulators.runs.run import (
-    EXERCISES,
     Result,
     Run,
     RunConfig,
@@ -116,7 +115,7 @@ def _begun(options: argparse.Namespace, config: RunConfig) -> tuple[RunConfig, S
         return in_steps(config, quiet=options.quiet)
     config, stepper = open_recording(
         options.replay,
-        options.exercises or EXERCISES,
+        options.exercises,
         quiet=options.quiet,
         checks=config.checks,
     )

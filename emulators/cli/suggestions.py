@@ -2,18 +2,23 @@
 
 from __future__ import annotations
 
+import os
 from typing import TYPE_CHECKING
 
+from emulators.course.catalog import current_course
+from emulators.course.device_classes import find_algorithms
 from emulators.start.file_locations import command
 
 if TYPE_CHECKING:
-    from collections.abc import Collection
+    from collections.abc import Collection, Iterator
+
+    from emulators.course.declaration import Lecture
 
 _MEANT = {
     **dict.fromkeys(("stepping", "step", "steps", "debug", "stepwise"), "--type stepping"),
     **dict.fromkeys(("async", "sync", "process", "zeromq"), "--type {}"),
-    **dict.fromkeys(("grade", "test", "tests"), "{program} grade --lecture 1"),
-    **dict.fromkeys(("explore", "sweep"), "{program} {} --lecture 1 --algorithm Gossip"),
+    **dict.fromkeys(("grade", "test", "tests"), "{program} grade {lecture}"),
+    **dict.fromkeys(("explore", "sweep"), "{program} {} {run}"),
     **dict.fromkeys(("lectures", "algorithms", "ls"), "--list"),
     **dict.fromkeys(("window", "ui"), "--gui"),
     **dict.fromkeys(("verbose", "all"), "--show-all"),
@@ -33,7 +38,11 @@ def suggestion(typed: str, known: Collection[str]) -> str:
     if word.isdecimal():
         return f"--lecture {word}"
     exact = next((one for one in known if one.lstrip("-") == word.lower()), "")
-    meant = _MEANT.get(word.lower(), "").format(word.lower(), program=command())
+    meant = _MEANT.get(word.lower(), "")
+    task = first_runs()[1] if "{program}" in meant else []
+    meant = meant.format(
+        word.lower(), program=command(), lecture=" ".join(task[:2]), run=" ".join(task)
+    )
     meant = "" if meant in ("--budget", "--max-time") and meant not in known else meant
     misspelt = closest_match(word, known, 0.9)
     nearest = (
@@ -46,21 +55,41 @@ def suggestion(typed: str, known: Collection[str]) -> str:
 
 def _file_or_algorithm(word: str) -> str:
     """Return the options that run an exercise file or an algorithm, or an empty text."""
-    import os
-
-    from emulators.course.lectures import LECTURES, find_algorithms
-    from emulators.start.file_locations import PROJECT
-
     name = os.path.basename(word).removesuffix(".py")
-    for lecture in LECTURES.values():
-        file = os.path.join(PROJECT, "exercises", f"{lecture.file}.py")
-        try:
-            found = find_algorithms(file) if lecture.file else []
-        except (OSError, SyntaxError, ValueError):
-            continue
-        chosen = {one.lower(): one for one in found}.get(name.lower(), "")
-        if found and name == lecture.file:
-            chosen = next((one for one in found if one in lecture.networks), found[0])
+    for lecture, found in _lectures_with_algorithms():
+        chosen = {known.lower(): known for known in found}.get(name.lower(), "")
+        if name == lecture.file:
+            chosen = _usual(lecture, found)
         if chosen:
             return f"--lecture {lecture.number} --algorithm {chosen}"
-    return ""
+    found = _algorithms_in(word) if word.endswith(".py") and word.split() == [word] else []
+    return f"--file {word} --algorithm {found[-1]}" if found else ""
+
+
+def first_runs() -> tuple[list[str], list[str]]:
+    """Return the options of two runs to begin with: the course's first, and its first graded."""
+    course, runs = current_course(), []
+    for lecture, found in _lectures_with_algorithms():
+        runs.append(["--lecture", str(lecture.number), "--algorithm", _usual(lecture, found)])
+        if course.suite(lecture.number).is_file():
+            return runs[0], runs[-1]
+    first = next(iter(runs), ["--lecture", "N", "--algorithm", "NAME"])
+    return first, first
+
+
+def _lectures_with_algorithms() -> Iterator[tuple[Lecture, list[str]]]:
+    course = current_course()
+    for lecture in course.usable():
+        if lecture.file and (found := _algorithms_in(course.template(lecture.number))):
+            yield lecture, found
+
+
+def _algorithms_in(file: os.PathLike[str] | str) -> list[str]:
+    try:
+        return find_algorithms(os.fspath(file))
+    except (OSError, SyntaxError, ValueError):
+        return []
+
+
+def _usual(lecture: Lecture, found: list[str]) -> str:
+    return next((name for name in found if name in lecture.networks), found[0])

@@ -31,6 +31,7 @@ from emulators.cli.run_options import (
     check_options_of_many,
 )
 from emulators.cli.signal_handlers import interruptible
+from emulators.course.declaration import NO_LECTURE
 from emulators.runs.config import RunConfig, load
 from emulators.runs.run import prepared
 from emulators.simulation.simulation import Simulation
@@ -169,7 +170,8 @@ def _row(
         name: summary(column)
         for name, column in zip(measures, zip(*values, strict=True), strict=True)
     }
-    figures = published_figures(config.lecture, config.algorithm, asked.limits.rounds, point)
+    published = config.declared.published
+    figures = published(point.devices, asked.limits.rounds, point.settings) if published else {}
     return Row(point, seeds, told, figures, failed, tallies)
 
 
@@ -185,7 +187,7 @@ def _print(config: RunConfig, seeds: int, rows: list[Row], options: argparse.Nam
         return
     if not options.quiet:
         print(
-            f"Lecture {config.lecture}, {config.algorithm}: {config.type} network, "
+            f"{config.heading}: {config.type} network, "
             f"{seeds} runs each: mean ± standard deviation, and range"
         )
     for line in table_lines(rows):
@@ -199,7 +201,7 @@ def _print(config: RunConfig, seeds: int, rows: list[Row], options: argparse.Nam
 
 def _as_dict(config: RunConfig, seeds: int, rows: list[Row]) -> dict[str, Any]:
     return {
-        "lecture": config.lecture,
+        "lecture": None if config.lecture == NO_LECTURE else config.lecture,
         "algorithm": config.algorithm,
         "type": config.type,
         "seed": config.seed,
@@ -316,28 +318,6 @@ def _numbers_of(devices: Sequence[Any]) -> list[str]:
             if isinstance(value, Real) and not name.startswith("_"):
                 found[name] = None
     return list(found)
-
-
-_SANDERS = {
-    (25, 0.2): 11,
-    (25, 0.5): 19,
-    (25, 0.8): 31,
-    (64, 0.2): 45,
-    (64, 0.5): 68,
-    (64, 0.8): 88,
-}
-"""Relinquish events in 100 rounds, by devices and P: single runs of the lecture's model."""
-
-
-def published_figures(
-    lecture: int, algorithm: str, rounds: int | None, point: Point
-) -> Mapping[str, int]:
-    """Return figures from the literature for one combination of parameters, by measure."""
-    if (lecture, algorithm, rounds) != (16, "Sanders", 100):
-        return {}
-    others = {name: value for name, value in point.settings.items() if name != "P"}
-    figure = _SANDERS.get((point.devices, point.settings.get("P", 0.2)))
-    return {} if figure is None or others else {"relinquishes": figure}
 
 
 @dataclass(frozen=True)

@@ -1,1 +1,16 @@
-"""All that belongs to a single lecture: devices given to students, and properties to check."""
+"""Courses: the types with which a lecture is declared, and how the files of a course are found.
+
+The lectures themselves are in the folder `lectures` of a course (docs/courses.md).
+"""
+
+from emulators.course import importing as importing
+from emulators.course.declaration import (
+    Algorithm,
+    Command,
+    EarlierTemplates,
+    Lecture,
+    Picture,
+)
+from emulators.kernel.time_units import Limits
+
+__all__ = ["Algorithm", "Command", "EarlierTemplates", "Lecture", "Limits", "Picture"]

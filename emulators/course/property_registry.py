@@ -1,280 +1,120 @@
-"""Table of all properties, and of those that each lecture and algorithm must satisfy."""
+"""Properties that can be asked of an algorithm of a lecture, and those that it promises.
+
+The `file` of these functions has the algorithm's class; without it, the lecture's template does.
+"""
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING
 
-from emulators.check import consensus
-from emulators.check import reliable_multicast as broadcast
-from emulators.check.deadlock_and_termination import MessageBudget
-from emulators.check.election import EveryoneKnows, OneLeader, RightLeader
 from emulators.check.factories import (
     GENERAL_PROPERTIES,
     ChosenProperty,
-    Constants,
     PropertyFactory,
     by_name,
     choose,
-    plain,
 )
-from emulators.check.order import CONTENTS, Causal, Fifo, TotalOrder
-from emulators.check.property import Property
-from emulators.course.bank_snapshot_properties import ChannelStates, Conservation, ConsistentCut
-from emulators.course.blockchain_properties import (
-    CommonPrefix,
-    LongestChain,
-    NoTransactionLost,
-    ValidChains,
-)
-from emulators.course.chord_properties import DataFound, FewHops, KeysAtOwners, RightRing
-from emulators.course.gfs_and_mapreduce_properties import Acknowledged, SameRecords, WordCounts
-from emulators.course.gossip_and_routing_properties import (
-    Delivery,
-    EveryoneKnowsAll,
-    NeighborsOnly,
-    NoLoops,
-    NothingInvented,
-    ShortestRoutes,
-    ring_of,
-)
-from emulators.course.lectures import LECTURES
-from emulators.course.quorum_and_token_properties import (
-    AllCounted,
-    AllInBuffer,
-    IntersectingCoteries,
-    OldestFirst,
-    OneToken,
-)
+from emulators.course.catalog import current_course
+from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture
 from emulators.usage_error import UsageError, closest_match
 
-# -- what the lectures have besides
+if TYPE_CHECKING:
+    from pathlib import Path
+
+    from emulators.course.declaration import Properties
+
+    File = Path | Callable[[], Path] | None
+    """An exercise file, or a function that finds it: most classes are known by their names."""
 
 
-def _least_messages_of_gossip(devices: int) -> int:
-    """Return the number of messages that gossip needs at least: 2n - 2."""
-    return 2 * devices - 2
+def _lecture(number: int | None) -> Lecture:
+    return current_course().get(NO_LECTURE if number is None else number, Lecture())
 
 
-def _traitors(constants: Constants) -> set[int]:
-    """Return the device that a constant such as ``TRAITOR = 2`` names, in a set."""
-    traitor = constants.get("TRAITOR")
-    return {traitor} if isinstance(traitor, int) and traitor >= 0 else set()
+def declared(lecture: int | None, algorithm: str, file: File = None) -> Algorithm:
+    """Return what a lecture declares for a class, by its name or by those of its base classes."""
+    known = _lecture(lecture)
+    if not known.algorithms or not algorithm or algorithm in known.algorithms:
+        return known.algorithm([algorithm])
+    from emulators.course.lineage import lineage
+
+    path = file() if callable(file) else file or current_course().template(known.number)
+    return known.algorithm(lineage(path, algorithm))
 
 
-def _consensus(kind: Callable[..., Property], constants: Constants, **options: Any) -> Property:
-    return kind(faulty=_traitors(constants), **options)
-
-
-def _validity_of_kings(constants: Constants) -> Property:
-    """Return the validity of the King algorithm; that of the original course knows a default."""
-    or_default = "DEFAULT_VALUE" not in constants
-    return _consensus(consensus.Validity, constants, of_correct=True, or_default=or_default)
-
-
-def _integrity(constants: Constants) -> Property:
-    return _consensus(consensus.ByzantineIntegrity, constants)
-
-
-def _generals(constants: Constants) -> Property:
-    return _consensus(consensus.ByzantineIntegrity, constants, proposers=(0,))
-
-
-def _chord(kind: Callable[[int], Property]) -> Callable[[Constants], Property]:
-    return lambda constants: kind(int(constants.get("address_size", 6)))
-
-
-def _word_counts(constants: Constants) -> Property:
-    folders = {"books": constants.get("BOOKS_FOLDER"), "results": constants.get("RESULTS_FOLDER")}
-    return WordCounts(
-        exact=True, **{name: one for name, one in folders.items() if isinstance(one, str)}
-    )
-
-
-_ELECTION = by_name(plain(EveryoneKnows), plain(OneLeader), plain(RightLeader))
-_GROUPS = broadcast.ADDRESSED
-
-LECTURE_PROPERTIES: dict[int, dict[str, PropertyFactory]] = {
-    1: by_name(
-        plain(EveryoneKnowsAll),
-        plain(NothingInvented),
-        plain(NeighborsOnly, ring_of),
-        PropertyFactory(
-            MessageBudget,
-            lambda constants, most=_least_messages_of_gossip: MessageBudget(most),
-            numbered=True,
-        ),
-    ),
-    2: by_name(plain(ShortestRoutes), plain(Delivery), plain(NoLoops)),
-    4: _ELECTION,
-    5: by_name(
-        plain(broadcast.Integrity),
-        plain(broadcast.Validity),
-        plain(broadcast.Agreement, CONTENTS, _GROUPS),
-        plain(Fifo, CONTENTS),
-        plain(Causal, CONTENTS),
-        plain(TotalOrder, CONTENTS),
-    ),
-    6: by_name(
-        PropertyFactory(consensus.Agreement, partial(_consensus, consensus.Agreement)),
-        PropertyFactory(consensus.Validity, partial(_consensus, consensus.Validity)),
-        PropertyFactory(consensus.Decision, partial(_consensus, consensus.Decision)),
-        PropertyFactory(consensus.ByzantineIntegrity, _integrity),
-        plain(consensus.OneChosen),
-        plain(consensus.OwnNumbers),
-    ),
-    7: _ELECTION,
-    8: by_name(plain(SameRecords), plain(Acknowledged)),
-    9: by_name(PropertyFactory(WordCounts, _word_counts)),
-    10: by_name(
-        plain(ValidChains),
-        plain(CommonPrefix),
-        plain(LongestChain),
-        plain(NoTransactionLost),
-    ),
-    11: by_name(
-        *(
-            PropertyFactory(kind, _chord(kind))
-            for kind in (KeysAtOwners, RightRing, FewHops, DataFound)
-        )
-    ),
-    12: by_name(plain(NeighborsOnly), plain(NoLoops), plain(Delivery)),
-    13: by_name(plain(Conservation), plain(ConsistentCut), plain(ChannelStates)),
-    14: by_name(plain(OneToken), plain(AllCounted)),
-    16: by_name(plain(IntersectingCoteries), plain(OldestFirst)),
-}
-"""What only the programs of one lecture can be asked; it comes before a general property."""
-
-ALGORITHM_PROPERTIES: dict[str, dict[str, PropertyFactory]] = {
-    "SingleByzantine": by_name(PropertyFactory(consensus.ByzantineIntegrity, _generals)),
-    "King": by_name(PropertyFactory(consensus.Validity, _validity_of_kings)),
-    "BoundedBuffer": by_name(plain(AllInBuffer)),
-}
-"""What means something else for one algorithm."""
-
-# -- what the algorithms promise
-
-_ENTRY = ("mutual_exclusion", "deadlock", "everyone_enters", "fairness")
-_LEADER = ("leader_known", "one_leader", "largest_leads", "termination")
-_ONCE = ("integrity", "validity", "agreement")
-_GOSSIP = ("all_secrets_known", "no_secret_invented", "termination")
-_CONSENSUS = ("agreement", "validity", "termination")
-_BYZANTINE = ("agreement", "byzantine_integrity", "termination")
-
-PROMISED: dict[int, dict[str, tuple[str, ...]]] = {
-    0: {"": ("termination",)},
-    1: {
-        "Improved": (*_GOSSIP, "message_budget"),
-        "Ring": (*_GOSSIP, "neighbors_only"),
-        "ImprovedRing": (*_GOSSIP, "neighbors_only", "message_budget"),
-        "": _GOSSIP,
-    },
-    2: {
-        "RipCommunication": ("shortest_routes",),
-        "RoutingRip": ("shortest_routes", "delivery"),
-        "TerminatingRip": ("shortest_routes", "delivery", "termination"),
-        "LinkFailureRip": ("shortest_routes", "termination"),
-    },
-    4: {
-        "Pinger": ("termination",),
-        "ChangRoberts": _LEADER,
-        "Bully": _LEADER,
-        "RicartAgrawala": (*_ENTRY, "entry_order"),
-        "Maekawa": ("mutual_exclusion",),  # as it is given, it can deadlock
-        "HeartbeatTokenRing": ("mutual_exclusion", "deadlock"),
-        "": _ENTRY,
-    },
-    5: {
-        "IPMulticast": ("integrity",),
-        "ReliableIPMulticast": (*_ONCE, "fifo"),
-        "TOSEQMulticast": (*_ONCE, "total_order"),
-        "FifoTOSEQMulticast": (*_ONCE, "fifo", "causal", "total_order"),
-        "ReliableFifoTOSEQMulticast": (*_ONCE, "fifo", "total_order"),
-        "ISISMulticast": (*_ONCE, "total_order"),
-        "COMulticast": (*_ONCE, "fifo", "causal"),
-        "FifoOverlapMulticast": (*_ONCE, "fifo"),
-        "": _ONCE,
-    },
-    6: {
-        "FResilientConsensus": _CONSENSUS,
-        "CrashingFResilient": ("agreement",),
-        "SingleByzantine": _BYZANTINE,
-        "King": (*_BYZANTINE, "validity"),
-        "ByzantineKing": ("agreement", "byzantine_integrity"),
-        "ByzantineAsyncKing": ("agreement", "byzantine_integrity"),
-        "PAXOS": (*_CONSENSUS, "one_value_chosen", "own_numbers"),
-    },
-    7: {"BullyWithLateFailure": ("termination",), "": _LEADER},
-    8: {"": ("same_records", "acknowledged_stored", "termination")},
-    9: {"": ("word_counts", "termination")},
-    10: {"": (*LECTURE_PROPERTIES[10], "termination")},
-    11: {"": (*LECTURE_PROPERTIES[11], "termination")},
-    12: {"": (*LECTURE_PROPERTIES[12], "termination")},
-    13: {"": (*LECTURE_PROPERTIES[13], "termination")},
-    14: {"": ("mutual_exclusion", *LECTURE_PROPERTIES[14], "termination")},
-    15: {"": ("linearizable",)},
-    16: {"Maekawa": ("mutual_exclusion", "coteries"), "": (*_ENTRY, *LECTURE_PROPERTIES[16])},
-}
-"""For each lecture the properties of its algorithms, by a part of their names; "" is all others."""
-
-
-def properties_of(lecture: int | None, algorithm: str = "") -> dict[str, PropertyFactory]:
-    """Return all properties that can be checked for the algorithms of a lecture."""
-    here = LECTURE_PROPERTIES.get(lecture, {}) if lecture is not None else {}
-    special = next((own for part, own in ALGORITHM_PROPERTIES.items() if part in algorithm), {})
-    return {**GENERAL_PROPERTIES, **here, **special}
-
-
-def promised(lecture: int, algorithm: str) -> tuple[str, ...]:
+def promised(lecture: int, algorithm: str, file: File = None) -> tuple[str, ...]:
     """Return the names of the properties that an algorithm must satisfy."""
-    known = PROMISED.get(lecture, {})
-    best = max((part for part in known if part in algorithm), key=len, default="")
-    return known.get(best, ())
+    return declared(lecture, algorithm, file).promises or ()
 
 
-def lectures_promising(name: str) -> list[int]:
-    """Return the lectures with an algorithm that must satisfy a property."""
-    return [
-        number
-        for number, algorithms in PROMISED.items()
-        if any(name in names for names in algorithms.values())
-    ]
+def own_properties(properties: Properties) -> dict[str, PropertyFactory]:
+    """Return the declared properties by name. Raises `UsageError` for a mistake in them."""
+    try:
+        return by_name(*(properties() if callable(properties) else properties))
+    except UsageError:
+        raise
+    except Exception as error:
+        from emulators.course.mistakes import mistake_in_course
+
+        words = f"your declaration: its properties cannot be used: {error}"
+        raise UsageError(mistake_in_course(error) or words) from None
 
 
-def choose_properties(wanted: Iterable[str], lecture: int, algorithm: str) -> list[ChosenProperty]:
+def properties_of(
+    lecture: int | None, algorithm: str = "", file: File = None
+) -> dict[str, PropertyFactory]:
+    """Return all properties that can be checked for an algorithm of a lecture."""
+    special = declared(lecture, algorithm, file).properties
+    here = own_properties(_lecture(lecture).properties)
+    return {**GENERAL_PROPERTIES, **here, **own_properties(special)}
+
+
+def choose_properties(
+    wanted: Iterable[str], lecture: int, algorithm: str, file: File = None
+) -> list[ChosenProperty]:
     """Parse names of properties, such as ``mutual_exclusion,message_budget=18`` or ``all``.
 
     Raises `UsageError` for a name that does not exist, with what was probably meant.
     """
-    known = properties_of(lecture, algorithm)
-    return [
-        choose(name, known, partial(_unknown, known=known))
-        for name in dict.fromkeys(_names(wanted, lecture, algorithm))
-    ]
+    names = dict.fromkeys(_names(wanted, lecture, algorithm, file))
+    known = properties_of(lecture, algorithm, file) if names else {}
+    return [choose(name, known, partial(_unknown, known=known)) for name in names]
 
 
-def _names(wanted: Iterable[str], lecture: int, algorithm: str) -> Iterator[str]:
+def _names(wanted: Iterable[str], lecture: int, algorithm: str, file: File) -> Iterator[str]:
     for text in wanted:
         for name in map(str.strip, text.split(",")):
             if name == "all":
-                yield from _all(lecture, algorithm)
+                yield from _all(lecture, algorithm, file)
             else:
                 yield name
 
 
-def _all(lecture: int, algorithm: str) -> tuple[str, ...]:
-    names = promised(lecture, algorithm)
+def _all(lecture: int, algorithm: str, file: File) -> tuple[str, ...]:
+    names = promised(lecture, algorithm, file)
     if not names:
+        who, option = f"lecture {lecture} names no", f" --lecture {lecture}"
+        if lecture == NO_LECTURE:
+            who, option = "no lecture names", ""
         raise UsageError(
-            f"--check all: lecture {lecture} names no properties for {algorithm}; "
-            f"--check list --lecture {lecture} shows those that can be asked of it"
+            f"--check all: {who} properties for {algorithm}; "
+            f"--check list{option} shows those that can be asked of it"
         )
     return names
 
 
+def _of_lectures() -> Iterator[tuple[int, dict[str, PropertyFactory]]]:
+    for lecture in current_course().usable():
+        with contextlib.suppress(UsageError):  # said to whoever uses that lecture
+            if own := own_properties(lecture.properties):
+                yield lecture.number, own
+
+
 def _unknown(name: str, known: dict[str, PropertyFactory]) -> str:
-    elsewhere = [lecture for lecture, offers in LECTURE_PROPERTIES.items() if name in offers]
+    elsewhere = [lecture for lecture, own in _of_lectures() if name in own]
     hint = closest_match(name, known)
     text = f"--check: there is no property {name!r}"
     if elsewhere:
@@ -284,16 +124,14 @@ def _unknown(name: str, known: dict[str, PropertyFactory]) -> str:
     return f"{text}; there are {', '.join(known)}"
 
 
-def print_properties(lecture: int | None, algorithm: str | None) -> None:
+def print_properties(lecture: int | None, algorithm: str | None, file: File = None) -> None:
     """Print the properties of all lectures, or of one."""
     if lecture is None:
         _print_all()
         return
-    if lecture not in LECTURES:
-        known = ", ".join(map(str, LECTURES))
-        raise UsageError(f"there is no lecture {lecture}; there are {known}")
-    stars = promised(lecture, algorithm) if algorithm else ()
-    _print(properties_of(lecture, algorithm or ""), stars)
+    current_course().lecture(lecture)
+    stars = promised(lecture, algorithm, file) if algorithm else ()
+    _print(properties_of(lecture, algorithm or "", file), stars)
     if stars:
         print(f"* what {algorithm} promises: --check all")
 
@@ -301,12 +139,12 @@ def print_properties(lecture: int | None, algorithm: str | None) -> None:
 def _print_all() -> None:
     print("Of any program:")
     _print(GENERAL_PROPERTIES)
-    for lecture, offers in LECTURE_PROPERTIES.items():
+    for lecture, own in _of_lectures():
         print(f"Of lecture {lecture}:")
-        _print(offers)
+        _print(own)
 
 
 def _print(offers: dict[str, PropertyFactory], stars: tuple[str, ...] = ()) -> None:
     for name, offer in offers.items():
         number = "=N" if offer.numbered else ""
-        print(f"{'*' if name in stars else ' '} {name + number:22}{offer.kind.sentence}")
+        print(f"{'*' if name in stars else ' '} {name + number:21} {offer.kind.sentence}")

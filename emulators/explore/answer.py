@@ -215,10 +215,9 @@ def where(place: SourceLocation | None) -> str:
 
 def commands(recording: Path, exercises: Path) -> Iterator[str]:
     """Return lines that say with which commands to replay a recorded counterexample."""
-    from emulators.runs.run import EXERCISES
+    from emulators.runs.config import options_for
 
-    folder = [] if exercises == EXERCISES else ["--exercises", exercises]
-    typed = command(*folder, "--replay", recording)
+    typed = command(*options_for(exercises), "--replay", recording)
     yield "See it again:"
     yield f"  {typed}"
     yield f"  {typed} --type stepping   (in steps, backwards too)"

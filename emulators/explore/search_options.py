@@ -12,7 +12,6 @@ from typing import Any, NamedTuple
 from emulators.check.deadlock_and_termination import Deadlock, Termination
 from emulators.check.factories import PropertyFactory, make_properties
 from emulators.check.property import Property
-from emulators.course.property_registry import choose_properties
 from emulators.errors import UsageError
 from emulators.explore.fault_model import Faults
 from emulators.explore.property_monitors import Condition, Predicate, is_condition, is_name
@@ -169,7 +168,7 @@ class SearchOptions:
 
     def _offers(self) -> Any:
         """Return the chosen properties, with their arguments."""
-        return choose_properties(self.run_properties, self.config.lecture, self.config.algorithm)
+        return self.config.chosen_properties(self.run_properties)
 
     @property
     def run_properties(self) -> list[str]:

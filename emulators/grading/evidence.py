@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 import contextlib
-import os
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 from emulators.check.describe_violations import SourceLocations, describe_event
-from emulators.errors import UsageError
+from emulators.errors import UsageError, shown_path
 from emulators.grading.graded_run import GradedRun, graded_run, identity
 from emulators.grading.verdict import Evidence
 from emulators.page.run_data import RunRecorder, shown
-from emulators.runs.run import EXERCISES, RunConfig
+from emulators.runs.config import options_for
+from emulators.runs.run import RunConfig
 from emulators.start.file_locations import command
 from emulators.trace.events import Event
 from emulators.trace.recording import Recorded
@@ -91,34 +91,23 @@ def described(config: RunConfig) -> str:
 
 def replay_of(recording: Path, config: RunConfig) -> str:
     """Return the command line that replays a recording."""
-    return command("--replay", _shown(recording), *_folder(config), *_checks(config))
+    return command(
+        "--replay", shown_path(str(recording)), *options_for(config.exercises), *_checks(config)
+    )
 
 
 def _same_run(config: RunConfig) -> str:
     """Return the command line that repeats a run, or an empty text if there is none."""
     plain = RunConfig(config.lecture, config.algorithm, config.type, config.devices, config.seed)
-    if replace(config, exercises=EXERCISES, checks=()) != plain:
+    if replace(config, exercises=plain.exercises, checks=()) != plain:
         return ""
     what = ("lecture", "algorithm", "type", "devices", "seed")
     parts = [part for name in what for part in (f"--{name}", str(getattr(config, name)))]
-    return command(*parts, *_folder(config), *_checks(config))
+    return command(*parts, *options_for(config.exercises), *_checks(config))
 
 
 def _checks(config: RunConfig) -> list[str]:
     return ["--check", ",".join(config.checks)] if config.checks else []
-
-
-def _folder(config: RunConfig) -> list[str]:
-    return [] if config.exercises == EXERCISES else ["--exercises", _shown(config.exercises)]
-
-
-def _shown(path: Path) -> str:
-    """Return a path as the user would type it in the current folder."""
-    try:
-        relative = os.path.relpath(path)
-    except ValueError:  # another drive on Windows
-        return str(path)
-    return path.as_posix() if relative.startswith(os.pardir) else Path(relative).as_posix()
 
 
 # -- the trace in words

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import time
 import traceback
 from collections import Counter
@@ -10,12 +11,17 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
-from emulators.errors import Unresponsive, describe, location_of_error
+from emulators.blame import FrameworkFault
+from emulators.check.property import PropertyMistake
+from emulators.course.catalog import current_course
+from emulators.course.mistakes import located, mistake_in_course, part_of_course
+from emulators.course.unfinished import has_given_mistake, is_given
+from emulators.errors import Unresponsive, describe, is_engine_file, location_of_error
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, Fits
 from emulators.grading.verdict import NotPassed, Outcome, Verdict
 from emulators.simulation.watchdog import OBJECTS_OF_MANY_RUNS, rare_garbage_collection
-from emulators.todo import has_given_mistake, is_given
+from emulators.usage_error import UsageError
 
 
 @dataclass(frozen=True)
@@ -135,6 +141,12 @@ class Judging:
         return None
 
 
+def prepare_data(lecture: int) -> None:
+    """Let a lecture make the data for its runs; where it cannot, the cases say what that means."""
+    with contextlib.suppress(UsageError, OSError):
+        current_course().prepare(lecture, {})
+
+
 def judged(case: Case, submission: Submission) -> Verdict:
     """Test one case, whatever the result of the cases that it depends on."""
     try:
@@ -165,16 +177,34 @@ def _verdict_of_error(case: Case, submission: Submission, error: Exception) -> V
     if isinstance(error, MemoryError):
         words = "it needs more memory than there is"
         return Verdict(case, Outcome.FAILED, words, case.sentence, case.hint)
-    place = location_of_error(error)
-    if place is not None and _is_theirs(submission, error):
-        words = f"{describe(error)}, at {place}"
+    cause = error.__cause__ if isinstance(error, PropertyMistake) and error.__cause__ else error
+    place = location_of_error(cause)
+    if place is not None and _is_theirs(submission, cause):
+        words = f"{describe(cause)}, at {place}"
         return Verdict(case, Outcome.FAILED, words, case.sentence, case.hint)
+    if isinstance(error, PropertyMistake):
+        part = part_of_course(error.file)
+        words = located(part, error.file, error.line, error.problem) if part else str(error)
+        return Verdict(case, Outcome.SUITE_ERROR, words)
+    if not _is_ours(error) and (mistake := mistake_in_course(error)):
+        return Verdict(case, Outcome.SUITE_ERROR, mistake)
     details = tuple(traceback.format_exception(error))
     return Verdict(case, Outcome.FRAMEWORK_ERROR, describe(error), hint=REPORT, details=details)
 
 
 def _is_theirs(submission: Submission, error: BaseException) -> bool:
     """Return whether an exception passed through a file of the submission."""
-    folder = submission.folder.resolve()
-    steps = traceback.extract_tb(error.__traceback__)
-    return any(folder in Path(step.filename).resolve().parents for step in steps)
+    theirs = submission.folder.resolve()
+    files = (Path(step.filename).resolve() for step in traceback.extract_tb(error.__traceback__))
+    return any(file.is_relative_to(theirs) and not part_of_course(str(file)) for file in files)
+
+
+def _is_ours(error: Exception) -> bool:
+    """Return whether the framework has raised an exception that no argument of a suite explains."""
+    last = traceback.extract_tb(error.__traceback__)[-1].filename
+    is_below = is_engine_file(last) and not Path(last).is_relative_to(_GRADING)
+    of_argument = isinstance(error, (TypeError, ValueError, AttributeError, UsageError))
+    return isinstance(error, FrameworkFault) or (is_below and not of_argument)
+
+
+_GRADING = Path(__file__).parent

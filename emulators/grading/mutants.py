@@ -7,27 +7,23 @@ mistake. They lie in tests/mutants, one TOML file each, in a folder per lecture.
 from __future__ import annotations
 
 import re
-import sys
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
-from importlib import import_module
 from pathlib import Path
-from typing import Any
 
-from emulators.course.lectures import LECTURES
+from emulators.course.catalog import current_course
 from emulators.errors import UsageError
 from emulators.files import write_whole
 from emulators.grading.grader import judged
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Outcome, Verdict
-from emulators.runs.run import EXERCISES
+from emulators.input_limits import read_text, read_toml
 from emulators.start.file_locations import ORIGINALS
-
-tomllib = import_module("tomllib" if sys.version_info >= (3, 11) else "tomli")
 
 MUTANTS = Path(ORIGINALS, "tests", "mutants")
 SOLUTIONS = Path(ORIGINALS, "tests", "solutions")
+"""Those of the lectures that come with the framework."""
 _KEYS = {"mistake", "edits", "old", "new", "caught_by", "reason"}
 _SEED = re.compile(r"\nseed = \d+\s*\Z")
 
@@ -58,9 +54,10 @@ class Mutant:
 
         Raises `UsageError` unless each old text is found exactly once.
         """
-        file = f"{LECTURES[self.lecture].file}.py"
-        source = (SOLUTIONS if self.edited == "solution" else EXERCISES) / file
-        text = source.read_text(encoding="utf-8")
+        course = current_course()
+        source = (course.solution if self.edited == "solution" else course.template)(self.lecture)
+        file = source.name
+        text = read_text(source, self.edited)
         for old, new in self.replaced:
             if text.count(old) != 1:
                 raise UsageError(
@@ -88,18 +85,19 @@ class Mutant:
         return [verdict for verdict in verdicts if not self.is_caught(verdict)]
 
 
-def mutants(lecture: int | None = None, folder: Path = MUTANTS) -> Iterator[Mutant]:
+def mutants(lecture: int | None = None, folder: Path | None = None) -> Iterator[Mutant]:
     """Return the mutants of a lecture, or of all. Raises `UsageError` for a damaged file."""
-    for number in sorted(LECTURES) if lecture is None else [lecture]:
-        for path in sorted((folder / f"lecture{number}").glob("*.toml")):
+    for number in current_course() if lecture is None else [lecture]:
+        for path in sorted(_folder(number, folder).glob("*.toml")):
             yield _read(number, path)
 
 
+def _folder(lecture: int, above: Path | None) -> Path:
+    return above / f"lecture{lecture}" if above else current_course().mutants(lecture)
+
+
 def _read(lecture: int, path: Path) -> Mutant:
-    try:
-        values: dict[str, Any] = tomllib.loads(path.read_text(encoding="utf-8"))
-    except tomllib.TOMLDecodeError as error:
-        raise UsageError(f"{path}: {error}") from None
+    values = read_toml(path, "mutant")
     if set(values) - {"seed"} != _KEYS or values["edits"] not in ("template", "solution"):
         raise UsageError(
             f"{path}: a mutant has {', '.join(sorted(_KEYS))} and perhaps a seed; "
@@ -117,9 +115,9 @@ def _read(lecture: int, path: Path) -> Mutant:
     )
 
 
-def write_seed(mutant: Mutant, seed: int, folder: Path = MUTANTS) -> None:
+def write_seed(mutant: Mutant, seed: int, folder: Path | None = None) -> None:
     """Write the seed that shows the mistake to the end of a mutant's file."""
-    path = folder / f"lecture{mutant.lecture}" / f"{mutant.name}.toml"
+    path = _folder(mutant.lecture, folder) / f"{mutant.name}.toml"
     text = _SEED.sub("", path.read_text(encoding="utf-8")).rstrip("\n")
     write_whole(path, f"{text}\nseed = {seed}\n".encode())
 

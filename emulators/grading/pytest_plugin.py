@@ -6,19 +6,20 @@ is a case is collected once for each of its algorithms, and its verdict becomes 
 
 from __future__ import annotations
 
+from collections.abc import Generator
+from contextlib import AbstractContextManager, nullcontext
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from emulators.course.lectures import LECTURES
+from emulators.course.catalog import current_course, using_course
 from emulators.errors import UsageError
-from emulators.grading.grader import Judging
+from emulators.grading.grader import Judging, prepare_data
 from emulators.grading.reports.text_and_json import text_of
 from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_of, lecture_of, names_for, suite
 from emulators.grading.verdict import Outcome, Verdict
-from emulators.runs.run import EXERCISES
 
 _judgings = pytest.StashKey[dict[int, Judging]]()
 _OPTIONS: dict[str, dict[str, Any]] = {
@@ -72,11 +73,39 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
     if not cases_of(pyfuncitem.function):
         return None
     case: Any = pyfuncitem.callspec.params["submission"]
-    judging = _judging(pyfuncitem.config, lecture_of(pyfuncitem.path) or 0)
-    if not judging.is_asked_for(case):
-        pytest.skip("--algorithm asks for another one")
-    _end_test(judging.verdict(case))
+    with _in_course_of(pyfuncitem.path):
+        judging = _judging(pyfuncitem.config, lecture_of(pyfuncitem.path) or 0)
+        if not judging.is_asked_for(case):
+            pytest.skip("--algorithm asks for another one")
+        _end_test(judging.verdict(case))
     return True
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_make_collect_report(
+    collector: pytest.Collector,
+) -> Generator[None, pytest.CollectReport, pytest.CollectReport]:
+    """Import a suite within its course, and report a mistake in it in one line."""
+    lecture = lecture_of(collector.path)
+    if lecture is None:
+        return (yield)
+    with _in_course_of(collector.path):
+        report = yield
+        try:
+            if report.failed:
+                suite(lecture)
+        except UsageError as error:
+            report.longrepr = str(error)
+    return report
+
+
+def _in_course_of(file: Path) -> AbstractContextManager[object]:
+    """Return a context manager for the course in which a suite lies."""
+    folder = file.resolve().parent.parent.parent
+    is_known = any(folder.samefile(home) for home in current_course().homes)
+    return (
+        using_course(folder) if not is_known and (folder / "exercises").is_dir() else nullcontext()
+    )
 
 
 def _judging(config: pytest.Config, lecture: int) -> Judging:
@@ -90,17 +119,18 @@ def _new_judging(config: pytest.Config, lecture: int) -> Judging:
     out = _option(config, "--grading-out")
     submission = Submission(
         lecture,
-        Path(_option(config, "--exercises") or EXERCISES),
+        Path(_option(config, "--exercises") or current_course().exercises),
         seeds=_option(config, "--grading-seeds"),
         out=Path(out) if out else None,
     )
-    cases = suite(lecture)
     names: dict[str, str] = {}
-    for asked in _option(config, "--algorithm") or ():
-        try:
+    try:
+        cases = suite(lecture)
+        for asked in _option(config, "--algorithm") or ():
             names |= names_for(asked, cases, submission.algorithms())
-        except UsageError as error:
-            raise pytest.UsageError(str(error)) from None
+    except UsageError as error:
+        raise pytest.UsageError(str(error)) from None
+    prepare_data(lecture)
     return Judging(cases, submission.named(names))
 
 
@@ -129,5 +159,6 @@ def pytest_report_header(config: pytest.Config) -> str | None:
     folder = _option(config, "--exercises")
     if folder is None and lecture is None:
         return None
-    title = f", lecture {lecture}: {LECTURES[lecture].title}" if lecture in LECTURES else ""
-    return f"submission: {folder or EXERCISES}{title}"
+    titles = {known.number: known.title for known in current_course().usable()}
+    title = f", lecture {lecture}: {titles[lecture]}" if lecture in titles else ""
+    return f"submission: {folder or current_course().exercises}{title}"

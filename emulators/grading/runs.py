@@ -12,6 +12,8 @@ from pathlib import Path
 from typing import Any
 
 from emulators.check.property import PropertyMistake, Violation
+from emulators.course.catalog import current_course
+from emulators.course.unfinished import UNTOUCHED, open_parts
 from emulators.errors import Failure, UsageError
 from emulators.explore.answer import Counterexample, Line
 from emulators.explore.explorer import explore
@@ -20,8 +22,7 @@ from emulators.grading.graded_run import GradedRun, Judgement, Repair, graded_ru
 from emulators.grading.suites import Case
 from emulators.grading.verdict import CouldNotRun, Evidence, Failed, NotYetImplemented
 from emulators.runs.config import UnknownAlgorithm, exercise_file
-from emulators.runs.run import EXERCISES, RunConfig
-from emulators.todo import UNTOUCHED, open_parts
+from emulators.runs.run import RunConfig
 
 _FAILS = "no_failure"
 _DEADLOCK = "all devices wait for ever"
@@ -159,6 +160,12 @@ def _silence(run: GradedRun) -> Violation:
     )
 
 
+def template_of(lecture: int, file: Path) -> Path:
+    """Return the path of the template from which a student's file was made."""
+    course = current_course()
+    return course.template(lecture) if lecture in course else course.exercises / file.name
+
+
 def no_class(file: Path, name: str, others: Sequence[str] = ()) -> str:
     """Return the exception for a class that the exercise file does not have."""
     if file.is_file() and not file.read_bytes().strip():
@@ -188,7 +195,7 @@ def _missing(run: GradedRun, failures: list[Failure], case: Case | None) -> list
     if todos or raised or given or not run.violations:
         return todos or list(raised)
     path = exercise_file(run.config)
-    found = open_parts(path, run.config.algorithm, EXERCISES / path.name)
+    found = open_parts(path, run.config.algorithm, template_of(run.config.lecture, path))
     return [
         text
         for text in found

@@ -5,30 +5,23 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from itertools import cycle, islice, product
 from pathlib import Path
 from typing import Any
 
-from emulators.course.lectures import find_algorithms
+from emulators.course.catalog import default_exercises
+from emulators.course.class_source import can_run, defines, full_name, source_of, used_classes
+from emulators.course.device_classes import find_algorithms
+from emulators.course.unfinished import adds_nothing_to, is_given, is_open
 from emulators.errors import UsageError
 from emulators.grading.graded_run import Judgement, graded_run
-from emulators.grading.runs import Runs, Schedules, no_class
+from emulators.grading.runs import Runs, Schedules, no_class, template_of
 from emulators.grading.suites import Case
 from emulators.grading.verdict import CouldNotRun, Failed, NotPassed, NotYetImplemented
 from emulators.network.scenario import Network
 from emulators.runs.config import exercise_file
-from emulators.runs.run import EXERCISES, RunConfig, check
-from emulators.todo import (
-    adds_nothing_to,
-    can_run,
-    defines,
-    full_name,
-    is_given,
-    is_open,
-    source_of,
-    used_classes,
-)
+from emulators.runs.run import RunConfig, check
 
 BOTH = ("sync", "async")
 _BRIEF: dict[str, Any] = {"max_time": 10, "max_messages": 1_000}
@@ -38,7 +31,7 @@ Hostile = Mapping[str, Any] | Callable[[int, int], Mapping[str, Any]]
 
 @dataclass(frozen=True)
 class Submission:
-    """The folder with the exercise files of one student.
+    """The folder with the exercise files of one student, or the one file.
 
     `algorithm` is the published name of the class that is judged at present; `names` maps published
     names to those that the submission uses instead, as was asked for. `found` are those that were
@@ -50,7 +43,7 @@ class Submission:
     """
 
     lecture: int
-    folder: Path = EXERCISES
+    folder: Path = field(default_factory=default_exercises)
     names: tuple[tuple[str, str], ...] = ()
     found: tuple[tuple[str, str], ...] = ()
     others: tuple[str, ...] = ()
@@ -202,8 +195,7 @@ class Submission:
 
     def _is_work(self, name: str) -> bool:
         """Return whether the student has written a class: it is not imported, nor a given one."""
-        template = EXERCISES / self.file.name
-        return defines(self.file, name) and not adds_nothing_to(self.file, name, template)
+        return defines(self.file, name) and not adds_nothing_to(self.file, name, self.template)
 
     def _is_missing(self, name: str, there: list[str]) -> bool:
         if name in dict(self.names):
@@ -305,7 +297,7 @@ class Submission:
 
     def is_as_given(self, algorithm: str) -> bool:
         """Return whether the class for this algorithm does what it did in the template."""
-        return is_given(self.file, self.name_of(algorithm), EXERCISES / self.file.name)
+        return is_given(self.file, self.name_of(algorithm), self.template)
 
     def name_of(self, algorithm: str) -> str:
         """Return the name of the student's class for a published algorithm."""
@@ -328,6 +320,11 @@ class Submission:
         except UsageError as error:
             raise CouldNotRun(str(error)) from None
 
+    @property
+    def template(self) -> Path:
+        """The path of the exercise file as the course has it."""
+        return template_of(self.lecture, self.file)
+
     def _check(self, config: RunConfig) -> None:
         name = config.algorithm
         known = self.algorithms()
@@ -337,12 +334,12 @@ class Submission:
             if name in known:
                 raise CouldNotRun(str(error)) from None
             raise NotYetImplemented(no_class(self.file, name, self.others)) from None
-        if base := adds_nothing_to(self.file, name, EXERCISES / self.file.name):
+        if base := adds_nothing_to(self.file, name, self.template):
             raise NotYetImplemented(f"{name} adds nothing to {base}, which is given")
 
     def _own(self, known: list[str]) -> list[str]:
         """Return the classes that the student has added to the template."""
-        template = EXERCISES / self.file.name
+        template = self.template
         given = find_algorithms(template) if template.is_file() else []
         return [name for name in known if name not in given]
 

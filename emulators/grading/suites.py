@@ -12,6 +12,8 @@ from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
+from emulators.course.catalog import current_course
+from emulators.course.mistakes import located, mistake_in_course
 from emulators.errors import UsageError
 from emulators.start.file_locations import ORIGINALS
 from emulators.usage_error import closest_match
@@ -137,31 +139,54 @@ def cases_in(suite: ModuleType) -> list[Case]:
 
 
 SUITES = Path(ORIGINALS, "tests", "lectures")
+"""The folder of the suites that come with the framework."""
 _FILE = re.compile(r"test_lecture(\d+)\.py")
 
 
-def lectures(folder: Path = SUITES) -> list[int]:
-    """Return the numbers of the lectures that have a suite."""
-    files = (_FILE.fullmatch(path.name) for path in folder.glob("test_lecture*.py"))
-    return sorted(int(match[1]) for match in files if match)
+def lectures(folder: Path | None = None) -> list[int]:
+    """Return the numbers of the lectures that have a suite, in the course or in a folder."""
+    if folder is None:
+        course = current_course()
+        return [number for number in course if course.suite(number).is_file()]
+    numbers = map(lecture_of, folder.glob("test_lecture*.py"))
+    return sorted(number for number in numbers if number is not None)
 
 
-def known_suites(folder: Path = SUITES) -> str:
-    """Return in words which lectures have a suite. Raises `UsageError` where the folder is empty
-    or missing.
-    """
+def known_suites(folder: Path | None = None) -> str:
+    """Return in words which lectures have a suite. Raises `UsageError` if none has."""
     numbers = lectures(folder)
     if not numbers:
-        raise UsageError(f"there are no tests: copy the folder {folder} from the project again")
+        lost = f"copy the folder {folder or SUITES} from the project again"
+        own = "a suite is a file tests/lectures/test_lectureN.py"
+        raise UsageError(f"there are no tests: {own if lectures(folder or SUITES) else lost}")
     return ", ".join(map(str, numbers))
 
 
-def suite(lecture: int, folder: Path = SUITES) -> list[Case]:
-    """Return the cases of a lecture. Raises `UsageError` where there is no suite."""
-    path = folder / f"test_lecture{lecture}.py"
+def suite(lecture: int, folder: Path | None = None) -> list[Case]:
+    """Return the cases of a lecture, from the suite of the course or from one in a folder.
+
+    Raises `UsageError` where there is no suite, and for a mistake that keeps it from loading.
+    """
+    course = current_course()
+    path = folder / f"test_lecture{lecture}.py" if folder else course.suite(lecture)
     if not path.is_file():
         known = known_suites(folder)
         raise UsageError(f"there is no suite for lecture {lecture}; there are suites for {known}")
+    if folder is None:
+        course.lecture(lecture)  # the suite may import from the folder of its declaration
+    try:
+        cases = cases_in(_executed(path))
+    except (Exception, SystemExit) as error:
+        if not (mistake := mistake_in_course(error)):
+            raise
+        raise UsageError(mistake) from None
+    if not cases:
+        what = "it has no case: a function test_… with @case above it"
+        raise UsageError(located("suite", str(path), 1, what))
+    return cases
+
+
+def _executed(path: Path) -> ModuleType:
     name = f"tests.lectures.{path.stem}"
     spec = importlib.util.spec_from_file_location(name, path)
     assert spec is not None
@@ -174,7 +199,7 @@ def suite(lecture: int, folder: Path = SUITES) -> list[Case]:
     finally:
         if before is not None:
             sys.modules[name] = before
-    return cases_in(module)
+    return module
 
 
 def lecture_of(path: Path) -> int | None:

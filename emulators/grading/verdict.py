@@ -26,7 +26,7 @@ def _shown(text: str) -> str:
 
 
 class Outcome(Enum):
-    """Possible results of a case, such as passed or failed. `FRAMEWORK_ERROR` is never the
+    """Possible results of a case, such as passed or failed. The two errors are never the
     submission's fault.
     """
 
@@ -35,6 +35,7 @@ class Outcome(Enum):
     NOT_YET_IMPLEMENTED = "not yet implemented"
     COULD_NOT_RUN = "could not run"
     FRAMEWORK_ERROR = "framework error"
+    SUITE_ERROR = "suite error"
 
     def __str__(self) -> str:
         return self.value

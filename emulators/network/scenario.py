@@ -28,6 +28,7 @@ from emulators.network.checked_fields import (
 from emulators.network.faults import Corruption, Crash, LinkRule, Partition, Pause
 from emulators.network.latency import Latency, read_latency
 from emulators.network.topology import SHAPES, Topology, read_edges, read_topology
+from emulators.start.course_folders import declaration_folders
 from emulators.usage_error import UsageError, closest_match
 
 SCENARIOS = Path(__file__).resolve().parent / "scenarios"
@@ -125,27 +126,38 @@ _RELIABLE = Network()
 def _file_of(name: str) -> Path:
     """Return the path of a scenario, given as a path or as the name of a built-in one."""
     path = Path(name)
-    if path.is_file() or path.suffix == ".toml" or path.parent != Path():
+    if path.is_file():
         return path
-    names = scenario_names()
+    names = scenario_files()
+    if path.suffix == ".toml" or path.parent != Path():
+        was_there = path.resolve().parent == SCENARIOS  # those of lectures lay there, too
+        return names.get(path.stem, path) if was_there else path
     if name in names:
-        return SCENARIOS / f"{name}.toml"
+        return names[name]
     hint = closest_match(name, names)
     advice = f"did you mean {hint}?" if hint else f"there are {', '.join(names)}"
     raise UsageError(f"there is no file and no scenario {name}; {advice}")
 
 
+def scenario_files() -> dict[str, Path]:
+    """Return the scenarios of the framework and of the course's lectures, by their names."""
+    files = [*SCENARIOS.glob("*.toml")]
+    for folder in reversed(declaration_folders()):
+        files += sorted(Path(folder).glob("*/networks/*.toml"))
+    return {file.stem: file for file in sorted(files, key=lambda file: file.stem)}
+
+
 def scenario_names() -> list[str]:
-    """Return the names of the scenarios that come with the framework."""
-    return sorted(path.stem for path in SCENARIOS.glob("*.toml"))
+    """Return the names of the scenarios that need no path."""
+    return list(scenario_files())
 
 
 def print_scenarios() -> None:
-    """Print the names and titles of the scenarios that come with the framework."""
-    names = scenario_names()
-    width = max(map(len, names), default=0)
-    for name in names:
-        print(f"{name:{width}}  {Network.load(SCENARIOS / f'{name}.toml').title}")
+    """Print the names and titles of the scenarios that need no path."""
+    files = scenario_files()
+    width = max(map(len, files), default=0)
+    for name, file in files.items():
+        print(f"{name:{width}}  {Network.load(file).title}")
 
 
 # -- parts and properties of a network

@@ -6,6 +6,7 @@ import html
 from types import ModuleType
 from weakref import WeakKeyDictionary
 
+from emulators.course.declaration import NO_LECTURE
 from emulators.page.html_page import page
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import RunConfig
@@ -30,7 +31,7 @@ def notebook_html(emulator: Simulation) -> str:
     if recorder is None:
         return _statistics(emulator)
     name, devices = _name(emulator), len(emulator.ids)
-    config = RunConfig(0, name, emulator.name, devices, emulator.seed)
+    config = RunConfig(NO_LECTURE, name, emulator.name, devices, emulator.seed)
     data = recorder.data(Run(config, emulator, ModuleType(name)).result())
     data["about"] = f"{devices} devices, {emulator.name} network, seed {emulator.seed}"
     style = "width: 100%; height: 640px; border: 0"

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from emulators.page.run_data import RunRecorder
-from emulators.runs.config import EXERCISES, RunConfig
+from emulators.runs.config import RunConfig
 from emulators.runs.recording_reader import check_damage, read_recording
 from emulators.runs.run import config_of, prepared
 from emulators.runs.stepper import without_output
@@ -30,9 +30,9 @@ def recorded_data(
     recording: Path, exercises: Path | None = None, checks: tuple[str, ...] = ()
 ) -> tuple[dict[str, Any], str]:
     """Return the data of a recorded run, and where the program diverges from the recording."""
-    recorded = read_recording(recording, exercises or EXERCISES)
+    recorded = read_recording(recording, exercises)
     try:
-        config = config_of(recorded.header, exercises or EXERCISES)
+        config = config_of(recorded.header, exercises)
         data, divergence = run_again(replace(config, checks=checks), recorded)
         if divergence:
             check_damage(config, recorded)

@@ -12,10 +12,12 @@ from types import FrameType
 from typing import Any
 
 from emulators.check.describe_violations import devices, wait
+from emulators.course.catalog import current_course
+from emulators.course.declaration import NO_LECTURE
+from emulators.course.layout import Layout
 from emulators.errors import Failure, legible, safe_str
 from emulators.kernel.time_units import ROUND, seconds
 from emulators.network.topology import circle
-from emulators.runs.config import lecture_of
 from emulators.runs.run import Result
 from emulators.runs.stepper import fields, format_value
 from emulators.simulation.simulation import Simulation
@@ -155,10 +157,14 @@ class RunRecorder(Observer):
             self._compare(index)
         network = emulator.graph
         places = network.places if network is not None and network.places else None
+        lecture = current_course().get(config.lecture)
+        if places is None and lecture is not None and lecture.picture.places is not None:
+            places = Layout(lecture.picture).declared_places(emulator.devices)
+        is_script = config.lecture == NO_LECTURE and not config.exercises.is_file()
+        title = "" if is_script else f"{config.declaration.title}, "
         return {
             "title": config.algorithm,
-            "about": f"{lecture_of(config.lecture).title}, {config.devices} devices, "
-            f"{config.type} network, seed {result.seed}",
+            "about": f"{title}{config.devices} devices, {config.type} network, seed {result.seed}",
             "devices": config.devices,
             "places": [(round(x, 4), round(y, 4)) for x, y in places or circle(config.devices)],
             "edges": None if network is None else [tuple(edge) for edge in network.edges],

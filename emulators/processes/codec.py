@@ -93,7 +93,7 @@ class ClassRegistry:
 
 def _belongs(cls: type, module: str) -> bool:
     """Return whether messages may contain objects of a class: one of the exercise, no device."""
-    given = cls.__module__.startswith("emulators.") and issubclass(cls, MessageStub)
+    given = cls.__module__.startswith(("emulators.", "lectures.")) and issubclass(cls, MessageStub)
     return (cls.__module__ == module or given) and not issubclass(cls, Device)
 
 

@@ -6,7 +6,7 @@ import ast
 import contextlib
 import importlib
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
@@ -15,8 +15,10 @@ from typing import TYPE_CHECKING, Any
 
 from emulators import input_limits
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.course.lectures import LECTURES, Lecture, find_algorithms
-from emulators.course.property_registry import choose_properties
+from emulators.course.catalog import current_course, default_exercises
+from emulators.course.declaration import NO_LECTURE, USUAL_DEVICES, Algorithm, Lecture
+from emulators.course.device_classes import find_algorithms, title_of
+from emulators.course.property_registry import choose_properties, declared, properties_of
 from emulators.Device import Device
 from emulators.errors import (
     Unresponsive,
@@ -25,6 +27,7 @@ from emulators.errors import (
     file_hiding_a_library,
     location_of_error,
     missing_package,
+    shown_path,
 )
 from emulators.kernel.decisions import Decision, DecisionSource, PrescribedThenRandom, Seeded
 from emulators.kernel.scheduler import Scheduler, active
@@ -44,6 +47,7 @@ from emulators.SyncEmulator import SyncEmulator
 from emulators.usage_error import closest_match, missing_folder
 
 if TYPE_CHECKING:
+    from emulators.check.factories import ChosenProperty, PropertyFactory
     from emulators.processes.separate_memory import IsolatedDevices
 
 EMULATORS: dict[str, type[Simulation]] = {
@@ -54,6 +58,7 @@ EMULATORS: dict[str, type[Simulation]] = {
 REAL = ("process", "zeromq")
 """Types of networks whose devices are real processes."""
 EXERCISES = PROJECT / "exercises"
+"""The folder of the project's exercise files; `default_exercises` has that of the course."""
 RELEASES = ("first_release", "second_release")
 """Options for recordings that need the rules of an earlier release; `EmulatorStub` has those."""
 
@@ -71,8 +76,10 @@ class RunConfig:
     """Configuration of a run: algorithm, number of devices, network, seed and limits. Limits that
     are None are those of the lecture.
 
-    `checks` names the properties to judge it by; they change nothing in it. With a `plan`, a run of
-    type stepping is untimed; `decisions` are taken before any is drawn from the seed.
+    `exercises` is the folder with the exercise file, or the one file to run; that may have
+    `NO_LECTURE`. `checks` names the properties to judge it by; they change nothing in it. With a
+    `plan`, a run of type stepping is untimed; `decisions` are taken before any is drawn from the
+    seed. With `must_end`, devices that all wait are a deadlock whatever the algorithm promises.
     """
 
     lecture: int
@@ -80,7 +87,7 @@ class RunConfig:
     type: str = "sync"
     devices: int = 3
     seed: int | None = None
-    exercises: Path = EXERCISES
+    exercises: Path = field(default_factory=default_exercises)
     max_rounds: int | None = None
     max_time: float | None = None
     max_messages: int | None = None
@@ -97,11 +104,45 @@ class RunConfig:
     plan: ScheduleOptions | None = None
     decisions: tuple[Decision, ...] = ()
     second_release: bool = False
+    must_end: bool = False
+
+    @property
+    def declaration(self) -> Lecture:
+        """The lecture of this run. Raises `UsageError` if it does not exist."""
+        if self.lecture == NO_LECTURE and self.exercises.is_file():
+            return Lecture(
+                title_of(self.exercises) or self.exercises.name, file=self.exercises.stem
+            )
+        return current_course().lecture(self.lecture, self.exercises)
+
+    @property
+    def declared(self) -> Algorithm:
+        """What the lecture says about the algorithm."""
+        return declared(self.lecture, self.algorithm, partial(exercise_file, self))
+
+    @property
+    def promises(self) -> tuple[str, ...]:
+        """The names of the properties that the algorithm must satisfy."""
+        return self.declared.promises or ()
+
+    def known_properties(self) -> dict[str, PropertyFactory]:
+        """Return all properties that can be checked for the algorithm, by their names."""
+        return properties_of(self.lecture, self.algorithm, partial(exercise_file, self))
+
+    def chosen_properties(self, names: Iterable[str]) -> list[ChosenProperty]:
+        """Return the properties that some names of ``--check`` mean. Raises `UsageError`."""
+        return choose_properties(names, self.lecture, self.algorithm, partial(exercise_file, self))
+
+    @property
+    def heading(self) -> str:
+        """What runs, as in ``Lecture 42, Largest`` or ``raft.py, Raft``."""
+        where = self.exercises.name if self.lecture == NO_LECTURE else f"Lecture {self.lecture}"
+        return f"{where}, {self.algorithm}"
 
     @property
     def limits(self) -> Limits:
         """The limits of this run, or else those of its lecture."""
-        default = LECTURES[self.lecture].limits
+        default = current_course().get(self.lecture, Lecture()).limits
         in_rounds = self.type == "sync" or (self.type == "stepping" and self.synchronous)
         rounds = default.rounds if in_rounds and self.max_time is None else None
         time = None if in_rounds else default.time
@@ -149,25 +190,35 @@ class RunConfig:
 
 
 def lecture_of(number: int) -> Lecture:
-    """Return the lecture of a run. Raises `UsageError` if it does not exist or has no exercise."""
-    lecture = LECTURES.get(number)
-    if lecture is None:
-        known = ", ".join(map(str, LECTURES))
-        raise UsageError(f"there is no lecture {number}; there are {known}")
+    """Return a lecture of the course. Raises `UsageError` if it is missing or has no exercise."""
+    return _with_exercise(current_course().lecture(number))
+
+
+def _with_exercise(lecture: Lecture) -> Lecture:
     if not lecture.file:
-        raise UsageError(f"lecture {number} has no exercise in this framework: {lecture.title}")
+        raise UsageError(f"{lecture} has no exercise in this framework: {lecture.title}")
     return lecture
 
 
 def exercise_file(config: RunConfig) -> Path:
     """Return the path of the exercise file of a run. Raises `UsageError` if there is none."""
-    lecture = lecture_of(config.lecture)
-    path = config.exercises / f"{lecture.file}.py"
+    if config.exercises.suffix == ".py" and config.exercises.is_file():
+        if config.lecture != NO_LECTURE:
+            current_course().lecture(config.lecture)
+        return config.exercises
+    path = current_course().exercise_file(_with_exercise(config.declaration), config.exercises)
     if path.is_file():
         return path
     if not config.exercises.is_dir():
         raise missing_folder(config.exercises)
     raise UsageError(f"there is no file {path}, which lecture {config.lecture} needs")
+
+
+def options_for(exercises: Path) -> list[str]:
+    """Return the options that name a folder of exercise files or one file, for a hint."""
+    if exercises == default_exercises():
+        return []
+    return ["--file" if exercises.is_file() else "--exercises", shown_path(str(exercises))]
 
 
 class UnknownAlgorithm(UsageError):
@@ -189,9 +240,9 @@ def check(config: RunConfig) -> None:
             f"a network has at most {input_limits.DEVICES:,} devices, not {config.devices}"
         )
     input_limits.check_memory(config.devices)
+    path = exercise_file(config)
     if config.network is not None:
         config.network.check(config.devices)
-    path = exercise_file(config)
     if not input_limits.read_bytes(path, "exercise file").strip(b"\0\r\n\t \xef\xbb\xbf"):
         raise UsageError(f"{_shown(path)} is empty: save it in your editor, then try again")
     try:
@@ -200,7 +251,7 @@ def check(config: RunConfig) -> None:
         raise UsageError(_syntax(path, error)) from None
     if config.algorithm not in known and not _is_defined(path, config.algorithm):
         raise UnknownAlgorithm(_unknown(config, known))
-    choose_properties(config.checks, config.lecture, config.algorithm)
+    config.chosen_properties(config.checks)
 
 
 def _syntax(path: Path, error: SyntaxError) -> str:
@@ -235,7 +286,8 @@ def _is_defined(path: Path, name: str) -> bool:
 def _unknown(config: RunConfig, known: list[str]) -> str:
     """Return the error for an unknown algorithm, with the most similar name or its lecture."""
     name = config.algorithm
-    text = f"lecture {config.lecture} has no algorithm {name!r}"
+    owner = config.exercises.name if config.exercises.is_file() else f"lecture {config.lecture}"
+    text = f"{owner} has no algorithm {name!r}"
     home = _lecture_with(name, config)
     hint = closest_match(name, known)
     if home is not None:
@@ -251,7 +303,7 @@ def _unknown(config: RunConfig, known: list[str]) -> str:
 
 def _lecture_with(name: str, config: RunConfig) -> Lecture | None:
     """Return another lecture whose exercise file has a class with this name, or None."""
-    for lecture in LECTURES.values():
+    for lecture in current_course().usable():
         path = config.exercises / f"{lecture.file}.py"
         if lecture.file and lecture.number != config.lecture and path.is_file():
             with contextlib.suppress(SyntaxError):
@@ -286,8 +338,8 @@ def _over_that_of_the_lecture(config: RunConfig, loader: Loader) -> Network | No
         found = (vars(module)[name] for module in loader.modules() if name in vars(module))
         return next(found, default)
 
-    lecture = LECTURES[config.lecture]
-    own = lecture.network(constant)
+    lecture = current_course().get(config.lecture, Lecture())
+    own = dict(lecture.network(constant)) if lecture.network else {}
     if config.latency != LATENCY:  # the one of the command line
         own.pop("latency", None)
     if not own:
@@ -330,7 +382,7 @@ def load(config: RunConfig, program: Program | None = None) -> tuple[Loader, Mod
     """
     path = exercise_file(config)
     try:
-        loader = Loader(config.exercises, program)
+        loader = Loader(path.parent, program)
         with watchdog.Watchdog(_Loading()):
             module = loader.load(path.stem)
     except SyntaxError as error:
@@ -350,37 +402,37 @@ def load(config: RunConfig, program: Program | None = None) -> tuple[Loader, Mod
     if kind is None:
         raise UnknownAlgorithm(_unknown(config, find_algorithms(path)))
     _check_kind(kind, config, path)
-    problem = ""
-    lecture = LECTURES[config.lecture]
-    if config.algorithm in lecture.networks:
-        problem = lecture.requires(config.algorithm, config.devices, module)
-    if problem:
-        raise UsageError(f"{problem}; this run has {config.devices}")
+    requires = _requirement(config)
+    if requires and (problem := requires(config.devices, module)):
+        raise UsageError(f"{config.algorithm} {problem}; this run has {config.devices}")
     return loader, module, kind if config.real_run is None else _isolated_devices(config, program)
 
 
+def _requirement(config: RunConfig) -> Callable[[int, ModuleType], str] | None:
+    algorithms = current_course().get(config.lecture, Lecture()).algorithms
+    return algorithms.get(config.algorithm, Algorithm()).requires
+
+
 def usual_devices(config: RunConfig) -> int:
-    """Return the default number of devices: 3, or as many as the algorithm needs.
+    """Return the default number of devices: 3, or the nearest that the algorithm is meant for.
 
     That may depend on constants of the exercise file, which is executed for it.
     """
-    lecture = LECTURES[config.lecture]
-    if config.algorithm not in lecture.networks:
-        return config.devices
+    least, most = config.declared.devices or (USUAL_DEVICES, USUAL_DEVICES)
+    usual, requires = min(max(USUAL_DEVICES, least), most), _requirement(config)
+    if requires is None:
+        return usual
     try:
         with capture_output(), active(config.scheduler(Seeded(0))):
-            loader = Loader(config.exercises)
-            module = loader.load(lecture.file)
+            path = exercise_file(config)
+            loader = Loader(path.parent)
+            module = loader.load(path.stem)
             for name, value in config.settings.items():
                 _set(loader.modules(), name, value)
-            fits = (
-                number
-                for number in range(config.devices, _MOST_USUAL)
-                if not lecture.requires(config.algorithm, number, module)
-            )
-            return next(fits, config.devices)
+            fits = (number for number in range(usual, _MOST_USUAL) if not requires(number, module))
+            return next(fits, usual)
     except (Exception, SystemExit):  # said when it is loaded for the run
-        return config.devices
+        return usual
 
 
 _MOST_USUAL = 200

@@ -10,7 +10,6 @@ from emulators.check.describe_violations import SourceLocations
 from emulators.check.factories import exempt_byzantine, make_properties
 from emulators.check.method_calls import report_method_calls
 from emulators.check.property import Property, SafeProperty
-from emulators.course.property_registry import choose_properties, promised
 from emulators.kernel.decisions import draw_seed
 from emulators.kernel.scheduler import Scheduler, active
 from emulators.network.scenario import byzantine_devices
@@ -69,8 +68,7 @@ class LoadedRun:
             within=self._loader.in_sys_modules,
             console=console,
         )
-        promises = promised(config.lecture, config.algorithm)
-        emulator.deadlock_detector.must_end = "termination" in promises
+        emulator.deadlock_detector.must_end = config.must_end or "termination" in config.promises
         return emulator
 
 
@@ -86,7 +84,7 @@ def _judges(
     """Return the properties to check in a run, and the observer for lines of code if it is
     needed.
     """
-    chosen = choose_properties(config.checks, config.lecture, config.algorithm)
+    chosen = config.chosen_properties(config.checks)
     judges = [*given, *make_properties(chosen, loader.modules())]
     exempt_byzantine(judges, byzantine_devices(config.network, config.devices))
     report_method_calls(loader.modules(), judges)

@@ -17,7 +17,7 @@ from emulators.errors import Failure, UsageError
 from emulators.files import Replacement
 from emulators.kernel.decisions import DecisionSource, Recording, ReplayDiverged, Seeded
 from emulators.kernel.scheduler import Scheduler, active
-from emulators.runs.config import REAL, RELEASES, RunConfig, check
+from emulators.runs.config import REAL, RunConfig, check
 from emulators.runs.loaded_run import LoadedRun, with_seed
 from emulators.runs.recording_header import config_of, header_of
 from emulators.simulation.simulation import Simulation
@@ -201,11 +201,11 @@ def prepared(
     source = config.choices(choices(seed))
     replayed = None
     if replay is not None:
-        from emulators.runs.release_rules import choose_release
+        from emulators.runs.release_rules import RULES, choose_release
         from emulators.runs.replay import Replay
 
         choose_release(replay, partial(replay_silently, replay, config.exercises))
-        config = replace(config, **{name: replay.header.options[name] for name in RELEASES})
+        config = replace(config, **{name: replay.header.options[name] for name in RULES})
         replayed = Replay(replay)
         source = replayed.choices()
     recording = Recording(source) if record is not None else None

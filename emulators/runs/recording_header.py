@@ -5,11 +5,15 @@ from __future__ import annotations
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from emulators.course.catalog import current_course, default_exercises
+from emulators.course.declaration import NO_LECTURE
+from emulators.errors import legible
 from emulators.network.scenario import Network
-from emulators.runs.config import EXERCISES, RealRunRecord, RunConfig, digest
+from emulators.runs.config import RealRunRecord, RunConfig, digest
 from emulators.simulation.event_timing import LATENCY
 from emulators.simulation.stepping_emulator import Action
 from emulators.simulation.untimed import ScheduleOptions
+from emulators.usage_error import UsageError
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.trace.recording import Header
@@ -35,6 +39,7 @@ def header_of(config: RunConfig) -> Header:
         options={
             **config.options(),
             **order,
+            **_origin(config),
             "rounds": limits.rounds,
             "time": limits.time,
             "messages": limits.messages,
@@ -47,7 +52,30 @@ def header_of(config: RunConfig) -> Header:
     )
 
 
-def config_of(header: Header, exercises: Path = EXERCISES) -> RunConfig:
+def _origin(config: RunConfig) -> dict[str, str]:
+    """Return the name of the one file or of the course that a run needs. It is never a path."""
+    course = current_course()
+    if config.exercises.is_file():
+        return {"file": config.exercises.name}
+    is_own = config.lecture in course and course.is_own(config.lecture)
+    return {"course": course.title or Path(course.folder).name} if is_own else {}
+
+
+def check_origin(header: Header, exercises: Path, recording: Path) -> None:
+    """Raise `UsageError` if a recording needs a file or a course that was not named."""
+    course = current_course()
+    file, name = (legible(header.options.get(key, "")) for key in ("file", "course"))
+    if exercises.is_file():
+        return
+    if header.lecture == NO_LECTURE or (file and exercises == course.exercises):
+        raise UsageError(f"{recording} is a run of the file {file}: name it with --file")
+    if header.lecture in course or (exercises / f"exercise{header.lecture}.py").is_file():
+        return
+    missing = f"of the course {name}: name it with --course DIR" if name else "which does not exist"
+    raise UsageError(f"{recording} is of lecture {header.lecture}{'' if name else ','} {missing}")
+
+
+def config_of(header: Header, exercises: Path | None = None) -> RunConfig:
     """Return the configuration of the run that a recording contains."""
     options = header.options
     low, high = options.get("latency", LATENCY)
@@ -59,7 +87,7 @@ def config_of(header: Header, exercises: Path = EXERCISES) -> RunConfig:
         type=header.type,
         devices=header.devices,
         seed=header.seed,
-        exercises=exercises,
+        exercises=exercises or default_exercises(),
         max_rounds=options.get("rounds"),
         max_time=options.get("time"),
         max_messages=options.get("messages"),
@@ -71,6 +99,7 @@ def config_of(header: Header, exercises: Path = EXERCISES) -> RunConfig:
         steps=options.get("steps"),
         first_release=options.get("first_release", False),
         second_release=options.get("second_release", False),
+        must_end=options.get("must_end", False),
         network=Network.parse(network, "the recording") if network is not None else None,
         plan=ScheduleOptions.parse(options["plan"]) if "plan" in options else None,
         real_run=RealRunRecord(options["lives"], options["end"]) if "lives" in options else None,

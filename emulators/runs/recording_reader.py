@@ -9,19 +9,20 @@ from itertools import islice, zip_longest
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from emulators.course.catalog import default_exercises
 from emulators.errors import UsageError
 from emulators.files import temporary_folder
 from emulators.kernel.time_units import seconds
-from emulators.runs.config import EXERCISES, RunConfig, digest
+from emulators.runs.config import RunConfig, digest
 from emulators.runs.prepared_run import prepared, replay_silently
-from emulators.runs.recording_header import config_of
+from emulators.runs.recording_header import check_origin, config_of
 from emulators.stdlib.loader import capture_output
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.trace.recording import Recorded
 
 
-def read_recording(path: Path, exercises: Path = EXERCISES) -> Recorded:
+def read_recording(path: Path, exercises: Path | None = None) -> Recorded:
     """Open a recording; one of real processes that were killed is put in order first.
 
     Raises `UsageError` for a damaged one; a replay finds which line is missing or wrong.
@@ -40,6 +41,12 @@ def read_recording(path: Path, exercises: Path = EXERCISES) -> Recorded:
     except UsageError as error:
         recorded.close()
         raise UsageError(f"{path}, line 1 is damaged: {error}") from None
+    exercises = exercises or default_exercises()
+    try:
+        check_origin(recorded.header, exercises, path)
+    except UsageError:
+        recorded.close()
+        raise
     if recorded.is_whole:
         choose_release(recorded, partial(replay_silently, recorded, exercises))
         return recorded

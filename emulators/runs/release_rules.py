@@ -11,17 +11,21 @@ from emulators.simulation.round_timing import LONG_SLEEP
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.trace.recording import Recorded
 
+RULES = (*RELEASES, "must_end")
+"""Fields of a configuration that a recording may need without saying so."""
+
 
 def choose_release(recorded: Recorded, repeat: Callable[[], tuple[int | None, str]]) -> None:
     """Say in a recording's header by the rules of which release it replays furthest.
 
     Those of the first matter only in a run with steps, a long round, a liar, or a message written
-    as text; those of the second only where a device fails with a KeyError. `repeat` replays it as
-    its header says now, and returns how many events agree and where the next one differs.
+    as text; those of the second only where a device fails with a KeyError. A deadlock may rest
+    on a promise that the second took from a class's name. `repeat` replays the recording as its
+    header says now, and returns how many events agree and where the next one differs.
     """
     header, options = recorded.header, recorded.header.options
-    is_chosen = not options.keys().isdisjoint(RELEASES)
-    options.update({name: options.get(name, False) for name in RELEASES})
+    is_chosen = not options.keys().isdisjoint(RULES)
+    options.update({name: options.get(name, False) for name in RULES})
     is_long = header.type == "sync" and recorded.longest_round >= LONG_SLEEP
     has_liar = "emulators.check.lying" in str(options.get("network"))
     may_matter = {
@@ -30,8 +34,9 @@ def choose_release(recorded: Recorded, repeat: Callable[[], tuple[int | None, st
         or is_long
         or recorded.has_bare_message,
         "second_release": recorded.has_key_error,
+        "must_end": recorded.has_deadlock,
     }
-    candidates = [name for name in RELEASES if may_matter[name] and not is_chosen]
+    candidates = [name for name in RULES if may_matter[name] and not is_chosen]
     furthest, departure = repeat() if candidates else (None, "")
     best = ""
     for name in candidates:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from emulators.errors import UsageError
 from emulators.kernel.decisions import Seeded
-from emulators.runs.config import EXERCISES, RunConfig, check
+from emulators.runs.config import RunConfig, check
 from emulators.runs.loaded_run import LoadedRun, with_seed
 from emulators.runs.prepared_run import prepared
 from emulators.runs.recording_header import config_of
@@ -73,7 +73,7 @@ def save_recording(config: RunConfig, stepper: Stepper, path: Path) -> None:
 
 def open_recording(
     path: Path,
-    exercises: Path = EXERCISES,
+    exercises: Path | None = None,
     *,
     quiet: bool = True,
     checks: tuple[str, ...] = (),

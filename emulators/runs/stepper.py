@@ -358,7 +358,7 @@ def _fields(value: Any, above: tuple[object, ...], most: int) -> str:
     What is not of the file, lies too deep, or is a part of itself is shown by its class.
     """
     kind = type(value)
-    given = kind.__module__.partition(".")[0] == "emulators" or isinstance(value, Device)
+    given = kind.__module__.startswith(("emulators.", "lectures.")) or isinstance(value, Device)
     fields = getattr(value, "__dict__", None)
     if given or not fields or len(above) == _DEEPEST or _is_part(value, above):
         return f"<{kind.__name__}>"

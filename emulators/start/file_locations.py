@@ -18,7 +18,9 @@ COURSE = os.path.join(PACKAGE, "course", "files")
 """The course files that an installed framework carries; a checkout has no such folder."""
 INSTALLED = os.path.isdir(COURSE)
 ORIGINALS = COURSE if INSTALLED else os.path.dirname(PACKAGE)
-"""The folder with the given `exercises`, `ex9data` and `tests/lectures`."""
+"""The folder with the given `exercises`, `lectures`, `tests/lectures` and their data."""
+COURSE_VARIABLE = "TEACHING_FRAMEWORK_COURSE"
+"""The environment variable that names a course, as ``--course`` does."""
 SCRIPT = "exercise_runner.py"
 PROGRAM = "exercise-runner" if INSTALLED else SCRIPT
 """The name of the program, for its usage and in front of its errors."""
@@ -43,15 +45,24 @@ def project() -> str:
 PROJECT = project()
 """That folder, as it was when this process began."""
 if INSTALLED and COURSE not in sys.path:
-    sys.path.append(COURSE)  # `import ex9data` works without a copy of it, too
+    sys.path.append(COURSE)  # the data of a lecture can be imported without a copy of it, too
 
 
 def command(*arguments: object) -> str:
     """Return the command line that calls this program with arguments, to print it in a hint."""
+    course = os.environ.get(COURSE_VARIABLE)
+    if course and any(str(word).startswith("--") and word != "--help" for word in arguments):
+        first = 0 if str(arguments[0]).startswith("-") else 1
+        arguments = (*arguments[:first], "--course", _nearby(course), *arguments[first:])
     if INSTALLED:
         return command_line([PROGRAM, *arguments])
     script = SCRIPT if os.path.exists(SCRIPT) else os.path.join(ORIGINALS, SCRIPT)
     return command_line(["python" if os.name == "nt" else "python3", script, *arguments])
+
+
+def _nearby(folder: str) -> str:
+    """Return the path of a folder from the current one, if it lies inside."""
+    return folder.removeprefix(os.path.join(os.getcwd(), ""))
 
 
 _PLAIN = r"[\w./\\:=+-]+"

@@ -27,6 +27,7 @@ from emulators.EmulatorStub import active_emulator
 from emulators.errors import is_library_file
 from emulators.kernel.coroutines import Killed
 from emulators.start import file_locations as place
+from emulators.start.course_folders import homes
 from emulators.stdlib import FROM_SOURCE, UNAVAILABLE, StandInModules
 from emulators.stdlib.namesakes import joined_module
 
@@ -35,10 +36,6 @@ PROJECT = Path(place.PROJECT).resolve()
 _PACKAGE = "exercises"
 _lazily = getattr(builtins, "__lazy_import__", None)
 """Python's own function, which only the code of a module can call."""
-_EXERCISE_FOLDERS = tuple(
-    dict.fromkeys((PROJECT / _PACKAGE, Path(place.ORIGINALS).resolve() / _PACKAGE))
-)
-"""Folders in which an exercise file finds other exercise files."""
 
 
 Program = dict[Path, CodeType]
@@ -53,7 +50,8 @@ class Loader:
 
     def __init__(self, folder: Path | None = None, program: Program | None = None) -> None:
         self._program: Program = {} if program is None else program
-        self.folder = (folder or PROJECT / _PACKAGE).resolve()
+        self._others = _exercise_folders(homes())
+        self.folder = folder.resolve() if folder else self._others[0]
         self._stand_ins = StandInModules()
         self._loaded: dict[Path, ModuleType] = {}
         self._builtins = dict(vars(builtins))
@@ -163,7 +161,7 @@ class Loader:
         """Return the package ``exercises`` of this run, which contains the imported modules."""
         if _PACKAGE not in self._packages:
             package = self._packages[_PACKAGE] = ModuleType(_PACKAGE)
-            package.__path__ = [str(self.folder), *map(str, _EXERCISE_FOLDERS)]
+            package.__path__ = [str(self.folder), *map(str, self._others)]
         return self._packages[_PACKAGE]
 
     def _package(self, name: str) -> ModuleType:
@@ -221,7 +219,7 @@ class Loader:
             return None
         inside = name.removeprefix(f"{_PACKAGE}.")
         relative = Path(*inside.split("."))
-        for folder in (self.folder, *(_EXERCISE_FOLDERS if name != inside else ())):
+        for folder in [self.folder, *(self._others if name != inside else [])]:
             for path in (folder / relative.with_suffix(".py"), folder / relative / "__init__.py"):
                 if path.is_file() and str(path) != importer:
                     return path
@@ -232,6 +230,12 @@ class Loader:
         is_taken = name.partition(".")[0] in sys.stdlib_module_names
         own_name = f"{_PACKAGE}.{name}" if is_taken else name
         return self._load(path, own_name, path.name == "__init__.py")
+
+
+@cache
+def _exercise_folders(folders: tuple[str, ...]) -> list[Path]:
+    """Return the folders in which an exercise file of a course finds other exercise files."""
+    return [Path(folder).resolve() / _PACKAGE for folder in folders]
 
 
 def _is_worth_logging(record: Any) -> bool:

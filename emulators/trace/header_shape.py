@@ -50,6 +50,9 @@ class _Options(msgspec.Struct):
     follow: bool = False
     first_release: bool = False
     second_release: bool = False
+    must_end: bool = False
+    file: str = ""
+    course: str = ""
 
 
 class _Header(msgspec.Struct):

@@ -22,7 +22,7 @@ from zlib import crc32
 import msgspec
 
 from emulators import input_limits
-from emulators.errors import Failure, UsageError
+from emulators.errors import DEADLOCK, Failure, UsageError
 from emulators.kernel.decisions import Decision, Recording
 from emulators.trace.console_and_log_files import LogLine
 from emulators.trace.events import IMMUTABLE, KINDS, MESSAGE_KINDS, Observer, RawEvent
@@ -402,6 +402,7 @@ class Recorded:
         self.events = 0
         self.longest_round = 0
         self.has_bare_message = False  # as text: its class and route, and no fields
+        self.has_deadlock = False
         self.has_key_error = False  # whose key is the index of the device that fails
         try:
             if path.exists() and not path.is_file() and not path.is_dir():
@@ -463,6 +464,7 @@ class Recorded:
             round_began = line.t if line.e == "round" else round_began
             if b" -> " in text and line.e != "fail" and _BARE_MESSAGE.search(text):
                 self.has_bare_message = True
+            self.has_deadlock |= line.e == "fail" and line.s == DEADLOCK
             self.has_key_error |= line.e == "fail" and line.s == f"KeyError: {line.d}"
             if line.e == "finish":
                 if not isinstance(line.s, list) or not line.s:

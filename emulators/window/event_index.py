@@ -18,13 +18,11 @@ from dataclasses import dataclass
 from types import SimpleNamespace
 from typing import Any
 
+from emulators.course.layout import Layout
 from emulators.errors import Unresponsive
 from emulators.page.run_data import event_text, message_label
 from emulators.trace import causality
 from emulators.trace.events import MESSAGE_KINDS, Event, RawEnvelope, RawEvent, Trace
-from emulators.window.lecture_pictures import (
-    chain_of,
-)
 from emulators.window.snapshot import STEPS, EventRow
 from emulators.window.student_code_guards import StudentCalls
 
@@ -64,7 +62,8 @@ class EventRows:
     Invariant: `_starts` has, for each row told so far, its first event in `_trace`.
     """
 
-    def __init__(self, student_calls: StudentCalls) -> None:
+    def __init__(self, student_calls: StudentCalls, layout: Layout) -> None:
+        self._layout = layout
         self._student_calls = student_calls
         self.sent: dict[int, EventRow] = {}
         self.names: dict[int, str] = {}
@@ -167,7 +166,7 @@ class EventRows:
         )
         if kind in ("send", "duplicate"):
             self.sent[serial] = row
-            if "chain" in envelope[5]:
+            if self._layout.picture.chain is not None:
                 self._note_miners(envelope)
         return row
 
@@ -175,8 +174,8 @@ class EventRows:
         """Note who has mined the blocks of a chain: whoever is the first to send them."""
 
         def note() -> None:
-            for block in chain_of(SimpleNamespace(**envelope[5])):
-                self.miners.setdefault(str(block.hash), envelope[2])
+            for name, _ in self._layout.chain(SimpleNamespace(**envelope[5])):
+                self.miners.setdefault(name, envelope[2])
 
         with contextlib.suppress(Exception, Unresponsive):
             self._student_calls.call(envelope[4], "chain", note)

@@ -11,7 +11,6 @@ from PyQt6.QtCore import QRectF, QSize, Qt
 from PyQt6.QtGui import QFontMetricsF, QPainter, QPainterPath, QPaintEvent
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QToolTip, QWidget
 
-from emulators.course.lectures import LECTURES
 from emulators.window.session import Session
 from emulators.window.shapes import short_texts
 from emulators.window.snapshot import STEPS, Content, EventRow, Light, Part, Snapshot, name_of
@@ -255,7 +254,7 @@ class Header(QWidget):
             return
         kind = "sync" if snapshot.synchronous else "async"
         about = f"{len(snapshot.devices)} devices, {kind}, seed {snapshot.seed}  ·  "
-        about += LECTURES[config.lecture].title
+        about += config.declaration.title
         self.title.setText(
             f"<big><b>{escape(config.algorithm)}</b></big>&nbsp;&nbsp;"
             f"<span style='color:{theme.muted}'>{escape(about)}</span>"

@@ -11,7 +11,7 @@ from PyQt6.QtGui import QFont, QFontDatabase, QPainter, QPaintEvent
 from PyQt6.QtWidgets import QHBoxLayout, QTabWidget, QTextBrowser, QWidget
 
 from emulators.errors import SourceLocation
-from emulators.window.lecture_pictures import Block, rows_of
+from emulators.window.block_tree import Block, rows_of
 from emulators.window.session import NONE, Session
 from emulators.window.snapshot import DeviceView, Snapshot
 from emulators.window.theme import Theme, color, pen, sized
@@ -24,7 +24,7 @@ _RESULTS = "Results\n"
 
 
 class BlockTreeView(QWidget):
-    """Tree of all blocks of a blockchain: the longest chain above, forks below it.
+    """Tree of all blocks that devices hold: the longest chain above, forks below it.
 
     A block has the color of its miner; above it stand those whose last block it is.
     """

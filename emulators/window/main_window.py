@@ -261,9 +261,7 @@ class MainWindow(QMainWindow):
     def _on_opened(self, config: RunConfig) -> None:
         self.banner.hide()
         self._said = ()
-        self.setWindowTitle(
-            f"Lecture {config.lecture}: {config.algorithm}, {config.devices} devices"
-        )
+        self.setWindowTitle(f"{config.heading.replace(', ', ': ', 1)}, {config.devices} devices")
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         """Update the legend, and the banner with failures and violations, for a new snapshot."""

@@ -19,8 +19,11 @@ from typing import Any
 
 from PyQt6.QtCore import QObject
 
-from emulators.course.lectures import find_algorithms
-from emulators.course.property_registry import promised
+from emulators.course.catalog import current_course
+from emulators.course.declaration import Picture
+from emulators.course.device_classes import find_algorithms
+from emulators.course.layout import Layout
+from emulators.course.unfinished import is_open
 from emulators.errors import (
     SourceLocation,
     Unresponsive,
@@ -39,8 +42,6 @@ from emulators.runs.run import RunConfig, config_of, in_steps, open_recording, s
 from emulators.runs.run_in_steps import config_of_branch
 from emulators.runs.stepper import Branch, Stepper, without_output
 from emulators.simulation.watchdog import frame_of_thread
-from emulators.start.file_locations import ORIGINALS
-from emulators.todo import is_open
 from emulators.trace.events import Event
 from emulators.window.event_index import EventRows
 from emulators.window.snapshot import STEPS, EventRow
@@ -448,7 +449,7 @@ class RunThread(QObject):
 
     def _rows_of(self, stepper: Stepper) -> tuple[EventRow, ...]:
         with self.output.capture(), stepper.emulator.watchdog:
-            return EventRows(self._maker.student_calls).update(stepper.trace)[1]
+            return EventRows(self._maker.student_calls, Layout(Picture())).update(stepper.trace)[1]
 
     def avoid(self) -> None:
         """Search for a message whose delay prevents the current violation.
@@ -563,7 +564,9 @@ def _checks(config: RunConfig) -> tuple[str, ...]:
         return config.checks
     with contextlib.suppress(OSError, SyntaxError, UsageError):
         path = exercise_file(config)
-        known = find_algorithms(Path(ORIGINALS, "exercises", path.name))
+        course = current_course()
+        given = Path(course.homes_of(config.lecture)[-1], "exercises", path.name)
+        known = find_algorithms(given) if config.lecture in course else []
         if config.algorithm in known and not is_open(path, config.algorithm):
-            return promised(config.lecture, config.algorithm)
+            return config.promises
     return ()

@@ -15,9 +15,7 @@ from typing import NamedTuple
 from emulators.check.describe_violations import devices
 from emulators.errors import SourceLocation
 from emulators.page.run_data import SENTENCES
-from emulators.window.lecture_pictures import (
-    Block,
-)
+from emulators.window.block_tree import Block
 
 STEPS = ("send", "receive", "undeliverable")
 """Kinds of events that are steps of the run."""
@@ -267,7 +265,7 @@ class Snapshot:
     `events` are those after the first `kept` ones: after going back, `kept` is smaller than what
     the window has, which then forgets the rest. `edges` are the channels of a restricted network,
     `places` where its devices stand, `splits` the groups of the partitions that hold, `blocks` the
-    tree of a blockchain, `reason` why the last message was sent, `silence` what a device does
+    tree of all chains, `reason` why the last message was sent, `silence` what a device does
     instead of answering the last one, and why, `rule` how the exercise describes its devices. At
     its end, `ending` says whether it ended well, how, and a detail, and `waits` who waits for whom.
     `in_batch`: the last message was taken by ``receive_all``.

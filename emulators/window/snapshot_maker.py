@@ -8,6 +8,8 @@ import re
 from types import ModuleType
 from typing import Any
 
+from emulators.course.declaration import Picture
+from emulators.course.layout import MOST_DEVICES, Layout
 from emulators.Device import WorkerDevice
 from emulators.errors import SourceLocation, Unresponsive, safe_str
 from emulators.page.run_data import (
@@ -22,15 +24,8 @@ from emulators.runs.run import (
     RunConfig,
 )
 from emulators.runs.stepper import Stepper
+from emulators.window.block_tree import Block, blocks
 from emulators.window.event_index import EventRows
-from emulators.window.lecture_pictures import (
-    Block,
-    blocks,
-    channels,
-    partners,
-    places,
-    roles,
-)
 from emulators.window.snapshot import (
     MOST_INSPECTED,
     BranchView,
@@ -57,7 +52,8 @@ class SnapshotMaker:
         self.inspected = -1
         self.student_calls = StudentCalls()
         self.lookahead = Lookahead()
-        self._rows = EventRows(self.student_calls)
+        self._layout = Layout(Picture())
+        self._rows = EventRows(self.student_calls, self._layout)
         self._at = (0, -1)
         self._acts: int | None = None
         self._effect = Effect((), False)
@@ -72,7 +68,8 @@ class SnapshotMaker:
 
         Only a `slow` run tells what a message changes; an unfinished one is judged if `checked`.
         """
-        emulator, rows = stepper.emulator, self._rows
+        emulator, rows, layout = stepper.emulator, self._rows, self._layout
+        layout.picture, graph = config.declaration.picture, emulator.graph
         kept, new = rows.update(stepper.trace)
         if new or self._at != (stepper.branch.number, stepper.position):
             self._move(stepper, slow)
@@ -100,8 +97,8 @@ class SnapshotMaker:
             branch=stepper.branch.number,
             output=output,
             seed=stepper.branch.seed,
-            edges=channels(emulator.devices) if emulator.graph is None else emulator.graph.edges,
-            places=places(emulator.devices) if emulator.graph is None else emulator.graph.places,
+            edges=layout.channels(emulator.devices) if graph is None else graph.edges,
+            places=layout.places(emulator.devices) if graph is None else graph.places,
             splits=_splits(stepper),
             blocks=self._blocks(emulator.devices, rows.miners),
             rule=_rule(emulator.devices),
@@ -143,12 +140,13 @@ class SnapshotMaker:
         return reason.replace("it has requested already", wish or "its own request is still open")
 
     def _blocks(self, devices: list[Any], miners: dict[str, int]) -> tuple[Block, ...]:
-        """Return the tree of all blocks, if the devices keep a blockchain."""
-        if not any("blockchain" in vars(device) for device in devices):
+        """Return the tree of all blocks, if the lecture's picture has chains."""
+        if self._layout.picture.chain is None:
             return ()
+        chains = map(self._layout.chain, devices[:MOST_DEVICES])
         with contextlib.suppress(Exception, Unresponsive):  # of student code
             return self.student_calls.call(
-                type(devices[0]), "hash", lambda: blocks(devices, miners)
+                type(devices[0]), "hash", lambda: blocks([*chains], miners)
             )
         return ()
 
@@ -156,7 +154,8 @@ class SnapshotMaker:
 
     def _devices(self, stepper: Stepper, rows: EventRows) -> tuple[DeviceView, ...]:
         marks = rows.marks()
-        known, last = roles([port.device for port in stepper.emulator.ports.values()]), stepper.last
+        known = self._layout.roles([port.device for port in stepper.emulator.ports.values()])
+        last = stepper.last
         closest = last.device if self.inspected < 0 and last is not None else self.inspected
         few = len(stepper.emulator.ports) <= MOST_INSPECTED
         found = tuple(
@@ -192,7 +191,7 @@ class SnapshotMaker:
             enters=index == self._acts and self._effect.enters,
             marks=frozenset(marks if port.ended else marks - {"failed"}),
             legend=_legend(port.device) if closely else "",
-            related=partners(port.device) if closely else (),
+            related=(self._layout.partners(port.device) or ()) if closely else (),
             name=looks.get("name", ""),
         )
 
@@ -251,7 +250,7 @@ def _rule(devices: list[Any]) -> str:
 def _legend(device: Any) -> str:
     """Return how an exercise explains the text beside its devices, or an empty text."""
     own = getattr(type(device), "appearance", None)
-    if getattr(own, "__module__", "emulators").startswith("emulators."):
+    if getattr(own, "__module__", "emulators").startswith(("emulators.", "lectures.")):
         return ""
     return " ".join((inspect.getdoc(own) or "").split())
 

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import ast
+import contextlib
 import random
 import sys
+from collections.abc import Collection
 from pathlib import Path
 from types import ModuleType
 
@@ -28,9 +30,11 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
-from emulators.course.lectures import LECTURES, Lecture, find_algorithms
+from emulators.course.catalog import current_course, default_exercises
+from emulators.course.declaration import Algorithm, Lecture
+from emulators.course.device_classes import find_algorithms
 from emulators.errors import UsageError
-from emulators.runs.run import EXERCISES, RunConfig, check
+from emulators.runs.run import RunConfig, check
 from emulators.start.file_locations import command
 from emulators.stdlib.loader import PROJECT
 from emulators.window import theme as themes
@@ -53,7 +57,7 @@ class StartWindow(QWidget):
         super().__init__()
         self.setWindowTitle("Start a run")
         self.theme = themes.theme(str(settings().value("theme", themes.NAMES[0])))
-        self.folder = EXERCISES
+        self.folder = default_exercises()
         self.banner = Banner(self)
         self._make_fields()
         self._lay_out()
@@ -96,7 +100,7 @@ class StartWindow(QWidget):
         self.tabs = QTabWidget()
         self.tabs.setTabsClosable(True)
         self.tabs.setDocumentMode(True)
-        for lecture in LECTURES.values():
+        for lecture in current_course().usable():
             item = QListWidgetItem(f"{lecture.number:\u2007>2}   {lecture.title}", self.lectures)
             item.setData(_ROLE, lecture.number)
             if not lecture.file:
@@ -168,7 +172,9 @@ class StartWindow(QWidget):
     def lecture(self) -> Lecture:
         """The chosen lecture."""
         item = self.lectures.currentItem()
-        return LECTURES[0 if item is None else item.data(_ROLE)]
+        return (
+            Lecture("no lecture", file="") if item is None else current_course()[item.data(_ROLE)]
+        )
 
     def config(self) -> RunConfig:
         """Return the configuration that the user chose. Raises `UsageError` for a mistake."""
@@ -193,7 +199,7 @@ class StartWindow(QWidget):
         made += ["--type", config.type, "--devices", str(config.devices)]
         if config.seed is not None:
             made += ["--seed", str(config.seed)]
-        if config.exercises != EXERCISES:
+        if config.exercises != default_exercises():
             made += ["--exercises", str(config.exercises)]
         if self.quiet.isChecked() and config.type != "stepping":
             made.append("--quiet")
@@ -207,7 +213,7 @@ class StartWindow(QWidget):
         if not lecture.file:
             self._say(f"Lecture {lecture.number} has no exercise here: {lecture.title}", bad=False)
             return
-        path = self.folder / f"{lecture.file}.py"
+        path = current_course().exercise_file(lecture, self.folder)
         try:
             found = find_algorithms(path)
         except SyntaxError as error:
@@ -227,12 +233,13 @@ class StartWindow(QWidget):
     def _enough_devices(self) -> None:
         """Raise the number of devices to the least that the algorithm can do with."""
         lecture, name = self.lecture, self.algorithm.currentText()
-        if name in lecture.networks:
-            chosen = self.devices.value()
+        requires = lecture.algorithms.get(name, Algorithm()).requires
+        least, _ = lecture.algorithm([name]).devices or (0, 0)
+        chosen = max(least, self.devices.value())
+        counts = range(chosen, chosen + _MOST_ADDED)
+        with contextlib.suppress(Exception):  # it needs the constants of the file; a run tells
             enough = (
-                count
-                for count in range(chosen, chosen + _MOST_ADDED)
-                if not lecture.requires(name, count, ModuleType(name))
+                count for count in counts if not (requires and requires(count, ModuleType(name)))
             )
             self.devices.setValue(next(enough, chosen))
 
@@ -310,16 +317,19 @@ class StartWindow(QWidget):
         kept.setValue("options", self.options.text())
         kept.setValue("quiet", int(self.quiet.isChecked()))
         kept.setValue("folder", str(self.folder))
+        kept.setValue("course", current_course().folder)
         kept.sync()
 
     def _remember(self) -> None:
         kept = settings()
-        folder = Path(str(kept.value("folder", str(EXERCISES))))
+        folder = Path(str(kept.value("folder", str(default_exercises()))))
+        if kept.value("course", PROJECT) != current_course().folder:  # the folder is of another one
+            folder = default_exercises()
         number = _number(kept.value("lecture"), 0)
         rows = [row for row in range(self.lectures.count())
                 if self.lectures.item(row).data(_ROLE) == number]  # type: ignore[union-attr]  # fmt: skip
         self.lectures.setCurrentRow(rows[0] if rows else 0)
-        self.set_folder(str(folder if folder.is_dir() else EXERCISES))
+        self.set_folder(str(folder if folder.is_dir() else default_exercises()))
         self.algorithm.setCurrentText(str(kept.value("algorithm", "")))
         self.type.setCurrentIndex(max(0, self.type.findData(kept.value("type", "sync"))))
         self.devices.setValue(_number(kept.value("devices"), 3))
@@ -338,7 +348,7 @@ class StartWindow(QWidget):
         super().closeEvent(event)
 
 
-def usual_algorithm(path: Path, found: list[str], networks: tuple[str, ...] = ()) -> str:
+def usual_algorithm(path: Path, found: list[str], networks: Collection[str] = ()) -> str:
     """Return the algorithm of an exercise file that the start window selects by default."""
     bases = {
         ast.unparse(base)
@@ -406,7 +416,7 @@ class RunView(QWidget):
         environment.insert("PYTHONUNBUFFERED", "1")
         environment.insert("PYTHONIOENCODING", "utf-8")
         self.process.setProcessEnvironment(environment)
-        self.process.setWorkingDirectory(str(PROJECT))
+        self.process.setWorkingDirectory(current_course().folder)
         self.process.readyReadStandardOutput.connect(lambda: self._read(False))
         self.process.readyReadStandardError.connect(lambda: self._read(True))
         self.process.finished.connect(self._on_finished)

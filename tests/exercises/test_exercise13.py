@@ -4,8 +4,8 @@ import re
 
 import pytest
 
-from emulators.course.bank_snapshot_properties import ChannelStates, Conservation, ConsistentCut
 from emulators.runs.run import RunConfig, prepared
+from lectures.lecture13_bank.properties import ChannelStates, Conservation, ConsistentCut
 from tests.running import SOLUTIONS, run
 
 KINDS = ["sync", "async"]

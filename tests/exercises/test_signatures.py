@@ -12,7 +12,7 @@ import msgspec
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.course.lectures import LECTURES
+from emulators.course.catalog import LECTURES
 from emulators.Device import Device
 from emulators.stdlib.loader import Loader
 

@@ -5,7 +5,7 @@ import re
 import pytest
 
 from docs.lectures.pictures.draw_runs import RUNS, picture
-from emulators.course.lectures import LECTURES
+from emulators.course.catalog import LECTURES
 from emulators.stdlib.loader import PROJECT
 
 FOLDER = PROJECT / "docs" / "lectures"

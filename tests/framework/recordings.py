@@ -8,7 +8,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from emulators.course.lectures import LECTURES, find_algorithms
+from emulators.course.catalog import LECTURES
+from emulators.course.device_classes import find_algorithms
 from emulators.runs.run import RunConfig, prepared
 from tests.framework.commands import ROOT
 from tests.untouched import changed

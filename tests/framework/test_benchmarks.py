@@ -5,7 +5,7 @@ import pytest
 from benchmarks import grading, lectures, monitor, network, recording, throughput
 from benchmarks.measuring import rates
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.course.lectures import LECTURES
+from emulators.course.catalog import LECTURES
 from emulators.SyncEmulator import SyncEmulator
 
 

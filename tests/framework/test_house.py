@@ -61,7 +61,7 @@ def test_every_file_is_formatted():
 
 
 def test_emulators_are_typed_strictly():
-    run_tool("mypy", "--strict", "emulators")
+    run_tool("mypy", "--strict")
 
 
 def test_imports_go_down_only():

@@ -6,10 +6,10 @@ from dataclasses import replace
 from emulators.check.deadlock_and_termination import Termination
 from emulators.check.describe_violations import devices
 from emulators.check.property import frozen, parts
-from emulators.course.gossip_and_routing_properties import NothingInvented, secrets_of, told
 from emulators.grading import case
 from emulators.grading.verdict import Failed
 from emulators.kernel.time_units import ticks
+from lectures.lecture01_gossip.properties import NothingInvented, secrets_of, told
 
 EFFORT = "message|msg|round|call"  # what devices count beside their secrets
 CHATTY = 300  # messages among 10 devices: task 1 allows that, but 50 devices would take too long

@@ -12,7 +12,11 @@ from collections import Counter, defaultdict
 from itertools import count, pairwise
 
 from emulators.check.property import carried, is_a, parts
-from emulators.course.blockchain_properties import (
+from emulators.grading import case
+from emulators.grading.verdict import Failed, NotPassed
+from emulators.kernel.time_units import ROUND
+from emulators.network.byzantine import Liar
+from lectures.lecture10_blockchain.properties import (
     NoTransactionLost,
     chain_in,
     chains,
@@ -20,10 +24,6 @@ from emulators.course.blockchain_properties import (
     flaw,
     miners_of,
 )
-from emulators.grading import case
-from emulators.grading.verdict import Failed, NotPassed
-from emulators.kernel.time_units import ROUND
-from emulators.network.byzantine import Liar
 
 LONG = {"max_rounds": 600, "max_time": 60}
 FORKS = {"settings": {"difficulty": 2}, **LONG}  # easy blocks are found at the same time

@@ -7,9 +7,9 @@ first generation only stores data, and nobody tells it that device 1 has joined.
 from dataclasses import replace
 
 from emulators.check.property import field, is_a
-from emulators.course.chord_properties import note_put, owner, ring_of, saved_guids
 from emulators.grading import case
 from emulators.grading.verdict import CouldNotRun, Failed, NotPassed, NotYetImplemented
+from lectures.lecture11_chord.properties import note_put, owner, ring_of, saved_guids
 
 LIMITS = {"max_messages": 20_000}
 ALONE = {"network": {"crash": [{"device": 1, "at": "0r"}]}, **LIMITS}  # device 1 never joins

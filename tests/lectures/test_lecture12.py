@@ -13,10 +13,10 @@ from functools import partial
 
 from emulators.check.describe_violations import devices as named
 from emulators.check.property import attribute, field, has_flag, is_a
-from emulators.course.gossip_and_routing_properties import NoLoops
 from emulators.grading import case
 from emulators.grading.verdict import CouldNotRun, Failed
 from emulators.network.byzantine import Liar
+from lectures.lecture02_routing.properties import NoLoops
 
 LONG = {"max_rounds": 3000, "max_time": 300}  # one message a round is enough
 SHORT = {"max_rounds": 300, "max_time": 30}

@@ -7,16 +7,11 @@ from dataclasses import replace
 
 from emulators.check.deadlock_and_termination import Termination
 from emulators.check.property import table
-from emulators.course.gossip_and_routing_properties import (
-    ShortestRoutes,
-    distances,
-    ring_of,
-    table_reader,
-)
 from emulators.grading import case
 from emulators.grading.graded_run import graded_run
 from emulators.grading.verdict import Failed, NotYetImplemented
 from emulators.kernel.time_units import seconds, ticks
+from lectures.lecture02_routing.properties import ShortestRoutes, distances, ring_of, table_reader
 
 SHORT = {"max_rounds": 100, "max_time": 10, "max_messages": 4_000}
 LONG = {"max_rounds": 1000, "max_time": 100, "max_messages": 50_000}

@@ -10,7 +10,10 @@ from itertools import combinations
 
 from emulators.check.describe_violations import devices as named
 from emulators.check.property import attribute, carried, field, is_a
-from emulators.course.gfs_and_mapreduce_properties import (
+from emulators.grading import case
+from emulators.grading.verdict import Failed
+from emulators.network.byzantine import Liar
+from lectures.lecture08_gfs.properties import (
     Acknowledged,
     chunks,
     content,
@@ -19,9 +22,6 @@ from emulators.course.gfs_and_mapreduce_properties import (
     silent_servers,
     wording,
 )
-from emulators.grading import case
-from emulators.grading.verdict import Failed
-from emulators.network.byzantine import Liar
 
 MASTER = 0
 LONG = {"max_rounds": 1000, "max_time": 100, "max_messages": 20_000}  # for servers that stay

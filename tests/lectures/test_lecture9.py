@@ -12,11 +12,11 @@ from dataclasses import replace
 from pathlib import Path
 
 from emulators.check.property import attribute, carried, is_a
-from emulators.course.gfs_and_mapreduce_properties import WordCounts, independent_count, words_of
+from emulators.course.unfinished import UNTOUCHED, open_parts
 from emulators.grading import case
 from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
-from emulators.todo import UNTOUCHED, open_parts
 from ex9data.files import books_folder
+from lectures.lecture09_mapreduce.properties import WordCounts, independent_count, words_of
 
 BOOKS = "tests/lectures/books"  # as with --set: relative to the project, and there for a replay
 MASTER = 1

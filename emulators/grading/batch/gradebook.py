@@ -8,10 +8,10 @@ import hashlib
 import io
 from collections.abc import Callable, Iterable
 from dataclasses import asdict, dataclass, field
-from functools import lru_cache
+from functools import cached_property
 from pathlib import Path
 
-from emulators.course.lectures import LECTURES
+from emulators.course.catalog import current_course
 from emulators.errors import UsageError, legible
 from emulators.files import write_whole
 from emulators.grading.batch.isolated_process import Job, judged
@@ -20,8 +20,9 @@ from emulators.grading.batch.sandbox import Limits
 from emulators.grading.batch.submitted_files import entries, read
 from emulators.grading.grader import Report
 from emulators.grading.reports import html_page as page
-from emulators.grading.suites import SUITES, Case, suite
+from emulators.grading.suites import Case, lecture_of, suite
 from emulators.grading.verdict import Outcome
+from emulators.start.course_folders import DECLARATIONS, SUITES
 from emulators.start.file_locations import PACKAGE
 from emulators.usage_error import write_text
 
@@ -38,7 +39,7 @@ class Class:
 
     def jobs(self) -> list[Job]:
         """Return one grading job for each submission. Raises `UsageError` if there is none."""
-        file = f"{LECTURES[self.lecture].file}.py"
+        file = current_course().template(self.lecture).name
         hidden = (str(self.submissions.resolve()), str(self.results.resolve()))
         return [
             Job(self.lecture, read(path, file), self.seeds, self.limits, hidden)
@@ -49,11 +50,30 @@ class Class:
         """Return a value that changes whenever a stored result is no longer valid."""
         parts = (
             job.entry.digest,
-            _digest_of_framework(self.lecture),
+            self._digest_of_judges,
             self.seeds,
             asdict(self.limits),
         )
         return hashlib.sha256(repr(parts).encode()).hexdigest()[:16]
+
+    @cached_property
+    def _digest_of_judges(self) -> str:
+        """A hash of the framework and of the course's files on which the grades depend."""
+        course = current_course()
+        homes = [Path(home) for home in course.homes]
+        beside = [file for home in homes for file in (home / SUITES).glob("*.py")]
+        files = {
+            *Path(PACKAGE).rglob("*.py"),
+            *(file for home in homes for file in (home / DECLARATIONS).rglob("*.*")),
+            *(file for file in beside if lecture_of(file) is None),
+            *(course.suite(self.lecture), course.template(self.lecture)),
+            *course.data(self.lecture).values(),
+        }
+        digest = hashlib.sha256(str(self.lecture).encode())
+        for file in sorted(files):
+            if file.is_file() and "__pycache__" not in file.parts:
+                digest.update(file.read_bytes().replace(b"\r\n", b"\n"))
+        return digest.hexdigest()[:16]
 
     def kept(self, job: Job) -> Path:
         """Return the path of the file with the stored result of a submission."""
@@ -111,16 +131,6 @@ class Class:
                 write_text(self.results / f"{record.name}.html", text)
 
 
-@lru_cache(maxsize=1)
-def _digest_of_framework(lecture: int) -> str:
-    """Return a hash of the framework and its suites, on which all grades depend."""
-    digest = hashlib.sha256()
-    files = [SUITES / f"test_lecture{lecture}.py", *sorted(Path(PACKAGE).rglob("*.py"))]
-    for file in files:
-        digest.update(file.read_bytes().replace(b"\r\n", b"\n"))
-    return digest.hexdigest()[:16]
-
-
 # -- the table
 
 
@@ -128,7 +138,7 @@ def table(reports: Iterable[tuple[Record, Report]], cases: list[Case]) -> str:
     """Return the gradebook as CSV text."""
     text = io.StringIO()
     writer = csv.writer(text, lineterminator="\n")
-    outcomes = list(Outcome)
+    outcomes = [outcome for outcome in Outcome if outcome is not Outcome.SUITE_ERROR]  # no grade
     writer.writerow(
         ["submission", "points", "of", "bonus", *outcomes, "note", *(case.name for case in cases)]
     )

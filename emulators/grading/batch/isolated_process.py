@@ -24,7 +24,9 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
-from emulators.errors import legible
+from emulators.course.catalog import LECTURES, Course, current_course
+from emulators.course.mistakes import mistake_in_course
+from emulators.errors import describe, legible
 from emulators.files import temporary_folder
 from emulators.grading.batch.cluster import on_cluster
 from emulators.grading.batch.record import Record
@@ -33,8 +35,8 @@ from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.batch.worker import STUCK
 from emulators.grading.verdict import Outcome
 from emulators.start.bootstrap import CHILD
-from emulators.start.file_locations import ORIGINALS, PACKAGE
-from ex9data.unpack import BooksError, ensure_books
+from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS, PACKAGE
+from emulators.usage_error import UsageError
 
 _START = (
     f"import sys; sys.path += sys.argv[1:-1]; {CHILD} "
@@ -58,7 +60,8 @@ _at_work: set[object] = set()
 class Job:
     """Order to grade one submission, with all its files, so that another machine can do it.
 
-    `names` are those that it uses for published classes, as in a `Submission`.
+    `names` are those that it uses for published classes, as in a `Submission`. `course` is the
+    folder of the course, if that is not the framework's; the other machine must have it there.
     """
 
     lecture: int
@@ -68,6 +71,7 @@ class Job:
     hidden: tuple[str, ...] = ()
     wall: str = ""
     names: tuple[tuple[str, str], ...] = ()
+    course: str = field(default_factory=lambda: "".join(current_course().homes[:-1]))
 
 
 def judge(job: Job) -> Record:
@@ -87,9 +91,10 @@ def _judged_once(job: Job) -> Record:
         return record
     try:
         with _noted(), temporary_folder("grading-") as own:
-            _write_files(own, job)
+            course = _course_of(job)
+            _write_files(own, job, course)
             secret = secrets.token_hex(16)
-            ended = _run(job, own, wall, secret)
+            ended = _run(job, course, own, wall, secret)
             _read(_without(own, ended.answer), secret, record)
             if not record.problem and not record.done:
                 record.trouble = ended.trouble(own, job.limits)
@@ -98,29 +103,50 @@ def _judged_once(job: Job) -> Record:
             (own / "room").write_bytes(bytes(_ROOM))  # else it may have failed for want of it
     except OSError as error:
         record.trouble = f"{error.strerror or error}, in {tempfile.gettempdir()}"
+    except UsageError as error:
+        record.trouble = str(error)
     return record
 
 
-def _write_files(own: Path, job: Job) -> None:
+def _course_of(job: Job) -> Course:
+    """Return the course of a job. Raises `UsageError` on a machine that does not have it."""
+    if job.course and not os.path.isdir(job.course):
+        raise UsageError(f"the machine that grades has no course in {job.course}")
+    if job.course == "".join(current_course().homes[:-1]):
+        return current_course()
+    return Course(job.course, ORIGINALS) if job.course else LECTURES
+
+
+def _write_files(own: Path, job: Job, course: Course) -> None:
     """Write the files of a submission, and the data of its lecture, into a folder."""
     for name in ("submission", "work", "recordings"):
         (own / name).mkdir()
     job.entry.write(own / "submission")
-    if job.lecture == 9:  # a copy: results are written beside the books
-        books, given = (home / "ex9data" / "books" for home in (own / "work", Path(ORIGINALS)))
-        with contextlib.suppress(BooksError):  # where nobody may write
-            shutil.copytree(ensure_books(given), books)
-        ensure_books(books)
+    lecture = course.lecture(job.lecture)
+    for name, file in course.data(job.lecture).items():  # copies: a program may write beside them
+        (own / "work" / name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copyfile(file, own / "work" / name)
+    try:
+        if lecture.prepare is not None:
+            lecture.prepare(own / "work", {})
+    except (OSError, UsageError):
+        raise
+    except Exception as error:
+        raise UsageError(mistake_in_course(error) or describe(error)) from None
 
 
 # -- the process
 
 
-def _run(job: Job, own: Path, wall: str, secret: str) -> _Ended:
+def _run(job: Job, course: Course, own: Path, wall: str, secret: str) -> _Ended:
     """Run the grading process until it has ended or is too slow."""
     folders = [os.path.dirname(PACKAGE), *package_folders(), ORIGINALS]
     python = [sys.executable, "-s", "-B", "-c", _START, *folders]
-    command = behind(wall, python, own, [Path(path) for path in job.hidden])
+    solutions = [
+        path for known in course.usable() for path in course.solutions_beside(known.number)
+    ]
+    hidden = [*map(Path, job.hidden), *solutions]
+    command = behind(wall, python, own, hidden, Path(course.folder))
     told = {
         "secret": secret,
         "lecture": job.lecture,
@@ -135,7 +161,7 @@ def _run(job: Job, own: Path, wall: str, secret: str) -> _Ended:
         process = subprocess.Popen(
             command,
             cwd=own / "work",
-            env=_environment(own),
+            env={**_environment(own), COURSE_VARIABLE: os.path.realpath(course.folder)},
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=errors,
@@ -330,6 +356,8 @@ def _verdict(record: Record, value: dict[str, Any]) -> None:
     record.verdicts.append(value)
     if value["outcome"] == str(Outcome.FRAMEWORK_ERROR):
         record.trouble = f"a fault of the framework, please report it: {value['happened']}"
+    elif value["outcome"] == str(Outcome.SUITE_ERROR):
+        record.trouble = value["happened"]
 
 
 def _offences(record: Record, value: list[str]) -> None:

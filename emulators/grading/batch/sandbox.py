@@ -18,10 +18,13 @@ import tempfile
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import lru_cache
+from itertools import takewhile
 from pathlib import Path
 from types import CodeType, FrameType
 from typing import Any, NoReturn
 
+from emulators.course.catalog import current_course
+from emulators.start.course_folders import DECLARATIONS, SUITES
 from emulators.start.file_locations import ORIGINALS, PACKAGE
 from emulators.start.required_packages import PACKAGES, find
 
@@ -82,13 +85,29 @@ class Confinement:
             for folder in package_folders()
             if not any(Path(held).is_relative_to(folder) for held in holding)
         ]
-        given = Path(ORIGINALS)
-        ours = [Path(PACKAGE), given / "ex9data"]
+        course = current_course()
+        homes = [Path(home) for home in course.homes]
+        data = [
+            home / _top(files)
+            for home in homes
+            for known in course.usable()
+            for files in known.data
+        ]
+        ours = [Path(PACKAGE), *(home / DECLARATIONS for home in homes), *data]
+        solutions = [
+            path for known in course.usable() for path in course.solutions_beside(known.number)
+        ]
         self._trusted = _folders([*python, sys.prefix, sys.base_prefix, *ours])
-        self._judges = _folders([given / "tests" / "lectures"])
-        self._books = _folders([given / "tests" / "lectures" / "books"])
+        self._judges = _folders(home / SUITES for home in homes)
+        self._secret = (*self._judges, *_folders(solutions))
+        self._data_of_judges = tuple(
+            path
+            for path in _folders(data)
+            if path.startswith(self._judges) and path not in self._judges
+        )
+        templates = [home / "exercises" for home in homes]
         self._readable = (
-            *_folders([*python, sys.base_prefix, *ours, given / "exercises", *self._theirs]),
+            *_folders([*python, sys.base_prefix, *ours, *templates, *self._theirs]),
             *_folders(["/usr/lib", "/usr/share/zoneinfo"]),  # on macOS a link
             *("/etc/localtime", "/dev/urandom", _NOWHERE),
         )
@@ -154,13 +173,20 @@ class Confinement:
         return "" if self._is_readable(real) else f"it looks into {_shown(path)}"
 
     def _is_readable(self, real: str) -> bool:
-        """Return whether a submission may read a path: not the test suites."""
-        if real.startswith(self._judges):
-            return real.startswith(self._books)
-        return real.startswith(self._readable)
+        """Return whether a submission may read a path: no suite, and no solution."""
+        inside = os.path.join(real, "")
+        if inside.startswith(self._secret):
+            return inside.startswith(self._data_of_judges)
+        return real.startswith(self._readable) or inside in self._readable
 
     def _is_scratch(self, real: str) -> bool:
         return real == _NOWHERE or f"{real}{os.sep}".startswith(_folders(self._theirs))
+
+
+def _top(pattern: str) -> str:
+    """Return the file that a pattern names, or the folder in which all its matches lie."""
+    fixed = takewhile(lambda part: set(part).isdisjoint("*?["), pattern.split("/"))
+    return "/".join(fixed) or pattern  # never the whole course
 
 
 def _frames(frame: FrameType | None) -> Iterator[FrameType]:
@@ -265,7 +291,8 @@ _WEAK = "a submission is held by limits and rules only, see docs/grading.md"
 _SWITCH = Path("/proc/sys/kernel/apparmor_restrict_unprivileged_userns")
 """Has a 1 where AppArmor permits namespaces only to programs with a profile: Ubuntu 23.10."""
 _FRAMEWORK = Path(ORIGINALS).resolve()
-HIDDEN = (_FRAMEWORK / "tests" / "solutions", _FRAMEWORK / "tests" / "mutants")
+_SOLVED = ("tests/solutions", "tests/mutants")
+HIDDEN = tuple(_FRAMEWORK / name for name in _SOLVED)
 
 
 @lru_cache(maxsize=1)
@@ -303,22 +330,24 @@ def _works(command: list[str]) -> bool:
         return False
 
 
-def behind(wall: str, command: list[str], own: Path, hidden: Iterable[Path] = ()) -> list[str]:
+def behind(
+    wall: str, command: list[str], own: Path, hidden: Iterable[Path] = (), course: Path = _FRAMEWORK
+) -> list[str]:
     """Return a command line that runs another command in a sandbox.
 
     It may write below `own` only; `hidden` folders, the solutions and what else is temporary are
-    empty for it. Without bubblewrap nothing is hidden.
+    empty for it, except for the `course`. Without bubblewrap nothing is hidden.
     """
     if wall == NAMESPACES:
         return [*_UNSHARE, *command]
     if wall != BUBBLEWRAP:
         return command
     parts = [*_BWRAP, "--dev", "/dev", "--proc", "/proc"]
-    for folder in _existing(_temporary()):
+    for folder in _existing(_temporary(), _FRAMEWORK):
         parts += ["--tmpfs", str(folder)]
-        for packages in package_folders():
-            parts += ["--ro-bind", packages, packages] if folder in Path(packages).parents else []
-    for folder in _existing([*HIDDEN, *hidden]):
+        for needed in (*package_folders(), str(course.resolve())):
+            parts += ["--ro-bind", needed, needed] if folder in Path(needed).parents else []
+    for folder in _existing([*HIDDEN, *(course / name for name in _SOLVED), *hidden], course):
         parts += ["--tmpfs", str(folder)]
     return [*parts, "--bind", str(own), str(own), "--chdir", str(own / "work"), "--", *command]
 
@@ -330,10 +359,13 @@ def _temporary() -> list[Path]:
     return [] if any(folder in path.resolve().parents for path in needed) else [folder]
 
 
-def _existing(folders: Iterable[Path]) -> list[Path]:
-    """Return the folders that exist and do not contain the framework."""
+def _existing(folders: Iterable[Path], course: Path) -> list[Path]:
+    """Return the folders that exist and contain neither the framework nor the course."""
     resolved = [folder.resolve() for folder in folders if folder.is_dir()]
-    return [one for one in resolved if one != _FRAMEWORK and one not in _FRAMEWORK.parents]
+    needed = (_FRAMEWORK, course.resolve())
+    return [
+        folder for folder in resolved if not any(path.is_relative_to(folder) for path in needed)
+    ]
 
 
 def close() -> None:

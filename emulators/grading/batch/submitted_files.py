@@ -1,6 +1,6 @@
 """Reads the submissions of a class from folders, zip archives or single files.
 
-They are read as they arrive: an archive in an archive, ``exercise1 (1).py``. What cannot be decided
+They are read as they arrive: an archive in an archive, ``exerciseN (1).py``. What cannot be decided
 (two versions in the same place) is said and not guessed.
 """
 
@@ -162,7 +162,7 @@ def _rank(path: PurePosixPath) -> tuple[int, bool]:
 
 
 def _is_nearly(name: str, file: str) -> bool:
-    """Return whether a file name is a variant of another, such as ``exercise5 (1).py``."""
+    """Return whether a file name is a variant of another, such as ``exerciseN (1).py``."""
     stem = re.escape(file.removesuffix(".py"))
     return re.match(rf"(?!\._).*{stem}(?!\d).*\.py(\.txt)?$", name, re.IGNORECASE) is not None
 

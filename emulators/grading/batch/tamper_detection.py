@@ -20,10 +20,10 @@ _JUDGED_WITH = frozenset(
         *("enum", "gc", "heapq", "operator", "random", "types"),
     }
 )
-_OWN = ("emulators.", "tests.lectures.")
+_OWN = ("emulators.", "lectures.", "tests.lectures.")
 _JUDGES = (
     *(f"emulators.{name}." for name in ("check", "course", "explore", "grading")),
-    "tests.lectures.",
+    *("emulators.start.course_folders", "lectures.", "tests.lectures."),
 )
 """Modules of which the data counts, too."""
 _IN_FLUX = frozenset({"sys.stdout", "sys.stderr", "sys.stdin", "builtins._"})
@@ -98,6 +98,7 @@ def _parts(name: str, value: Any, module: str) -> Iterator[Place]:
         yield from _items(name, value)
     elif judges and type(value).__module__.startswith(_JUDGES):
         yield from _items(name, getattr(value, "__dict__", {}))
+        yield from _additions(name, getattr(value, "__dict__", {}))
 
 
 def _of_function(name: str, function: FunctionType) -> Iterator[Place]:

@@ -8,6 +8,7 @@ the secret is nowhere else.
 
 from __future__ import annotations
 
+import contextlib
 import gc
 import io
 import json
@@ -21,6 +22,8 @@ from typing import Any
 
 import msgspec
 
+from emulators.course.catalog import Course, current_course
+from emulators.course.declaration import Lecture
 from emulators.grading.batch import sandbox as silent
 from emulators.grading.batch import tamper_detection as integrity
 from emulators.grading.batch.sandbox import Confinement, Limits
@@ -104,6 +107,22 @@ def _load_all() -> None:
     for name in _JUDGING_MODULES:
         import_module(name)
     is_stack_readable()
+    course = current_course()
+    for lecture in course.usable():
+        for name in _modules_of(course, lecture):
+            with contextlib.suppress(Exception):  # said if a case needs it
+                import_module(name)
+
+
+def _modules_of(course: Course, lecture: Lecture) -> list[str]:
+    """Return the modules beside the declaration of a lecture, without commands and solutions."""
+    folder = course.declaration(lecture.number)
+    commands = {command.home.partition(":")[0] for command in lecture.commands.values()}
+    solutions = {path.stem for path in course.solutions_beside(lecture.number)}
+    names = {module.name for module in iter_modules([str(folder)])} if folder else set()
+    return [
+        f"{course.package(lecture.number)}.{name}" for name in sorted(names - commands - solutions)
+    ]
 
 
 def _played(verdict: Verdict) -> dict[str, Any]:

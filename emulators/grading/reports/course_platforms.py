@@ -76,6 +76,7 @@ _JUNIT_TAGS = {
     Outcome.FAILED: "failure",
     Outcome.COULD_NOT_RUN: "error",
     Outcome.FRAMEWORK_ERROR: "error",
+    Outcome.SUITE_ERROR: "error",
     Outcome.NOT_YET_IMPLEMENTED: "skipped",
 }
 
@@ -123,7 +124,11 @@ def _add(suite: ET.Element, verdict: Verdict, lecture: int) -> None:
         told.text = text_of(verdict)
 
 
-_CLASSROOM_STATUS = {Outcome.PASSED: "pass", Outcome.FRAMEWORK_ERROR: "error"}
+_CLASSROOM_STATUS = {
+    Outcome.PASSED: "pass",
+    Outcome.FRAMEWORK_ERROR: "error",
+    Outcome.SUITE_ERROR: "error",
+}
 
 
 def classroom_text(report: Report) -> str:

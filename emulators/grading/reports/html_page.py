@@ -6,14 +6,14 @@ from collections.abc import Iterator
 from html import escape
 from pathlib import Path
 
-from emulators.course.lectures import LECTURES
+from emulators.course.catalog import current_course
 from emulators.grading.grader import Report
 from emulators.grading.reports.text_and_json import points_of, total
 from emulators.grading.verdict import Evidence, Outcome, Verdict
 from emulators.page.html_page import PLAYER, in_html
 
 _STYLE = Path(__file__).with_name("page.css")
-_OPEN = frozenset({Outcome.FAILED, Outcome.FRAMEWORK_ERROR})
+_OPEN = frozenset({Outcome.FAILED, Outcome.FRAMEWORK_ERROR, Outcome.SUITE_ERROR})
 
 
 def text(report: Report) -> str:
@@ -22,7 +22,7 @@ def text(report: Report) -> str:
 
 
 def _page(report: Report) -> Iterator[str]:
-    lecture = LECTURES[report.submission.lecture]
+    lecture = current_course()[report.submission.lecture]
     title = f"Lecture {lecture.number}: {lecture.title}"
     yield '<!DOCTYPE html>\n<html lang="en">\n<head>\n<meta charset="utf-8">'
     yield '<meta name="viewport" content="width=device-width, initial-scale=1">'

@@ -7,7 +7,7 @@ import textwrap
 from collections.abc import Iterable, Iterator
 from typing import Any, TextIO
 
-from emulators.course.lectures import LECTURES
+from emulators.course.catalog import current_course
 from emulators.grading.grader import Report
 from emulators.grading.verdict import Evidence, Outcome, Verdict
 from emulators.trace.console_and_log_files import colored
@@ -80,12 +80,14 @@ _MARKS = {
     Outcome.NOT_YET_IMPLEMENTED: ("to do", "yellow"),
     Outcome.COULD_NOT_RUN: ("not run", "yellow"),
     Outcome.FRAMEWORK_ERROR: ("ERROR", "red"),
+    Outcome.SUITE_ERROR: ("ERROR", "red"),
 }
 _HEADINGS = {
     Outcome.NOT_YET_IMPLEMENTED: "To do: not yet implemented",
     Outcome.COULD_NOT_RUN: "Could not run",
     Outcome.FAILED: "Failed",
     Outcome.FRAMEWORK_ERROR: "Faults of the framework, and of nobody else: please report them",
+    Outcome.SUITE_ERROR: "Mistakes in the suite, and not in the submission",
 }
 _SENTENCE = " " * 19
 """Indentation of the sentence of a case, after its result and points."""
@@ -142,7 +144,7 @@ def as_dict(report: Report) -> dict[str, Any]:
     return {
         "version": VERSION,
         "lecture": lecture,
-        "title": LECTURES[lecture].title,
+        "title": current_course()[lecture].title,
         "points": report.points,
         "most": report.most,
         "most_bonus": report.most_bonus,

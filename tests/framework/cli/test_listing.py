@@ -3,7 +3,7 @@
 import subprocess
 import sys
 
-from emulators.course.lectures import LECTURES
+from emulators.course.catalog import LECTURES
 from tests.framework.commands import ROOT, command
 
 

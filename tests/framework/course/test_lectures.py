@@ -2,7 +2,8 @@
 
 import pytest
 
-from emulators.course.lectures import LECTURES, find_algorithms
+from emulators.course.catalog import LECTURES
+from emulators.course.device_classes import find_algorithms
 from tests.framework.commands import ROOT, refusal
 from tests.untouched import published
 

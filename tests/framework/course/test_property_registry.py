@@ -3,13 +3,8 @@
 import pytest
 
 from emulators.check.factories import make_properties
-from emulators.course.property_registry import (
-    GENERAL_PROPERTIES,
-    LECTURE_PROPERTIES,
-    PROMISED,
-    choose_properties,
-    properties_of,
-)
+from emulators.course.catalog import LECTURES
+from emulators.course.property_registry import choose_properties, promised, properties_of
 from tests.running import run
 
 KEPT = [
@@ -42,18 +37,53 @@ def test_the_reference_solutions_keep_what_they_promise(lecture, algorithm, devi
     assert run(lecture, algorithm, network, devices, **asked).violations == []
 
 
-@pytest.mark.parametrize("lecture", PROMISED)
+@pytest.mark.parametrize("lecture", LECTURES)
 def test_whatever_is_promised_can_be_asked_for(lecture):
-    for part, names in PROMISED[lecture].items():
+    for algorithm in ("Other", *LECTURES[lecture].algorithms):
+        names = promised(lecture, algorithm)
         assert len(set(names)) == len(names)
-        assert set(names) <= set(properties_of(lecture, part))
-        assert len(make_properties(choose_properties(["all"], lecture, part or "Other"))) == len(
-            names
-        )
+        assert len(make_properties(choose_properties(names, lecture, algorithm))) == len(names)
 
 
-def test_names_and_sentences_are_there():
-    for offers in (GENERAL_PROPERTIES, *LECTURE_PROPERTIES.values()):
-        for name, offer in offers.items():
-            assert name == offer.kind.name
-            assert offer.kind.sentence.endswith(".")
+@pytest.mark.parametrize("lecture", LECTURES)
+def test_names_and_sentences_are_there(lecture):
+    for name, offer in properties_of(lecture).items():
+        assert name == offer.kind.name
+        assert offer.kind.sentence.endswith(".")
+
+
+IMPORTS = """
+import exercises.exercise4 as given
+from emulators.Device import Device, WorkerDevice
+from exercises import exercise4
+from exercises.exercise4 import Bully as Loud, Maekawa
+"""
+
+
+@pytest.mark.parametrize(
+    ("classes", "like"),
+    [
+        ("class Mine(Loud): pass", "Bully"),
+        ("class Mine(given.RicartAgrawala): pass", "RicartAgrawala"),
+        ("class Mine(exercise4.Pinger): pass", "Pinger"),
+        ("Base = Loud\nclass Mine(Base): pass", "Bully"),
+        ("class Slow(Device): pass\nclass Mine(Slow, Loud): pass", "Bully"),
+        ("class Mine(Loud): pass\nclass Mine(Mine): pass", "Bully"),
+        ("from exercises.exercise4 import *\nclass Mine(ChangRoberts): pass", "Bully"),
+        ("class Mine(WorkerDevice): pass", "TokenRing"),
+        ("class Mine(Maekawa): pass", "TokenRing"),
+    ],
+)
+def test_a_class_promises_what_its_base_class_does(classes, like, tmp_path):
+    (tmp_path / "exercise4.py").write_text(IMPORTS + classes)
+    assert promised(4, "Mine", tmp_path / "exercise4.py") == promised(4, like) != ()
+
+
+@pytest.mark.parametrize("name", ["MyElection", "BetterBully", "MaekawaLike"])
+def test_no_part_of_a_name_promises_anything(name, tmp_path):
+    (tmp_path / "exercise4.py").write_text(f"{IMPORTS}class {name}(Device): pass")
+    assert promised(4, name, tmp_path / "exercise4.py") == ()
+
+
+def test_only_the_given_class_is_excused_from_what_it_is_known_to_break():
+    assert promised(4, "Maekawa") == ("mutual_exclusion",)

@@ -1,7 +1,7 @@
 """What a run of a replicated object is worth."""
 
-from emulators.course.replication_game_score import Score
 from emulators.kernel.time_units import ROUND
+from lectures.lecture15_game.score import Score
 
 
 def scored(*answers):

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Literal
 
-from emulators.course.lectures import LECTURES
+from emulators.course.catalog import LECTURES
 from emulators.explore.answer import Answer
 from emulators.explore.explorer import explore
 from emulators.grading.mutants import SOLUTIONS, mutants

@@ -15,7 +15,7 @@ if sys.version_info >= (3, 11):
 else:
     import tomli as tomllib
 
-from emulators.course.lectures import LECTURES
+from emulators.course.catalog import LECTURES
 from emulators.errors import UsageError
 from emulators.grading import Submission
 from emulators.grading.grader import Judging, judged

@@ -2,10 +2,10 @@
 
 import pytest
 
+from emulators.course.unfinished import adds_nothing_to, is_given, open_parts
 from emulators.grading import Submission
 from emulators.grading.suites import suite
 from emulators.runs.run import EXERCISES
-from emulators.todo import adds_nothing_to, is_given, open_parts
 from tests.framework.grading.suites import Outcome, judging
 
 TEMPLATE = """

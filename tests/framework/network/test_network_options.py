@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from emulators.network.scenario import SCENARIOS, Network, scenario_names
+from emulators.network.scenario import Network, scenario_files, scenario_names
 from emulators.runs.run import RunConfig, in_steps
 from tests.framework.commands import command, refusal
 
@@ -58,7 +58,7 @@ def test_the_screen_tells_what_happened_to_messages_and_devices():
 def test_a_recording_needs_no_scenario_to_be_replayed(kind, name, tmp_path):
     file, again = tmp_path / "one.jsonl", tmp_path / "two.jsonl"
     scenario = tmp_path / "scenario.toml"
-    scenario.write_bytes((SCENARIOS / f"{name}.toml").read_bytes())
+    scenario.write_bytes(scenario_files()[name].read_bytes())
     options = ("--type", kind, "--max-rounds", 30)
     command(*GOSSIP, *options, "--network", scenario, "--record", file)
     scenario.unlink()

@@ -6,7 +6,7 @@ import pytest
 
 from emulators.network.scenario import Network
 from emulators.runs.run import EXERCISES, RunConfig
-from emulators.window.lecture_pictures import Block, rows_of
+from emulators.window.block_tree import Block, rows_of
 from tests.framework.commands import command
 from tests.framework.window.walking import TALK, Heard, config, settled, started
 

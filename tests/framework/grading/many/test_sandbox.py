@@ -183,8 +183,8 @@ CHANGES = {
     "a function": "course.attribute = print",
     "a method that was inherited": "course.Property.__subclasses__()[-1].violated = print",
     "a name of Python": "course.any = print",
-    "a table": "from emulators.course.lectures import LECTURES as L; L[1] = L[1]._replace()",
-    "another lecture": "import emulators.course.chord_properties as chord; chord.attribute = print",
+    "a table": "from emulators.course.catalog import current_course as c; c()._lectures[1] = 0",
+    "another lecture": "import lectures.lecture11_chord.properties as c; c.attribute = print",
 }
 
 

@@ -23,11 +23,11 @@ from emulators.cli.run_options import (
     check_options_of_many,
 )
 from emulators.cli.signal_handlers import interruptible
-from emulators.course.replication_game_score import GameResult, Score
 from emulators.runs.config import RunConfig, load
 from emulators.runs.run import prepared
 from emulators.stdlib.loader import capture_output
 from emulators.usage_error import UsageError
+from lectures.lecture15_game.score import GameResult, Score
 
 LECTURE = 15
 _REFUSED, _IGNORED = (*OF_ONE_RUN, "record"), (*UNUSED_BY_MANY, "html", "checks")

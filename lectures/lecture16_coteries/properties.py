@@ -1,11 +1,11 @@
-"""Properties of lecture 16: coteries that intersect, votes for the oldest request, and tokens.
+"""Properties of voting in coteries: they intersect, and a vote goes to the oldest request.
 
 They look at the messages `Request(timestamp)`, `Yes` and `Release` of the lecture, by their names.
 """
 
 from __future__ import annotations
 
-from emulators.check.property import Property, field, is_a
+from emulators.check.property import Property
 from emulators.trace.events import RawEvent
 
 Request = tuple[int, int]
@@ -131,98 +131,3 @@ class OldestFirst(Property):
 
 def _named(devices: frozenset[int]) -> str:
     return ", ".join(map(str, sorted(devices)))
-
-
-class OneToken(Property):
-    """Property that only the device which has received the token sends it."""
-
-    name = "one_token"
-    sentence = "Only who has the token sends it."
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.holder: int | None = 0
-
-    def on_send(self, event: RawEvent) -> None:
-        """Report a token from a device that does not have it."""
-        if not is_a(event[3], "MonitorToken"):
-            return
-        device = event[2]
-        if device != self.holder:
-            where = "on its way" if self.holder is None else f"at device {self.holder}"
-            self.violated(
-                f"device {device} sends the token {self.when(event)}, and it is {where}",
-                event,
-                hint="who has sent the token has it no more, until it comes back",
-            )
-        self.holder = None
-
-    def on_receive(self, event: RawEvent) -> None:
-        """Note which device has received the token."""
-        if is_a(event[3], "MonitorToken"):
-            self.holder = event[2]
-
-
-class StateOfAll(Property):
-    """Base class for properties of the state in a token, which depends on all entries so far.
-
-    A device that crashes takes its tasks with it: from then on nothing is judged.
-    """
-
-    name = "no_task_lost"
-    sentence = "The state of the token shows every task that was executed, and each once."
-    vacuous = ("executed", "nobody has entered the critical section")
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.executed: dict[int, int] = {}
-        self.crashed = False
-
-    def on_enter(self, event: RawEvent) -> None:
-        """Count an entry into the critical section."""
-        self.executed[event[2]] = self.executed.get(event[2], 0) + 1
-
-    def on_crash(self, event: RawEvent) -> None:
-        """End the check, because the token may be lost."""
-        self.crashed = True
-
-    def on_send(self, event: RawEvent) -> None:
-        """Report a token whose state does not fit the number of entries so far."""
-        state = field(event[3], "state") if is_a(event[3], "MonitorToken") else None
-        if isinstance(state, bytes) and not self.crashed:
-            wrong = self.wrong(state)
-            if wrong:
-                self.violated(
-                    f"device {event[2]} sends the token {self.when(event)}, and {wrong}",
-                    event,
-                    hint="the state must be made from the token's bytes whenever the token comes",
-                )
-
-    def wrong(self, state: bytes) -> str:
-        """Return in words what is wrong with a state, or an empty text. Subclasses override
-        this.
-        """
-        raise NotImplementedError
-
-
-class AllCounted(StateOfAll):
-    """Property that the counter in the token of MonitorDevice equals the number of entries."""
-
-    def wrong(self, state: bytes) -> str:
-        """Compare the counter with the number of entries."""
-        value = int.from_bytes(state, "big", signed=True)
-        tasks = sum(self.executed.values())
-        return "" if value == tasks else f"its counter is {value} after {tasks} tasks"
-
-
-class AllInBuffer(StateOfAll):
-    """Property that the buffer in the token of BoundedBuffer has the right number of items."""
-
-    def wrong(self, state: bytes) -> str:
-        """Compare the number of items with how many were added and removed."""
-        put = self.executed.get(0, 0)
-        taken = sum(self.executed.values()) - put
-        items = len(state) // 4
-        if items == put - taken:
-            return ""
-        return f"its buffer has {items} items after {put} were put in and {taken} taken out"

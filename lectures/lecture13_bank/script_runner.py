@@ -10,9 +10,9 @@ from itertools import permutations
 from typing import Any, NamedTuple
 
 from emulators.check.describe_violations import listed
-from emulators.course.bank_nodes import Command, CommandingDevice
 from emulators.errors import StudentError
 from emulators.usage_error import closest_match
+from lectures.lecture13_bank.nodes import Command, CommandingDevice
 
 
 class Syntax(NamedTuple):

@@ -9,7 +9,7 @@ from emulators.cli.option_types import path
 from emulators.cli.parser import Parser
 from emulators.cli.run import run
 from emulators.cli.run_options import STATUSES, add_options_of_run
-from emulators.start.file_locations import PACKAGE
+from emulators.start.file_locations import command
 from emulators.usage_error import UsageError
 
 
@@ -20,9 +20,12 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("file", nargs="?", type=path, metavar="SCRIPT", help="what the bank does")
     types = "process (default), zeromq; simulated: sync, async, stepping"
     add_options_of_run(parser, type=types, devices="how many: the nodes, and 2 more")
-    program = Path(PACKAGE, "course", "finished_bank")
+    program = Path(__file__).with_name("finished")
     parser.set_defaults(exercises=program, lecture=13, algorithm="Bank", type="process", quiet=True)
     options = parser.read(arguments)
+    if options.exercises == program and not program.is_dir():
+        own = command("--lecture", 13, "--algorithm", "Bank", "--type", "process")
+        raise UsageError(f"the finished bank is a solution, and not in this copy; run yours: {own}")
     options.script = options.script or options.file
     if options.script is None and options.json_file and options.json_file.suffix != ".json":
         raise UsageError(f"--json would overwrite {options.json_file}; a script comes before it")

@@ -1,0 +1,114 @@
+"""Source of the classes in an exercise file: what each is made of, and which others it uses."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+Function = ast.FunctionDef | ast.AsyncFunctionDef
+
+
+def classes_in(file: Path) -> dict[str, ast.ClassDef]:
+    """Return the classes of a file by their names. Raises SyntaxError and OSError."""
+    body = ast.parse(file.read_bytes()).body
+    return {node.name: node for node in body if isinstance(node, ast.ClassDef)}
+
+
+def functions_in(classes: dict[str, ast.ClassDef]) -> dict[str, Function]:
+    """Return the methods of some classes, each by ``Class.method``."""
+    return {
+        f"{name}.{part.name}": part for name, made in classes.items() for part in methods_of(made)
+    }
+
+
+def methods_of(made: ast.ClassDef) -> list[Function]:
+    """Return the methods of a class."""
+    return [part for part in made.body if isinstance(part, (ast.FunctionDef, ast.AsyncFunctionDef))]
+
+
+def used_parts(classes: dict[str, ast.ClassDef], algorithm: str) -> Iterator[tuple[str, Any]]:
+    """Return a class, those that it extends or names, and the functions of all of them."""
+    waiting: list[tuple[str, frozenset[str]]] = [(algorithm, frozenset())]
+    seen = set()
+    while waiting:
+        name, replaced = waiting.pop()
+        if name in seen or name not in classes:
+            continue
+        seen.add(name)
+        made = classes[name]
+        yield name, made
+        own = {part.name: part for part in methods_of(made) if part.name not in replaced}
+        yield from ((f"{name}.{part}", function) for part, function in own.items())
+        inherited = replaced | own.keys()
+        waiting += [(base.id, inherited) for base in made.bases if isinstance(base, ast.Name)]
+        named = (node for part in own.values() for node in ast.walk(part))
+        waiting += [(node.id, frozenset()) for node in named if isinstance(node, ast.Name)]
+
+
+def defines(file: Path, name: str) -> bool:
+    """Return whether a file itself defines this class, and does not import it."""
+    try:
+        return name in classes_in(file)
+    except (OSError, SyntaxError, ValueError):
+        return False
+
+
+def used_classes(file: Path, name: str) -> set[str]:
+    """Return the classes of a file that a class extends or names, directly or not."""
+    try:
+        return {used for used, _ in used_parts(classes_in(file), name) if "." not in used} - {name}
+    except (OSError, SyntaxError, ValueError):
+        return set()
+
+
+def can_run(file: Path, name: str) -> bool:
+    """Return whether a file defines this class, and it has a method `run` or extends one that may.
+
+    What only collects methods for others has none.
+    """
+    try:
+        classes = classes_in(file)
+        used = dict(used_parts(classes, name))
+    except (OSError, SyntaxError, ValueError):
+        return False
+    given = set(full_name(file, name).split()) - {*classes, "Device", "WorkerDevice"}
+    return name in classes and (bool(given) or any(part.endswith(".run") for part in used))
+
+
+def source_of(file: Path, name: str, only_bases: bool = False) -> str:
+    """Return the code of a class, without comments, with all that it uses or what it extends."""
+    text = file.read_text(encoding="utf-8", errors="replace")
+    defined: dict[str, ast.stmt] = {}
+    try:
+        for statement in ast.parse(text).body:
+            if isinstance(statement, (ast.ClassDef, ast.FunctionDef)):
+                defined[statement.name] = statement
+            elif isinstance(statement, ast.Assign):
+                names = (one.id for one in statement.targets if isinstance(one, ast.Name))
+                defined |= dict.fromkeys(names, statement)
+    except (SyntaxError, ValueError):
+        return text
+    waiting, parts = [name], []
+    while waiting:
+        made = defined.pop(waiting.pop(), None)
+        if made is not None:
+            parts.append(ast.unparse(made))
+            bases = made.bases if isinstance(made, ast.ClassDef) else []
+            named = bases if only_bases else ast.walk(made)
+            waiting += [node.id for node in named if isinstance(node, ast.Name)]
+    return "\n".join(parts)
+
+
+def full_name(file: Path, name: str) -> str:
+    """Return the name of a class with those that it extends, directly or not: "Best Gossip"."""
+    names = [name]
+    try:
+        classes = classes_in(file)
+    except (OSError, SyntaxError, ValueError):
+        return name
+    for one in names:
+        bases = classes[one].bases if one in classes else []
+        names += [of.id for of in bases if isinstance(of, ast.Name) and of.id not in names]
+    return " ".join(names)

@@ -1,0 +1,159 @@
+"""Declaration of a lecture: one value that says all that the framework knows about it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from types import MappingProxyType, ModuleType
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from emulators.kernel.time_units import Limits
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+    from emulators.check.factories import Declared
+    from emulators.Device import Device
+
+    Properties = Sequence[Declared] | Callable[[], Sequence[Declared]]
+    """Properties, or a function that imports and returns them: a plain run needs none."""
+
+Constant = Callable[[str, Any], Any]
+"""Returns a constant of the exercise by its name, or else the second argument."""
+
+FAULTS = ("loss", "duplicate", "delay", "partition", "crash", "restart", "byzantine")
+"""What an algorithm can be asked to survive."""
+USUAL_LIMITS = Limits(rounds=1000, time=100.0, messages=100_000)
+USUAL_DEVICES = 3
+NO_LECTURE = -1
+"""Stands for the number of the lecture where a file runs by itself."""
+_NOTHING: Mapping[str, Any] = MappingProxyType({})
+
+
+class Algorithm(NamedTuple):
+    """What a lecture says about a class of its exercise file. None means: as the lecture says.
+
+    A class that extends it inherits `promises`, `survives`, `devices`, `in_rounds` and
+    `properties`. The other fields are about this very class.
+    """
+
+    promises: tuple[str, ...] | None = None
+    """Names of the properties that it must satisfy."""
+    survives: tuple[str, ...] | None = None
+    """The `FAULTS` under which it must keep its promises."""
+    devices: tuple[int, int] | None = None
+    """The smallest and the largest number of devices that it is meant for."""
+    in_rounds: bool = False
+    """Whether it is right in a synchronous network only."""
+    properties: Properties = ()
+    """Properties that mean something else here than in the rest of the lecture."""
+    breaks: tuple[str, ...] = ()
+    """Promises that it is known to break, as it is given."""
+    roles: tuple[str, ...] = ()
+    """The classes of its devices, where it is made of several."""
+    requires: Callable[[int, ModuleType], str] | None = None
+    """Given a number of devices and the exercise module, says what it needs, or returns ``""``."""
+    only_extended: bool = False
+    """Whether it is only there to be extended."""
+    published: Callable[[int, int | None, Mapping[str, Any]], Mapping[str, int]] | None = None
+    """Given devices, rounds and changed constants, returns figures of the literature by measure."""
+
+
+class Picture(NamedTuple):
+    """Layout of the picture of a lecture's network. Without one, devices stand in a circle."""
+
+    places: Callable[[Sequence[Device]], Sequence[tuple[float, float]]] | None = None
+    """Returns where the devices stand, in a unit square."""
+    partners: Callable[[Device], Iterable[int] | None] | None = None
+    """Returns the devices that a device deals with, or None. Lines are drawn to them."""
+    address: Callable[[Device], int | None] | None = None
+    """Returns a device's address on a ring, or None. Devices stand in the order of addresses."""
+    chain: Callable[[object], Sequence[tuple[str, str]]] | None = None
+    """Returns the blocks that a device or a message holds, each as its name and its parent's."""
+
+
+class Command(NamedTuple):
+    """A command of the command line.
+
+    `home` is a module with ``main(arguments)``; another function follows a colon. That of a
+    lecture lies in the lecture's folder. `examples` are typed after the name of the command.
+    """
+
+    home: str
+    purpose: str
+    examples: tuple[str, ...] = ()
+
+
+class EarlierTemplates(NamedTuple):
+    """Fingerprints of code in earlier templates of a lecture, on which students' files may rest.
+
+    The keys are ``Class`` or ``Class.method``; a value has fingerprints with blanks between them.
+    """
+
+    left_open: Mapping[str, str] = _NOTHING
+    """What was left for students to write, without a call of `todo`."""
+    given: Mapping[str, str] = _NOTHING
+    """Classes that were complete."""
+    mistaken: Mapping[str, str] = _NOTHING
+    """Methods that were given with a mistake, of which no student is guilty."""
+
+
+class Lecture(NamedTuple):
+    """A lecture, as `LECTURE` in its declaration. Every field may be left out."""
+
+    title: str = ""
+    """By default the first line of the template's docstring."""
+    algorithms: Mapping[str, Algorithm] = _NOTHING
+    """By the name of a class: what is special about it and the classes that extend it."""
+    promises: tuple[str, ...] = ()
+    """Names of the properties that every algorithm must satisfy."""
+    survives: tuple[str, ...] = ()
+    """The `FAULTS` under which every algorithm must keep its promises."""
+    devices: tuple[int, int] | None = None
+    """The smallest and the largest number of devices that its algorithms are meant for."""
+    limits: Limits = USUAL_LIMITS
+    """Where a run stops that does not end by itself."""
+    properties: Properties = ()
+    """Its own properties. One with the name of a general property takes its place."""
+    reads: tuple[str, ...] = ()
+    """The attributes of devices that its suite and its properties may read."""
+    picture: Picture = Picture()
+    network: Callable[[Constant], dict[str, Any]] | None = None
+    """Returns what is special in its network, as a scenario does. The command line comes first."""
+    data: tuple[str, ...] = ()
+    """Patterns of the files that its programs need, from the folder of the course."""
+    prepare: Callable[[Path, Mapping[str, Any]], object] | None = None
+    """Given the folder with the `data` and the changed constants, makes what else runs need."""
+    script: Callable[[str], int] | None = None
+    """Returns how many devices the text of ``--script`` needs; the exercise gets it as SCRIPT."""
+    commands: Mapping[str, Command] = _NOTHING
+    solutions: tuple[str, ...] = ()
+    """Files and folders beside the declaration that give a solution away."""
+    earlier: EarlierTemplates = EarlierTemplates()
+    file: str | None = None
+    """The name of its template without the ending, if not ``exerciseN``; ``""`` for none."""
+    number: int = NO_LECTURE
+    """Comes from the name of the declaration's file."""
+
+    def __str__(self) -> str:
+        return "this file" if self.number == NO_LECTURE else f"lecture {self.number}"
+
+    @property
+    def networks(self) -> list[str]:
+        """The algorithms that are made of several roles, or need a certain number of devices."""
+        return [name for name, known in self.algorithms.items() if known.roles or known.requires]
+
+    def algorithm(self, lineage: Sequence[str]) -> Algorithm:
+        """Return what holds for a class, given its name and then those of its base classes."""
+        name = next((name for name in lineage if name in self.algorithms), "")
+        declared = self.algorithms.get(name, Algorithm())
+        if name != lineage[0]:
+            declared = Algorithm(*declared[:_INHERITED])  # type: ignore[arg-type]
+        promises = self.promises if declared.promises is None else declared.promises
+        return declared._replace(
+            promises=tuple(promise for promise in promises if promise not in declared.breaks),
+            survives=self.survives if declared.survives is None else declared.survives,
+            devices=declared.devices or self.devices,
+        )
+
+
+_INHERITED = Algorithm._fields.index("properties") + 1

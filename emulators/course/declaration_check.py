@@ -1,0 +1,83 @@
+"""Check of a declaration: finds the fields whose values are of the wrong kind."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any
+
+from emulators.course.declaration import FAULTS, Algorithm, Command, Lecture, Picture
+from emulators.kernel.time_units import Limits
+
+Rule = tuple[Callable[[Any], bool], str]
+"""What a value must satisfy, and that in words."""
+
+
+def _are_names(value: object) -> bool:
+    return isinstance(value, (tuple, list)) and all(isinstance(name, str) for name in value)
+
+
+def _are_paths(value: Any) -> bool:
+    return _are_names(value) and all(
+        path and path[0] not in "/\\" and ":" not in path and ".." not in path for path in value
+    )
+
+
+def _are_sizes(value: Any) -> bool:
+    is_pair = isinstance(value, (tuple, list)) and [type(size) for size in value] == [int, int]
+    return is_pair and bool(2 <= value[0] <= value[1])
+
+
+def _are_limits(value: object) -> bool:
+    return isinstance(value, Limits) and all(
+        limit is None or (type(limit) in (int, float) and limit > 0) for limit in value
+    )
+
+
+def _are_properties(value: Any) -> bool:
+    is_list = isinstance(value, (tuple, list)) and not hasattr(value, "_fields")
+    return is_list or (callable(value) and not isinstance(value, type))
+
+
+def _table_of(kind: type) -> Rule:
+    def fits(value: object) -> bool:
+        return isinstance(value, Mapping) and all(isinstance(row, kind) for row in value.values())
+
+    return fits, f'a dictionary, as {{"Name": {kind.__name__}(…)}}'
+
+
+_NAMES: Rule = (_are_names, 'a tuple of names, as ("first",)')
+_PATHS: Rule = (_are_paths, 'a tuple of paths within the course, as ("data/*",)')
+_TEXT: Rule = (lambda value: isinstance(value, str), "a text")
+_FUNCTION: Rule = (callable, "a function")
+_RULES: dict[str, Rule] = {
+    **dict.fromkeys(("promises", "breaks", "roles", "reads"), _NAMES),
+    **dict.fromkeys(("data", "solutions"), _PATHS),
+    **dict.fromkeys(("title", "file"), _TEXT),
+    **dict.fromkeys(("requires", "published", "network", "prepare", "script"), _FUNCTION),
+    **dict.fromkeys(Picture._fields, _FUNCTION),
+    "survives": (
+        lambda value: _are_names(value) and set(value) <= set(FAULTS),
+        f"a tuple of some of {', '.join(FAULTS)}",
+    ),
+    "devices": (_are_sizes, "the smallest and the largest number, from 2 on, as (3, 7)"),
+    "limits": (_are_limits, "Limits(rounds=…, time=…, messages=…) with positive numbers"),
+    "properties": (_are_properties, "a tuple of properties, or a function that returns one"),
+    "picture": (lambda value: isinstance(value, Picture), "a Picture(…)"),
+    "algorithms": _table_of(Algorithm),
+    "commands": _table_of(Command),
+}
+
+
+def flaws(declared: Lecture | Algorithm | Picture) -> Iterator[tuple[str, str]]:
+    """Return the fields of a declaration that are wrong, each with what it must be."""
+    for name, value in declared._asdict().items():
+        if value is declared._field_defaults[name] or name not in _RULES:
+            continue
+        fits, words = _RULES[name]
+        if not fits(value):
+            yield name, words
+        elif name == "picture":
+            yield from flaws(value)
+        elif name == "algorithms":
+            for algorithm in value.values():
+                yield from flaws(algorithm)

@@ -1,0 +1,215 @@
+"""Device classes of an exercise file and their base classes, found without executing the file.
+
+For a list of classes, only the imports and the headers of classes become a syntax tree; the rest
+is checked for syntax errors, which takes half the time.
+"""
+
+from __future__ import annotations
+
+import ast
+import os
+import re
+import symtable
+from collections.abc import Iterable, Iterator
+from functools import lru_cache
+from typing import TYPE_CHECKING
+
+from emulators.input_limits import MB, TEXT_BYTES
+from emulators.start.course_folders import homes
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+_ROOTS = frozenset({"Device", "WorkerDevice"})
+_IMPORT = re.compile(rb"(from|import)\b")
+_OPENS_BODY = re.compile(rb":[ \t]*(#.*)?$")
+
+
+def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[str]:
+    """Return the names of the device classes in an exercise file, in its order.
+
+    These are the classes that extend Device, directly or not, and those whose ``__new__`` makes
+    devices. `importers` are the files, with their whole paths, that wait for what this one has.
+    Raises SyntaxError and OSError.
+    """
+    symbols, tree = _read_file(path)
+    makers = {made.get_name() for made in symbols.get_children() if _makes_devices(made)}
+    imported = list(_imported_devices(tree, symbols, (*importers, os.path.abspath(path))))
+    devices = {*_ROOTS, *imported}
+    found = []
+    for node in tree.body:
+        if not isinstance(node, ast.ClassDef):
+            continue
+        extends = any(_is_device(base, devices) for base in node.bases)
+        if extends:
+            devices.add(node.name)
+        if (extends or node.name in makers) and node.name not in found:
+            found.append(node.name)
+    own = {*found, *_ROOTS}
+    return found + [name for name in imported if name not in own and "." not in name]
+
+
+def source_of_file(path: Path | str) -> bytes:
+    """Return the content of an exercise file. Raises SyntaxError for a huge one, and OSError."""
+    with open(path, "rb") as file:
+        source = file.read(TEXT_BYTES + 1)
+    if len(source) > TEXT_BYTES:
+        raise SyntaxError(f"the file has more than {TEXT_BYTES // MB} MB", (str(path), 1, 0, None))
+    return source.removeprefix(b"\xef\xbb\xbf")  # of an editor on Windows
+
+
+def _read_file(path: Path | str) -> tuple[symtable.SymbolTable, ast.Module]:
+    return _read(source_of_file(path), str(path))
+
+
+@lru_cache(maxsize=64)  # a grader asks again and again
+def _read(source: bytes, name: str) -> tuple[symtable.SymbolTable, ast.Module]:
+    symbols = _symbols(source, name)
+    return symbols, _outline(source, name, symbols)
+
+
+def _symbols(source: bytes, name: str) -> symtable.SymbolTable:
+    """Check the syntax of a file, and return its symbol table."""
+    try:
+        return symtable.symtable(source, name, "exec")  # type: ignore[arg-type]
+    except (SyntaxError, ValueError):  # ValueError: Python 3.10
+        if line := _first_unreadable(source):
+            raise SyntaxError("save the file as UTF-8", (name, line, None, None)) from None
+        raise
+
+
+def _first_unreadable(source: bytes) -> int:
+    """Return the number of the first line with a wrong encoding, or 0."""
+    from importlib.util import decode_source
+
+    at = source.find(b"\0")  # of UTF-16
+    try:
+        decode_source(source)
+    except UnicodeDecodeError as error:
+        at = error.start
+    except SyntaxError:  # in the first two lines, where an encoding is declared
+        at = 0
+    return source.count(b"\n", 0, at) + 1 if at >= 0 else 0
+
+
+def _outline(source: bytes, name: str, symbols: symtable.SymbolTable) -> ast.Module:
+    """Parse only the imports and class headers of a file, or all of it if that fails.
+
+    What looks like an import may be a line of a text: if it is none, the outline does not parse.
+    """
+    lines = source.splitlines()
+    classes = {made.get_lineno() for made in symbols.get_children() if made.get_type() == "class"}
+    parts = []
+    for number, line in enumerate(lines, start=1):
+        if number in classes and line.startswith(b"class"):
+            header = _statement(lines, number)
+            parts.append(header + b"\n pass" if _OPENS_BODY.search(header) else header)
+        elif _IMPORT.match(line):
+            parts.append(_statement(lines, number))
+    try:
+        return ast.parse(b"\n".join(parts))
+    except SyntaxError:
+        return ast.parse(source, filename=name)
+
+
+def _statement(lines: list[bytes], number: int) -> bytes:
+    """Return the source of the statement that begins in a line."""
+    text = lines[number - 1]
+    for line in lines[number:]:
+        if text.count(b"(") <= text.count(b")") and not text.endswith(b"\\"):
+            break
+        text += b"\n" + line
+    return text
+
+
+def _makes_devices(made: symtable.SymbolTable) -> bool:
+    """Return whether objects of a class are created as devices are, by its ``__new__``."""
+    return made.get_type() == "class" and any(
+        isinstance(part, symtable.Function)
+        and part.get_name() == "__new__"
+        and len(part.get_parameters()) >= 4
+        for part in made.get_children()
+    )
+
+
+def _imported_devices(
+    tree: ast.Module, symbols: symtable.SymbolTable, files: tuple[str, ...]
+) -> Iterator[str]:
+    """Return the names of device classes that a file imports."""
+    bound = {symbol.get_name() for symbol in symbols.get_symbols() if symbol.is_imported()}
+    for node in tree.body:
+        if isinstance(node, ast.Import):
+            for name in node.names:
+                yield from _of_module(name.asname or name.name, name.name, files)
+        elif isinstance(node, ast.ImportFrom):
+            module = node.module or ""
+            known = _devices_of(module, files)
+            for name in node.names:
+                own = name.asname or name.name
+                if name.name == "*":
+                    yield from known
+                elif name.name in known and own in bound:
+                    yield own
+                else:
+                    yield from _of_module(own, f"{module}.{name.name}", files)
+
+
+def _of_module(own: str, module: str, files: tuple[str, ...]) -> Iterator[str]:
+    """Return the device classes of a module, as a file that imports it names them."""
+    return (f"{own}.{known}" for known in _devices_of(module, files))
+
+
+def _devices_of(module: str, files: tuple[str, ...]) -> Iterable[str]:
+    """Return the names of the device classes in a module that an exercise file imports.
+
+    It is one of the framework, an exercise, or a file beside; none for one that does not parse.
+    """
+    if module == "emulators.Device":
+        return _ROOTS
+    for path in files_of_module(module, files[0]):
+        if os.path.abspath(path) not in files:
+            try:
+                return find_algorithms(path, files)
+            except SyntaxError:
+                return ()
+    return ()
+
+
+def files_of_module(module: str, importer: str) -> Iterator[str]:
+    """Return the exercise files that an import in another one can mean, the first choice first."""
+    package, _, name = module.rpartition(".")
+    if package in ("", "exercises"):
+        others = [os.path.join(home, package) for home in homes()] if package else []
+        paths = (
+            os.path.join(folder, f"{name}.py") for folder in (os.path.dirname(importer), *others)
+        )
+        yield from filter(os.path.isfile, paths)
+
+
+def _is_device(base: ast.expr, devices: set[str]) -> bool:
+    """Return whether a base class is a known device class."""
+    if isinstance(base, ast.Attribute):
+        return ast.unparse(base) in devices or base.attr in _ROOTS
+    return isinstance(base, ast.Name) and base.id in devices
+
+
+def find_bases(path: Path | str) -> dict[str, list[str]]:
+    """Return the names of the base classes of each class in an exercise file, in its order."""
+    classes = (node for node in _read_file(path)[1].body if isinstance(node, ast.ClassDef))
+    return {node.name: [ast.unparse(base) for base in node.bases] for node in classes}
+
+
+def title_of(path: Path | str) -> str:
+    """Return the first line of a file's docstring as a title, or an empty text."""
+    import tokenize
+    from io import BytesIO
+
+    skipped = (tokenize.ENCODING, tokenize.COMMENT, tokenize.NL)
+    try:  # the rest of the file may have a syntax error
+        tokens = tokenize.tokenize(BytesIO(source_of_file(path)).readline)
+        first = next(token for token in tokens if token.type not in skipped)
+        text = ast.literal_eval(first.string) if first.type == tokenize.STRING else ""
+    except (OSError, SyntaxError, ValueError, tokenize.TokenError):
+        return ""
+    line = text.strip().partition("\n")[0] if isinstance(text, str) else ""
+    return re.sub(r"(?i)^(lecture|exercise) \d+ ?[:.,-] *", "", line).strip().removesuffix(".")

@@ -1,0 +1,91 @@
+"""Fingerprints of code: equal for classes or functions that differ in nothing that matters."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Callable, Iterable, Iterator
+
+
+def fingerprint(made: ast.AST) -> str:
+    """Return a value that is equal for functions or classes that do the same.
+
+    Comments, type hints and what is printed make no difference; nor do ``self.index`` and
+    ``self.index()``.
+    """
+    return _digest(_words(made, does_nothing))
+
+
+def shape(part: ast.AST, made: ast.AST) -> str:
+    """Return a `fingerprint` of a class, or of a part of it, that stays when somebody studies it.
+
+    Variables and attributes may have other names; it may sleep, and count what is only printed.
+    """
+
+    def counter(statement: ast.AST) -> str:
+        match statement:
+            case (
+                ast.AugAssign(target=ast.Attribute(attr=name), value=ast.Constant())
+                | ast.Assign(targets=[ast.Attribute(attr=name)], value=ast.Constant(value=0))
+            ):
+                return repr(name)
+        return ""
+
+    used = {"", *_words(made, lambda one: _only_shows(one) or bool(counter(one)))}
+    own = {
+        repr(node.id if isinstance(node, ast.Name) else node.attr)
+        for node in ast.walk(made)
+        if isinstance(node, (ast.Name, ast.Attribute)) and isinstance(node.ctx, ast.Store)
+    }
+    numbers: dict[str, int] = {}
+    words = _words(part, lambda one: _only_shows(one) or counter(one) not in used)
+    return _digest(
+        f"#{numbers.setdefault(word, len(numbers))}" if word in own else word for word in words
+    )
+
+
+def _only_shows(statement: ast.AST) -> bool:
+    """Whether a statement does no more than print or sleep."""
+    match statement:
+        case ast.Expr(ast.Call(ast.Name("sleep") | ast.Attribute(attr="sleep"))):
+            return True
+        case ast.If(_, then, otherwise):
+            return all(map(_only_shows, then + otherwise))
+    return does_nothing(statement)
+
+
+def _digest(words: Iterable[str]) -> str:
+    import hashlib
+
+    return hashlib.sha256(" ".join(words).encode()).hexdigest()[:8]
+
+
+def _words(node: ast.AST, is_left_out: Callable[[ast.AST], bool]) -> Iterator[str]:
+    if not (isinstance(node, ast.Call) and not node.args and not node.keywords):
+        yield type(node).__name__
+    for name in ("id", "attr", "arg", "name", "value"):
+        value = getattr(node, name, None)
+        if value is not None and not isinstance(value, ast.AST):
+            yield repr(value)
+    hints = (getattr(node, "annotation", None), getattr(node, "returns", None))
+    for part in ast.iter_child_nodes(node):
+        is_statement = isinstance(part, ast.stmt) and not isinstance(part, ast.Return)
+        if part in hints or (is_statement and is_left_out(part)):
+            continue
+        if not isinstance(part, ast.expr_context):
+            yield from _words(part, is_left_out)
+
+
+def does_nothing(statement: ast.AST) -> bool:
+    """Whether a statement is `pass`, a text, or prints something."""
+    called = statement.value if isinstance(statement, ast.Expr) else None
+    prints = isinstance(called, ast.Call) and getattr(called.func, "id", "") == "print"
+    return prints or _says_nothing(statement)
+
+
+def _says_nothing(statement: ast.AST) -> bool:
+    """Whether a statement is a docstring, `pass`, `...` or `return None`."""
+    if isinstance(statement, ast.Return):
+        value = statement.value
+        return value is None or (isinstance(value, ast.Constant) and value.value is None)
+    is_text = isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
+    return is_text or isinstance(statement, ast.Pass)

@@ -1,0 +1,157 @@
+"""Layout of a network's picture: roles, places and channels of devices, as a lecture declares."""
+
+from __future__ import annotations
+
+import contextlib
+import math
+import re
+from collections.abc import Callable, Iterable, Sequence
+from typing import TYPE_CHECKING, TypeVar
+
+from emulators.course.declaration import Picture
+from emulators.course.mistakes import mistake_in_course
+from emulators.errors import describe
+from emulators.network.topology import circle
+from emulators.usage_error import warn
+
+if TYPE_CHECKING:
+    from emulators.Device import Device
+
+Places = tuple[tuple[float, float], ...]
+"""Where devices stand in a unit square."""
+MOST_DEVICES = 64
+"""With more devices than this the picture shows no roles and no partners."""
+_Answer = TypeVar("_Answer")
+
+
+class Layout:
+    """Layout by a lecture's picture. A function of it that fails is left out, with a warning."""
+
+    def __init__(self, picture: Picture) -> None:
+        self.picture = picture
+        self._warned: set[str] = set()
+
+    def roles(self, devices: Sequence[Device]) -> dict[int, str]:
+        """Return the role of each device, such as master or client, if their classes differ."""
+        names = [type(device).__name__ for device in devices]
+        if len(set(names)) < 2 or len(names) > MOST_DEVICES:
+            return {}
+        words = [re.findall(r"[A-Z]+(?![a-z])|[A-Z]?[a-z0-9]+", name) for name in names]
+        while all(len(name) > 1 and name[0] == words[0][0] for name in words):
+            words = [name[1:] for name in words]
+        for index, address in self._addresses(devices).items():
+            words[index].append(str(address))
+        return {index: " ".join(name).lower() for index, name in enumerate(words)}
+
+    def partners(self, device: Device | None) -> tuple[int, ...] | None:
+        """Return the devices that a device deals with: those declared, or its `neighbors`."""
+        if device is None:
+            return None
+        declared = self.picture.partners
+        found = self._asked("partners", lambda: declared(device)) if declared else None
+        if found is None:
+            found = vars(device).get("neighbors")
+        with contextlib.suppress(TypeError, ValueError):  # a student keeps something else there
+            return None if found is None else tuple(dict.fromkeys(map(int, found)))
+        return None
+
+    def channels(self, devices: Sequence[Device]) -> tuple[tuple[int, int], ...] | None:
+        """Return the channels to draw: along a ring, or between partners; else None."""
+        if ring := self._ring(devices):
+            return tuple(zip(ring, ring[1:] + ring[:1], strict=True))
+        known = [self.partners(device) for device in devices[: MOST_DEVICES + 1]]
+        if len(known) > MOST_DEVICES or None in known:
+            return None
+        pairs = {(min(a, b), max(a, b)) for a, others in enumerate(known) for b in others or ()}
+        return tuple(sorted((a, b) for a, b in pairs if 0 <= a < b < len(devices)))
+
+    def places(self, devices: Sequence[Device]) -> Places:
+        """Return positions for the devices: as declared, on a ring, or by role; or none."""
+        ring = self._ring(devices)
+        if (declared := self.declared_places(devices)) or not ring:
+            return declared or self._by_roles(devices)
+        found = dict(zip(ring, circle(len(ring)), strict=True))
+        inside = [index for index in range(len(devices)) if index not in found]
+        share = 0.36 if len(inside) > 1 else 0.0
+        for index, (x, y) in zip(inside, circle(len(inside)), strict=True):
+            found[index] = (0.5 + share * (x - 0.5), 0.5 + share * (y - 0.5))
+        return tuple(found[index] for index in range(len(devices)))
+
+    def declared_places(self, devices: Sequence[Device]) -> Places:
+        """Return the positions that the lecture gives to the devices, or none."""
+
+        def checked() -> Places:
+            declared = self.picture.places(devices) if self.picture.places else ()
+            found = tuple((float(x), float(y)) for x, y in declared)
+            is_inside = all(0 <= x <= 1 and 0 <= y <= 1 for x, y in found)
+            if len(found) not in (0, len(devices)) or not is_inside:
+                raise ValueError("every device needs one place, with x and y from 0 to 1")
+            return found
+
+        return self._asked("places", checked) or ()
+
+    def chain(self, holder: object) -> list[tuple[str, str]]:
+        """Return the blocks that a device or a message holds, each with its parent."""
+
+        def checked() -> list[tuple[str, str]]:
+            declared = self.picture.chain(holder) if self.picture.chain else ()
+            return [(str(name), str(parent)) for name, parent in declared]
+
+        return self._asked("chain", checked) or []
+
+    def _by_roles(self, devices: Sequence[Device]) -> Places:
+        """Return positions with the most common role at the bottom, and the others on top."""
+        known = [*self.roles(devices).values()]
+        common = max(known, key=known.count, default="")
+        if 2 * known.count(common) <= len(known):
+            return ()
+        found = {}
+        for below, arc in ((True, 3.4), (False, 2.4)):
+            group = [index for index, role in enumerate(known) if (role == common) == below]
+            for number, index in enumerate(group):
+                angle = arc * ((number + 0.5) / len(group) - 0.5)
+                found[index] = 0.5 + 0.55 * math.sin(angle), 0.5 + (below - 0.5) * math.cos(angle)
+        return tuple(found[index] for index in sorted(found))
+
+    def _addresses(self, devices: Sequence[Device]) -> dict[int, int]:
+        def checked() -> dict[int, int]:
+            address = self.picture.address
+            found = map(address, devices[: MOST_DEVICES + 1]) if address else ()
+            return {index: int(place) for index, place in enumerate(found) if place is not None}
+
+        return self._asked("address", checked) or {}
+
+    def _ring(self, devices: Sequence[Device]) -> list[int]:
+        """Return the devices with an address in the order of a ring; none if only one has one."""
+        addresses = self._addresses(devices)
+        return sorted(addresses, key=addresses.__getitem__) if len(addresses) > 1 else []
+
+    def _asked(self, name: str, question: Callable[[], _Answer]) -> _Answer | None:
+        try:
+            return question()
+        except Exception as error:
+            if name not in self._warned:
+                self._warned.add(name)
+                mistake = mistake_in_course(error) or f"your declaration: {describe(error)}"
+                warn(f"the picture is drawn without its {name}: {mistake}")
+            return None
+
+
+def matrix(devices: Sequence[Device], partners: Callable[[Device], Iterable[int] | None]) -> Places:
+    """Return places in a matrix, column by column, if all partners share a row or a column."""
+    count = len(devices)
+    if not 3 < count <= MOST_DEVICES:
+        return ()
+    try:
+        known = [set(partners(device) or ()) for device in devices]
+    except TypeError:
+        return ()
+    for side in {math.isqrt(count), math.isqrt(count - 1) + 1}:
+        lines = [divmod(index, side) for index in range(count)]
+        if all(
+            others == {at for at, (a, b) in enumerate(lines) if a == line[0] or b == line[1]}
+            for others, line in zip(known, lines, strict=True)
+        ):
+            last = max(1, (count - 1) // side), max(1, side - 1)
+            return tuple((line / last[0], at / last[1]) for line, at in lines)
+    return ()

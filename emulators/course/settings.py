@@ -1,0 +1,33 @@
+"""Settings of a course, from its file course.toml: the title, and which lectures it has."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from pathlib import Path
+from typing import NamedTuple
+
+from emulators.input_limits import read_toml
+from emulators.usage_error import UsageError
+
+
+class Settings(NamedTuple):
+    """What course.toml says. Without `lectures`, a course has all that are found."""
+
+    title: str = ""
+    lectures: list[int] | None = None
+
+
+def read_settings(file: Path, found: Collection[int]) -> Settings:
+    """Return the settings of a course in which some lectures were `found`. Raises `UsageError`."""
+    values = read_toml(file, "settings of a course")
+    for key in values.keys() - Settings._fields:
+        raise UsageError(f"{file}: there is no key {key}; there are title and lectures")
+    title, lectures = values.get("title", ""), values.get("lectures", [])
+    if not isinstance(title, str):
+        raise UsageError(f'{file}: title must be a text, as in title = "Distributed systems"')
+    if not isinstance(lectures, list) or any(type(number) is not int for number in lectures):
+        raise UsageError(f"{file}: lectures must be a list of numbers, as in lectures = [0, 42]")
+    for number in lectures:
+        if number not in found:
+            raise UsageError(f"{file}: lecture {number} has no file exercises/exercise{number}.py")
+    return Settings(title, values.get("lectures"))

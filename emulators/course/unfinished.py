@@ -1,0 +1,138 @@
+"""Finds the parts of an exercise that are not implemented yet, and those that are as given."""
+
+from __future__ import annotations
+
+import ast
+from collections import ChainMap
+from pathlib import Path
+
+from emulators.course.catalog import current_course
+from emulators.course.class_source import (
+    classes_in,
+    defines,
+    functions_in,
+    methods_of,
+    used_classes,
+    used_parts,
+)
+from emulators.course.declaration import EarlierTemplates
+from emulators.course.fingerprints import does_nothing, fingerprint, shape
+from emulators.start.course_folders import number_of_template
+
+UNTOUCHED = "still as in the template"
+
+
+def open_parts(file: Path, algorithm: str, template: Path | None = None) -> list[str]:
+    """Return in words which methods of a class, or of a class it uses, are not implemented yet.
+
+    That is what is empty here, and marked with `todo` in the template; an empty `run`; and what is
+    as an earlier template has it. Nothing for a file that does not parse.
+    """
+    try:
+        wanted = {} if template is None else functions_in(classes_in(template))
+        marked = {name for name, made in wanted.items() if _calls_todo(made)}
+        return [
+            f"{name} is {state} ({file.name}, line {made.lineno})"
+            for name, made in used_parts(classes_in(file), algorithm)
+            if (state := _state(name, made, marked, _earlier(template or file)))
+        ]
+    except (OSError, SyntaxError, ValueError):
+        return []
+
+
+def is_open(file: Path, algorithm: str) -> bool:
+    """Return whether some part of a class is not implemented yet: marked with `todo`, empty or
+    unchanged.
+    """
+    try:
+        parts = dict(used_parts(classes_in(file), algorithm))
+    except (OSError, SyntaxError, ValueError):
+        return False
+    earlier = _earlier(file)
+    return any(
+        _calls_todo(part) or _state(name, part, set(), earlier) for name, part in parts.items()
+    )
+
+
+def is_given(file: Path, name: str, template: Path | None = None) -> bool:
+    """Return whether a class, and the given ones that it uses, are as the student got them."""
+    try:
+        made = classes_in(file)
+        ours = {} if template is None else classes_in(template)
+    except (OSError, SyntaxError, ValueError):
+        return False
+    earlier = _earlier(template or file)
+    used = {name, *(one for one in used_classes(file, name) if one in earlier.given)}
+    return name in made and all(_is_as_given(made[one], ours.get(one), earlier) for one in used)
+
+
+def has_given_mistake(file: Path, name: str) -> bool:
+    """Return whether a class still has a method that was given with a mistake."""
+    try:
+        made = classes_in(file).get(name)
+    except (OSError, SyntaxError, ValueError):
+        return False
+    earlier = _earlier(file)
+    return made is not None and any(
+        shape(method, made) in earlier.mistaken[f"{name}.{method.name}"].split()
+        for method in methods_of(made)
+        if f"{name}.{method.name}" in earlier.mistaken
+    )
+
+
+def _is_as_given(made: ast.ClassDef, ours: ast.ClassDef | None, earlier: EarlierTemplates) -> bool:
+    known = earlier.given.get(made.name, "").split() + ([] if ours is None else [shape(ours, ours)])
+    return bool(known) and shape(made, made) in known
+
+
+def adds_nothing_to(file: Path, name: str, template: Path) -> str:
+    """Return the given class that a student class only repeats, or an empty text.
+
+    It extends that class without any change, or is a copy of it.
+    """
+    try:
+        made = classes_in(file).get(name)
+        given = classes_in(template)
+    except (OSError, SyntaxError, ValueError):
+        return ""
+    if made is None or name in given:
+        return ""
+    base = made.bases[0] if len(made.bases) == 1 else None
+    of = base.id if isinstance(base, ast.Name) else ""
+    untouched = of in given and (not defines(file, of) or is_given(file, of, template))
+    if untouched and all(map(does_nothing, made.body)):
+        return of
+    earlier = _earlier(template)
+    fields = dict(ast.iter_fields(made))
+    copies = ((of, ast.ClassDef(**{**fields, "name": of})) for of in {**earlier.given, **given})
+    return next((of for of, copy in copies if _is_as_given(copy, given.get(of), earlier)), "")
+
+
+def _state(name: str, made: ast.AST, marked: set[str], earlier: EarlierTemplates) -> str:
+    known = earlier.left_open.get(name, "").split()
+    is_class = isinstance(made, ast.ClassDef)
+    if known and (shape(made, made) if is_class else fingerprint(made)) in known:
+        return f"empty, {UNTOUCHED}" if _is_empty(made) else UNTOUCHED
+    is_open = name in marked or name in earlier.left_open or name.endswith(".run")
+    return "empty" if is_open and _is_empty(made) else ""
+
+
+def _calls_todo(function: ast.AST) -> bool:
+    return any(
+        isinstance(node, ast.Call) and isinstance(node.func, ast.Name) and node.func.id == "todo"
+        for node in ast.walk(function)
+    )
+
+
+def _is_empty(made: ast.AST) -> bool:
+    is_function = isinstance(made, (ast.FunctionDef, ast.AsyncFunctionDef))
+    return is_function and all(map(does_nothing, made.body))  # type: ignore[attr-defined]
+
+
+def _earlier(file: Path) -> EarlierTemplates:
+    """Return the earlier templates of the lecture that a file is named after, or else of all."""
+    course, number = current_course(), number_of_template(file.name)
+    if number is not None and number in course:
+        return course[number].earlier
+    kinds = zip(*(lecture.earlier for lecture in course.usable()), strict=True)
+    return EarlierTemplates(*(dict(ChainMap(*map(dict, tables))) for tables in kinds))

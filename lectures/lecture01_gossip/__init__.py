@@ -1,0 +1,49 @@
+"""Declaration of lecture 1, gossip."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from emulators.course import Algorithm, Lecture
+
+if TYPE_CHECKING:
+    from emulators.check.factories import Constants, Declared
+    from emulators.check.property import Property
+
+
+def _properties() -> Sequence[Declared]:
+    from emulators.check.deadlock_and_termination import MessageBudget
+    from emulators.check.factories import PropertyFactory, plain
+    from lectures.lecture01_gossip.properties import EveryoneKnowsAll, NothingInvented
+    from lectures.lecture02_routing.properties import NeighborsOnly, ring_of
+
+    def budget(constants: Constants, most: int | None = None) -> Property:
+        return MessageBudget(_least_messages if most is None else most)
+
+    return (
+        EveryoneKnowsAll,
+        NothingInvented,
+        plain(NeighborsOnly, ring_of),
+        PropertyFactory(MessageBudget, budget, numbered=True),
+    )
+
+
+def _least_messages(devices: int) -> int:
+    return 2 * devices - 2
+
+
+_GOSSIP = ("all_secrets_known", "no_secret_invented", "termination")
+
+LECTURE = Lecture(
+    "Gossip",
+    algorithms={
+        "ImprovedGossip": Algorithm((*_GOSSIP, "message_budget")),
+        "RingGossip": Algorithm((*_GOSSIP, "neighbors_only")),
+        "ImprovedRingGossip": Algorithm((*_GOSSIP, "neighbors_only", "message_budget")),
+    },
+    promises=_GOSSIP,
+    devices=(2, 13),
+    properties=_properties,
+    reads=("secrets",),
+)

@@ -1,0 +1,34 @@
+"""Declaration of lecture 2, routing with RIP."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from emulators.course import Algorithm, Lecture, Limits
+from lectures.lecture02_routing.original import EARLIER
+
+if TYPE_CHECKING:
+    from emulators.check.factories import Declared
+
+
+def _properties() -> Sequence[Declared]:
+    from lectures.lecture02_routing.properties import Delivery, NoLoops, ShortestRoutes
+
+    return ShortestRoutes, Delivery, NoLoops
+
+
+LECTURE = Lecture(
+    "Routing with RIP",
+    algorithms={
+        "RipCommunication": Algorithm(("shortest_routes",)),
+        "RoutingRip": Algorithm(("shortest_routes", "delivery")),
+        "TerminatingRip": Algorithm(("shortest_routes", "delivery", "termination")),
+        "LinkFailureRip": Algorithm(("shortest_routes", "termination")),
+    },
+    devices=(3, 10),
+    limits=Limits(rounds=200, time=20.0, messages=100_000),
+    properties=_properties,
+    reads=("neighbors", "routing_table"),
+    earlier=EARLIER,
+)

@@ -1,0 +1,22 @@
+"""Fingerprints of the templates of the original course and of earlier releases."""
+
+from emulators.course import EarlierTemplates
+
+EARLIER = EarlierTemplates(
+    left_open={
+        "ISISMulticast": "d1cfe1c5 d9f8d81d",
+    },
+    given={
+        "BasicMulticast": "26ee0609 82839700",
+        "ReliableMulticast": "747b9312 78c2f654 924004af",
+        "ReliableIPMulticast": "5b973d76 a6237d80",
+        "TOSEQMulticast": "84981a93 960ac26a ed9f92f4",
+        "COMulticast": "0bb61cd6 3fb5b606",
+        "FifoTOSEQMulticast": "a43ae31c",
+        "ISISMulticast": "0007a534",
+    },
+    mistaken={
+        "ReliableIPMulticast.send": "7835cb6a",
+        "COMulticast.send": "57455a5c",
+    },
+)

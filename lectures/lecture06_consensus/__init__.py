@@ -1,0 +1,59 @@
+"""Declaration of lecture 6, consensus."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from emulators.course import Algorithm, Lecture, Limits
+from lectures.lecture06_consensus.original import EARLIER
+
+if TYPE_CHECKING:
+    from emulators.check.factories import Declared
+
+
+def _properties() -> Sequence[Declared]:
+    from lectures.lecture06_consensus.properties import OF_ALL
+
+    return OF_ALL
+
+
+def _of_generals() -> Sequence[Declared]:
+    from lectures.lecture06_consensus.properties import OF_GENERALS
+
+    return OF_GENERALS
+
+
+def _of_kings() -> Sequence[Declared]:
+    from lectures.lecture06_consensus.properties import OF_KINGS
+
+    return OF_KINGS
+
+
+_CONSENSUS = ("agreement", "validity", "termination")
+_LOYAL = ("agreement", "byzantine_integrity")
+_KING = Algorithm(
+    (*_LOYAL, "termination", "validity"), ("byzantine",), in_rounds=True, properties=_of_kings
+)
+_ASYNC_KING = _KING._replace(in_rounds=False)
+
+LECTURE = Lecture(
+    "Consensus",
+    algorithms={
+        "FResilientConsensus": Algorithm(_CONSENSUS, ("crash",), in_rounds=True),
+        "CrashingFResilient": Algorithm(("agreement",), in_rounds=True),
+        "SingleByzantine": Algorithm(
+            (*_LOYAL, "termination"), ("byzantine",), in_rounds=True, properties=_of_generals
+        ),
+        "King": _KING,
+        "ByzantineKing": _KING._replace(promises=_LOYAL),
+        "AsyncKing": _ASYNC_KING,
+        "ByzantineAsyncKing": _ASYNC_KING._replace(promises=_LOYAL),
+        "SlowByzantineAsyncKing": _ASYNC_KING._replace(promises=_LOYAL),
+        "PAXOS": Algorithm((*_CONSENSUS, "one_value_chosen", "own_numbers"), ("delay", "crash")),
+    },
+    devices=(3, 13),
+    limits=Limits(rounds=200, time=100.0, messages=1_000_000),
+    properties=_properties,
+    earlier=EARLIER,
+)

@@ -1,0 +1,37 @@
+"""Properties of consensus as this lecture has them: a traitor need not keep them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from emulators.check import consensus
+from emulators.check.factories import Constants, Declared, PropertyFactory
+from emulators.check.property import Property
+
+
+def _traitors(constants: Constants) -> set[int]:
+    """Return the device that a constant such as ``TRAITOR = 2`` names, in a set."""
+    traitor = constants.get("TRAITOR")
+    return {traitor} if isinstance(traitor, int) and traitor >= 0 else set()
+
+
+def _of_the_loyal(kind: type[Property], **options: Any) -> PropertyFactory:
+    make: Callable[..., Property] = kind
+    return PropertyFactory(kind, lambda constants: make(faulty=_traitors(constants), **options))
+
+
+def _validity_of_kings(constants: Constants) -> Property:
+    """Return the validity of the King algorithm; that of the original course knows a default."""
+    or_default = "DEFAULT_VALUE" not in constants
+    return consensus.Validity(faulty=_traitors(constants), of_correct=True, or_default=or_default)
+
+
+_KINDS = (consensus.Agreement, consensus.Validity, consensus.Decision, consensus.ByzantineIntegrity)
+OF_ALL: tuple[Declared, ...] = (
+    *map(_of_the_loyal, _KINDS),
+    consensus.OneChosen,
+    consensus.OwnNumbers,
+)
+OF_GENERALS = (_of_the_loyal(consensus.ByzantineIntegrity, proposers=(0,)),)
+OF_KINGS = (PropertyFactory(consensus.Validity, _validity_of_kings),)

@@ -1,0 +1,72 @@
+"""Declaration of lecture 9, MapReduce."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from types import ModuleType
+from typing import TYPE_CHECKING, Any
+
+from emulators.course import Algorithm, Lecture, Limits
+from emulators.usage_error import UsageError
+from lectures.lecture09_mapreduce.original import EARLIER
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+    from emulators.check.factories import Constants, Declared
+    from emulators.check.property import Property
+
+
+def _properties() -> Sequence[Declared]:
+    from emulators.check.factories import PropertyFactory
+    from lectures.lecture09_mapreduce.properties import WordCounts
+
+    def word_counts(constants: Constants) -> Property:
+        named = {"books": constants.get("BOOKS_FOLDER"), "results": constants.get("RESULTS_FOLDER")}
+        folders = {name: folder for name, folder in named.items() if isinstance(folder, str)}
+        return WordCounts(exact=True, **folders)
+
+    return (PropertyFactory(WordCounts, word_counts),)
+
+
+def _requires(devices: int, module: ModuleType) -> str:
+    workers = max(4, getattr(module, "NUMBER_OF_PARTITIONS", 1) + 1)
+    if devices >= workers + 2:
+        return ""
+    return f"needs at least {workers + 2} devices: a client, a master and {workers} workers"
+
+
+def _unpack_books(folder: Path, settings: Mapping[str, Any]) -> None:
+    import shutil
+    from contextlib import suppress
+
+    from ex9data.unpack import BooksError, ensure_books
+
+    if "BOOKS_FOLDER" in settings:
+        return
+    books = folder / "ex9data" / "books"
+    if not books.exists():
+        with suppress(BooksError, OSError):  # an instructor may have added some
+            shutil.copytree(ensure_books(), books)
+    try:
+        ensure_books(books)
+    except BooksError as error:
+        raise UsageError(str(error)) from None
+
+
+LECTURE = Lecture(
+    "MapReduce",
+    algorithms={
+        "MapReduceNetwork": Algorithm(
+            roles=("MapReduceMaster", "MapReduceWorker", "MapReduceClient"), requires=_requires
+        ),
+    },
+    promises=("word_counts", "termination"),
+    survives=("delay",),
+    limits=Limits(rounds=500, time=50.0, messages=1_000_000),
+    properties=_properties,
+    reads=("result_files", "M_stored_results"),
+    data=("ex9data/*", "tests/lectures/books/**/*"),
+    prepare=_unpack_books,
+    earlier=EARLIER,
+)

@@ -1,0 +1,55 @@
+"""Declaration of lecture 10, a blockchain."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from types import ModuleType
+from typing import TYPE_CHECKING
+
+from emulators.course import Algorithm, Lecture, Limits, Picture
+from lectures.lecture10_blockchain.original import EARLIER
+
+if TYPE_CHECKING:
+    from emulators.check.factories import Declared
+
+
+def _properties() -> Sequence[Declared]:
+    from lectures.lecture10_blockchain import properties as own
+
+    return own.ValidChains, own.CommonPrefix, own.LongestChain, own.NoTransactionLost
+
+
+def _requires(devices: int, module: ModuleType) -> str:
+    if devices % 2 == 0:
+        return ""
+    return "needs an even number of devices: every client has a miner of its own"
+
+
+def _chain(holder: object) -> Sequence[tuple[str, str]]:
+    chain = getattr(vars(holder).get("blockchain", holder), "chain", None)
+    if not isinstance(chain, list) or not all(hasattr(block, "previous_hash") for block in chain):
+        return ()
+    return [(str(block.hash), str(block.previous_hash)) for block in chain]
+
+
+LECTURE = Lecture(
+    "Blockchain",
+    algorithms={
+        "BlockchainNetwork": Algorithm(
+            roles=("BlockchainMiner", "BlockchainClient"), requires=_requires
+        ),
+    },
+    promises=(
+        "valid_chains",
+        "common_prefix",
+        "longest_chain",
+        "no_transaction_lost",
+        "termination",
+    ),
+    survives=("delay", "byzantine"),
+    limits=Limits(rounds=10_000, time=1000.0, messages=1_000_000),
+    properties=_properties,
+    reads=("blockchain",),
+    picture=Picture(chain=_chain),
+    earlier=EARLIER,
+)

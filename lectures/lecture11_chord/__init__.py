@@ -1,0 +1,67 @@
+"""Declaration of lecture 11, Chord."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from types import ModuleType
+from typing import TYPE_CHECKING
+
+from emulators.course import Algorithm, Lecture, Limits, Picture
+from emulators.usage_error import UsageError
+from lectures.lecture11_chord.original import EARLIER
+
+if TYPE_CHECKING:
+    from emulators.check.factories import Declared
+    from emulators.Device import Device
+
+
+ADDRESS_BITS = 4096
+"""The most that an address may have."""
+
+
+def _properties() -> Sequence[Declared]:
+    from emulators.check.factories import PropertyFactory
+    from lectures.lecture11_chord import properties as own
+
+    def sized(kind: type[own.Chord]) -> PropertyFactory:
+        return PropertyFactory(kind, lambda constants: kind(int(constants.get("address_size", 6))))
+
+    return [*map(sized, (own.KeysAtOwners, own.RightRing, own.FewHops, own.DataFound))]
+
+
+def _requires(devices: int, module: ModuleType) -> str:
+    bits = getattr(module, "address_size", 6)
+    if bits > ADDRESS_BITS:
+        raise UsageError(f"address_size is too large: the limit is {ADDRESS_BITS:,} bits")
+    most = 2**bits + 1
+    if devices > most:
+        return f"has addresses for at most {most} devices (--set address_size=…)"
+    if devices >= 4:
+        return ""
+    return "needs at least 4 devices: a client, one that joins, two nodes of the ring"
+
+
+def _address(device: Device) -> int | None:
+    address = getattr(vars(device).get("routing_data"), "chord_id", None)
+    return address if isinstance(address, int) else None
+
+
+def _fingers(device: Device) -> Iterable[int] | None:
+    table = getattr(vars(device).get("routing_data"), "finger_table", None)
+    try:
+        return [node[0] for node in table] if table else None
+    except (TypeError, LookupError):  # a student keeps it in another way
+        return None
+
+
+LECTURE = Lecture(
+    "Chord",
+    algorithms={"ChordNetwork": Algorithm(roles=("ChordNode", "ChordClient"), requires=_requires)},
+    promises=("keys_at_owners", "right_ring", "few_hops", "data_found", "termination"),
+    survives=("delay",),
+    limits=Limits(rounds=10_000, time=1000.0, messages=1_000_000),
+    properties=_properties,
+    reads=("routing_data", "saved_data"),
+    picture=Picture(partners=_fingers, address=_address),
+    earlier=EARLIER,
+)

@@ -1,0 +1,31 @@
+"""Declaration of lecture 12, routing with AODV."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from emulators.course import Algorithm, Lecture, Limits
+from lectures.lecture12_aodv.original import EARLIER
+
+if TYPE_CHECKING:
+    from emulators.check.factories import Declared
+
+
+def _properties() -> Sequence[Declared]:
+    from lectures.lecture02_routing.properties import Delivery, NeighborsOnly, NoLoops
+
+    return NeighborsOnly, NoLoops, Delivery
+
+
+LECTURE = Lecture(
+    "Routing in wireless networks with AODV",
+    algorithms={"RepairingAodvNode": Algorithm(survives=("delay", "crash"))},
+    promises=("neighbors_only", "no_loops", "delivery", "termination"),
+    survives=("delay",),
+    devices=(2, 50),
+    limits=Limits(rounds=500, time=50.0, messages=1_000_000),
+    properties=_properties,
+    reads=("neighbors", "forward_path", "saved_data"),
+    earlier=EARLIER,
+)

@@ -1,0 +1,58 @@
+"""Declaration of lecture 13, snapshots of a bank."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from types import ModuleType
+from typing import TYPE_CHECKING, Any
+
+from emulators.course import Algorithm, Command, Lecture, Limits
+from emulators.course.declaration import Constant
+
+if TYPE_CHECKING:
+    from emulators.check.factories import Declared
+
+
+def _properties() -> Sequence[Declared]:
+    from lectures.lecture13_bank.properties import ChannelStates, Conservation, ConsistentCut
+
+    return Conservation, ConsistentCut, ChannelStates
+
+
+def _devices_of_script(script: str) -> int:
+    from lectures.lecture13_bank.script_runner import nodes
+
+    return nodes(script) + 2
+
+
+def _requires(devices: int, module: ModuleType) -> str:
+    script = getattr(module, "SCRIPT", "")
+    least = _devices_of_script(script) if script else 4
+    if devices >= least:
+        return ""
+    return f"needs at least {least} devices: {least - 2} nodes, an observer and a master"
+
+
+def _channels(constant: Constant) -> dict[str, Any]:
+    return {"fifo": bool(constant("FIFO", True))}
+
+
+LECTURE = Lecture(
+    "Snapshots of a bank (Chandy and Lamport)",
+    algorithms={"Bank": Algorithm(requires=_requires)},
+    promises=("conservation", "consistent_cut", "channel_states", "termination"),
+    survives=("delay",),
+    limits=Limits(rounds=20_000, time=2000.0, messages=1_000_000),
+    properties=_properties,
+    network=_channels,
+    data=("exercises/bank.txt",),
+    script=_devices_of_script,
+    commands={
+        "bank": Command(
+            "command",
+            "run the finished bank of lecture 13",
+            ("--type async --devices 6", "exercises/bank.txt"),
+        ),
+    },
+    solutions=("finished",),
+)

@@ -1,0 +1,38 @@
+"""Declaration of lecture 14, a distributed monitor."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from emulators.course import Algorithm, Lecture, Limits
+
+if TYPE_CHECKING:
+    from emulators.check.factories import Declared
+
+
+def _properties() -> Sequence[Declared]:
+    from lectures.lecture14_monitor.properties import AllCounted, OneToken
+
+    return OneToken, AllCounted
+
+
+def _of_buffer() -> Sequence[Declared]:
+    from lectures.lecture14_monitor.properties import AllInBuffer
+
+    return (AllInBuffer,)
+
+
+LECTURE = Lecture(
+    "A distributed monitor",
+    algorithms={
+        "BoundedBuffer": Algorithm(properties=_of_buffer),
+        "SafeMonitorDevice": Algorithm(survives=("delay", "loss", "crash")),
+        "SafeBoundedBuffer": Algorithm(survives=("delay", "loss", "crash"), properties=_of_buffer),
+    },
+    promises=("mutual_exclusion", "one_token", "no_task_lost", "termination"),
+    survives=("delay",),
+    devices=(2, 12),
+    limits=Limits(rounds=2000, time=200.0, messages=1_000_000),
+    properties=_properties,
+)

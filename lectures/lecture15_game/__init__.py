@@ -1,0 +1,45 @@
+"""Declaration of lecture 15, the replication game."""
+
+from __future__ import annotations
+
+from types import ModuleType
+from typing import Any
+
+from emulators.course import Algorithm, Command, Lecture, Limits
+from emulators.course.declaration import Constant
+
+
+def _requires(devices: int, module: ModuleType) -> str:
+    clients = getattr(module, "NUMBER_OF_CLIENTS", 3)
+    if not 1 <= clients <= 5:
+        return f"has 1 to 5 clients (--set NUMBER_OF_CLIENTS=…), not {clients}"
+    if devices >= clients + 2:
+        return ""
+    return f"needs at least {clients + 2} devices: a gateway, {clients} clients, a node"
+
+
+def _of_the_level(constant: Constant) -> dict[str, Any]:
+    from emulators.network.scenario import Network
+
+    return Network.load(f"game-{constant('level', 1)}").plain()
+
+
+LECTURE = Lecture(
+    "The replication game",
+    algorithms={
+        "ReplicationNetwork": Algorithm(roles=("Node", "Gateway", "Client"), requires=_requires),
+        "Server": Algorithm(only_extended=True),
+    },
+    promises=("linearizable",),
+    survives=("loss", "duplicate", "delay", "partition", "crash"),
+    limits=Limits(rounds=5000, time=500.0, messages=1_000_000),
+    network=_of_the_level,
+    data=("exercises/server.py",),
+    commands={
+        "game": Command(
+            "command",
+            "play all levels of the replication game of lecture 15",
+            ("", "--seeds 3 --set level=2"),
+        ),
+    },
+)

@@ -1,0 +1,78 @@
+"""Declaration of lecture 16, mutual exclusion with coteries."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import TYPE_CHECKING, Any
+
+from emulators.course import Algorithm, Lecture, Limits, Picture
+from emulators.course.declaration import Constant
+from lectures.lecture16_coteries.original import EARLIER
+
+if TYPE_CHECKING:
+    from emulators.check.factories import Declared
+    from emulators.Device import Device
+
+
+def _properties() -> Sequence[Declared]:
+    from lectures.lecture16_coteries.properties import IntersectingCoteries, OldestFirst
+
+    return IntersectingCoteries, OldestFirst
+
+
+def _late_now_and_then(constant: Constant) -> dict[str, Any]:
+    late = {
+        "model": "sometimes",
+        "delay": f"{constant('DELAY', 3)}r",
+        "probability": constant("DELAY_PROBABILITY", 0.5),
+        "otherwise": "1r",
+    }
+    return {"latency": late, "delay_self": False}
+
+
+def _coterie(device: Device) -> Iterable[int] | None:
+    return vars(device).get("coterie")
+
+
+def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
+    from emulators.course.layout import matrix
+
+    return matrix(devices, _coterie)
+
+
+_RELINQUISHES = {
+    (25, 0.2): 11,
+    (25, 0.5): 19,
+    (25, 0.8): 31,
+    (64, 0.2): 45,
+    (64, 0.5): 68,
+    (64, 0.8): 88,
+}
+"""Relinquish events in 100 rounds, by devices and P: single runs of the lecture's model."""
+
+
+def _published(devices: int, rounds: int | None, settings: Mapping[str, Any]) -> dict[str, int]:
+    figure = _RELINQUISHES.get((devices, settings.get("P", 0.2)))
+    is_comparable = rounds == 100 and settings.keys() <= {"P"}
+    return {"relinquishes": figure} if figure is not None and is_comparable else {}
+
+
+LECTURE = Lecture(
+    "Mutual exclusion with coteries (Sanders)",
+    algorithms={
+        "Sanders": Algorithm(published=_published),
+        "Maekawa": Algorithm(breaks=("deadlock", "everyone_enters", "fairness", "oldest_first")),
+        "ReliableSanders": Algorithm(survives=("delay", "loss", "duplicate")),
+    },
+    promises=(
+        *("mutual_exclusion", "deadlock", "everyone_enters", "fairness"),
+        *("coteries", "oldest_first"),
+    ),
+    survives=("delay",),
+    devices=(2, 64),
+    limits=Limits(rounds=200, time=20.0, messages=100_000),
+    properties=_properties,
+    picture=Picture(places=_places, partners=_coterie),
+    network=_late_now_and_then,
+    earlier=EARLIER,
+)
