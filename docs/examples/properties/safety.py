@@ -5,13 +5,13 @@ from emulators.check.property import Property, when_quiet
 
 def one_leader(devices):
     """At most one device takes itself for the leader."""
-    return sum(device.leader == device.index for device in devices) <= 1
+    return sum(device._leader == device.index for device in devices) <= 1
 
 
 @when_quiet
 def all_agree(devices):
     """When the network is quiet, all devices know the same leader."""
-    leaders = {device.leader for device in devices}
+    leaders = {device._leader for device in devices}
     return len(leaders) == 1 and None not in leaders
 
 
@@ -24,7 +24,7 @@ class Faithful(Property):
 
     def on_change(self, event):
         """Compare the leader that a device knows with the one that it knew."""
-        leader = self.device[event.device].leader
+        leader = self.device[event.device]._leader
         before = self.known.get(event.device)
         if before is not None and leader != before:
             self.violated(f"device {event.device} goes from {before} to {leader}")
