@@ -6,11 +6,10 @@ import threading
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from enum import Enum
 from types import ModuleType
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from emulators.check.snapshot import Snapshot, Translation
-from emulators.check.violation import CannotTell
-from emulators.errors import describe
+if TYPE_CHECKING:
+    from emulators.check.snapshot import Snapshot, Translation
 
 
 class DeviceCopies(Mapping[int, Any]):
@@ -59,15 +58,6 @@ def show_devices(devices: Mapping[int, Any]) -> Mapping[int, Any]:
     """Set the devices for the property that is called next; return those before."""
     before, _shown.devices = _shown.devices, devices
     return before
-
-
-def snapshot_of(device: object, what: str = "a device") -> Snapshot:
-    """Return a snapshot of a device. Raises `CannotTell` where that is not possible."""
-    try:
-        return Snapshot(device)
-    except Exception as error:
-        hint = "keep what is linked in a long chain in a list"
-        raise CannotTell(f"{what} cannot be copied: {describe(error)}", hint) from None
 
 
 def translation_into(modules: Iterable[ModuleType]) -> Translation:

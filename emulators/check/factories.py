@@ -7,7 +7,7 @@ from collections import ChainMap
 from collections.abc import Callable, Iterable, Mapping
 from inspect import cleandoc
 from types import ModuleType
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.check.deadlock_and_termination import Deadlock, MessageBudget, Termination
 from emulators.check.guard import without_endless_loop
@@ -16,10 +16,12 @@ from emulators.check.mistakes import PropertyMistake, is_outside, mistake_in, mi
 from emulators.check.mutex import EntryOrder, EveryoneEnters, Fairness, MutualExclusion
 from emulators.check.order import Causal, Fifo, TotalOrder
 from emulators.check.property import Property
-from emulators.check.property_files import Reference, reference_in
 from emulators.check.sequential_objects import SPECIFICATIONS, is_specification
 from emulators.trace.events import CALL, CHANGE, KINDS, QUIET
 from emulators.usage_error import UsageError, closest_match
+
+if TYPE_CHECKING:  # what most runs do not need is imported where it is used
+    from emulators.check.property_files import Reference
 
 Constants = Mapping[str, Any]
 """The names of the exercise modules of a run."""
@@ -125,6 +127,8 @@ def choose(
     """
     name, equals, number = text.partition("=")
     if name not in known:
+        from emulators.check.property_files import reference_in
+
         if (reference := reference_in(text)) is None:
             raise UsageError(unknown(name))
         return _from_file(reference, text), ()
@@ -142,6 +146,8 @@ def choose(
 
 def _linearizable(text: str) -> PropertyFactory:
     """Return the factory for ``linearizable=queue`` or ``linearizable=spec.py:Name``."""
+    from emulators.check.property_files import reference_in
+
     if text in SPECIFICATIONS:
         return plain(Linearizable, text)
     reference = reference_in(text)

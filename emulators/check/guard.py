@@ -8,19 +8,23 @@ from dataclasses import replace
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
-from emulators.check.device_copies import DeviceCopies, show_devices, snapshot_of, translation_into
+from emulators.check.device_copies import (
+    DeviceCopies,
+    show_devices,
+    shown_devices,
+    translation_into,
+)
 from emulators.check.mistakes import RAISED, PropertyMistake, blamed, is_outside, mistake_in
-from emulators.check.run_watcher import RunWatcher
-from emulators.check.snapshot import Translation
 from emulators.check.violation import CannotTell
 from emulators.EmulatorStub import set_active_emulator
 from emulators.errors import Unresponsive
 from emulators.kernel.scheduler import set_active_scheduler
 from emulators.simulation.watchdog import Watchdog
-from emulators.trace.events import CALL, CHANGE, IMMUTABLE, KINDS, QUIET, Event, Observer, RawEvent
+from emulators.trace.events import CALL, CHANGE, KINDS, QUIET, Event, Observer, RawEvent
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # what a run without properties does not need is imported where it is used
     from emulators.check.property import Property
+    from emulators.check.run_watcher import RunWatcher
     from emulators.simulation.simulation import Simulation
 
 
@@ -35,11 +39,24 @@ def follows_devices(judge: Property) -> bool:
     return bool(handlers(judge, CHANGE) or handlers(judge, QUIET))
 
 
-def private_subject(subject: Any, translate: Translation | None = None) -> Any:
-    """Return a copy of the subject of an event, such as an envelope."""
-    if type(subject) in IMMUTABLE:
-        return subject
-    return snapshot_of(subject, "an event").copy(translate)
+class _RunWithCopies:
+    """A run that is over, whose `devices` are those of `Property.devices`."""
+
+    def __init__(self, run: object) -> None:
+        self._run = run
+
+    @property
+    def devices(self) -> list[Any]:
+        """Copies of the devices that have not crashed."""
+        return [*shown_devices().values()]
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._run, name)
+
+
+def as_seen_by(judge: Property, run: object) -> object:
+    """Return what a property gets as the run that is over."""
+    return _RunWithCopies(run) if judge.sealed else run
 
 
 def ask(
@@ -115,6 +132,8 @@ class SafeProperty(Observer):
 
     def attach_to(self, run: Simulation) -> SafeProperty:
         """Let the property see the devices of a run; return what is to be told of the run."""
+        from emulators.check.run_watcher import RunWatcher
+
         follows, listens = bool(self._handlers[CHANGE]), bool(self._handlers[QUIET])
         watcher = self._watcher = RunWatcher(run, self._tell, follows, listens)
         if watcher.follows:
@@ -156,6 +175,8 @@ class SafeProperty(Observer):
     def _named(self, event: RawEvent) -> Event:
         if not self._copies_events:
             return Event._make(event)
+        from emulators.check.snapshot import private_subject
+
         return Event(*event[:3], private_subject(event[3], self._translate))
 
     def _keep(self, error: BaseException, method: object) -> None:
@@ -181,7 +202,7 @@ class SafeProperty(Observer):
         try:
             if self._is_listening:
                 with without_endless_loop(judge.sealed and judge.is_of_the_end()):
-                    ask(judge, judge.end, self._devices(), run)
+                    ask(judge, judge.end, self._devices(), as_seen_by(judge, run))
                 found = judge.violation
                 if before is None and found is not None:
                     failed = any(

@@ -21,6 +21,7 @@ class Invariant(Property):
 
     sealed = True
     function: Predicate
+    has_begun = False
 
     def _require(self, event: RawEvent, moment: str) -> None:
         holds = type(self).function(self.devices)
@@ -64,7 +65,10 @@ _short.maxother = _short.maxstring = 60
 
 
 def _on_change(self: Invariant, event: RawEvent) -> None:
-    self._require(event, "")
+    if not self.has_begun:  # at first each device is announced, and once is enough
+        self.has_begun = event[2] == max(self.device)
+    if self.has_begun:
+        self._require(event, "")
 
 
 def _on_crash(self: Invariant, event: RawEvent) -> None:

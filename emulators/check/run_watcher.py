@@ -10,9 +10,8 @@ from collections import defaultdict
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from emulators.check.device_copies import snapshot_of
 from emulators.check.rest import Rest
-from emulators.check.snapshot import Snapshot
+from emulators.check.snapshot import Snapshot, snapshot_of
 from emulators.kernel.scheduler import Resumable, Task
 from emulators.trace.events import CHANGE, QUIET, RawEvent
 

@@ -15,8 +15,10 @@ from functools import lru_cache
 from types import BuiltinFunctionType, FunctionType, MethodType, ModuleType
 from typing import Any, NamedTuple, NoReturn
 
+from emulators.check.violation import CannotTell
 from emulators.EmulatorStub import EmulatorStub
-from emulators.errors import StudentError
+from emulators.errors import StudentError, describe
+from emulators.trace.events import IMMUTABLE
 
 Translation = Callable[[Any], Any]
 """Returns what stands in a copy for a class, a function or a member of an enumeration."""
@@ -46,6 +48,22 @@ class Snapshot:
         reader = _Reader(io.BytesIO(self.key[0]))  # type: ignore[arg-type]
         reader.shared = self._shared if translate is None else [*map(translate, self._shared)]
         return reader.load()
+
+
+def snapshot_of(device: object, what: str = "a device") -> Snapshot:
+    """Return a snapshot of a device. Raises `CannotTell` where that is not possible."""
+    try:
+        return Snapshot(device)
+    except Exception as error:
+        hint = "keep what is linked in a long chain in a list"
+        raise CannotTell(f"{what} cannot be copied: {describe(error)}", hint) from None
+
+
+def private_subject(subject: Any, translate: Translation | None = None) -> Any:
+    """Return a copy of the subject of an event, such as an envelope."""
+    if type(subject) in IMMUTABLE:
+        return subject
+    return snapshot_of(subject, "an event").copy(translate)
 
 
 class Unseen:
@@ -157,7 +175,7 @@ class _Writer(pickle.Pickler):
         if kind is FunctionType:
             is_safe = value.__closure__ is None or self._with_closures
             return self._share(value) if is_safe else (Unseen, ("closure",))
-        if issubclass(kind, (type, Enum, ModuleType, _Onlooker)):
+        if issubclass(kind, (type, Enum, ModuleType, _Onlooker)) or kind.__module__ == "logging":
             return self._share(value)
         if kind is BuiltinFunctionType and isinstance(value.__self__, (type, ModuleType)):
             is_lasting = value is _BLANK or isinstance(value.__self__, ModuleType)

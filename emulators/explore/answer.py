@@ -114,6 +114,11 @@ class Answer:
             )
             self.because[0] = f"{what}: there are too many schedules, and time or memory was short"
 
+    def admit_doubts(self, doubts: list[str]) -> None:
+        """Change a positive verdict to `unknown` if there are doubts about a property."""
+        if self.holds and doubts:
+            self.verdict, self.because = UNKNOWN, [*doubts, *self.because]
+
     def admit_what_was_not_judged(self, at_end: list[str]) -> None:
         """Change the verdict to `unknown` if no run came to its end, where the properties `at_end`
         are judged.

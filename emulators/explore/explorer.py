@@ -101,8 +101,9 @@ class Explorer:
         answer.seconds = time.monotonic() - began
         answer.asked = [*(options.names or options.quiescent_checks), NoFailure.name]
         answer.admit_what_was_not_searched()
-        made = self.system.monitors.chosen if self.system is not None else []
-        answer.admit_what_was_not_judged(options.names_at_end(made))
+        monitors = self.system and self.system.monitors
+        answer.admit_doubts(monitors.doubts() if monitors else [])
+        answer.admit_what_was_not_judged(options.names_at_end(monitors.chosen if monitors else []))
         return self._saved(answer)
 
     def follow(self, schedule: Schedule) -> Answer:
@@ -259,7 +260,6 @@ class Explorer:
         system, result = search.system, search.result
         conditions = system.monitors.observed_states.conditions
         doubts = [search.symmetry.refute() if search.symmetry else "", search.judge.doubt]
-        doubts += system.monitors.doubts()
         if conditions:
             devices = [one.inspect(max(one.states)).device for one in system.automata]
             doubts += [one.unknown_attribute(devices) for one in conditions]

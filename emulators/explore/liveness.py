@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Collection, Iterable, Iterator
 from types import SimpleNamespace
-from typing import Any
+from typing import Any, NoReturn
 
 from emulators.check.describe_violations import devices, wait
 from emulators.check.property import Violation
@@ -167,6 +167,7 @@ class Judge:
 
 _LATE = 10**15
 """Time of the end of a run, in ticks: later than any timeout."""
+_OF_END = ("devices", "ids", "standing", "deadlocked")
 
 
 class _FinalRun:
@@ -183,6 +184,9 @@ class _FinalRun:
         self.scheduler = SimpleNamespace(now=_LATE)
         self.failures: list[Any] = []
         self.closed = True
+
+    def __getattr__(self, name: str) -> NoReturn:
+        raise AttributeError(f"in a search the run has no {name}; it has {', '.join(_OF_END)}")
 
     def in_transit(self) -> list[Any]:
         """Return the messages in transit: always none at the end of a run."""

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterator, Mapping
 from functools import partial
-from types import FunctionType, ModuleType
+from types import CodeType, FunctionType, ModuleType
 from typing import Any, NoReturn
 
-from emulators.check.guard import ask, follows_devices, private_subject
+from emulators.check.guard import ask, follows_devices
 from emulators.check.mistakes import codes_of, is_outside, mistake_in
 from emulators.check.property import CannotTell, Property, frozen
-from emulators.check.snapshot import Snapshot
+from emulators.check.snapshot import Snapshot, private_subject
 from emulators.errors import describe
 from emulators.explore import transition
 from emulators.trace.events import Event, RawEvent
@@ -183,7 +183,9 @@ def _kept_elsewhere(judge: Property) -> dict[str, Hashable]:
         values[f"a default of {name}"] = function.__defaults__, function.__kwdefaults__
         values[f"an attribute of {name}"] = vars(function)
         cells = zip(code.co_freevars, function.__closure__ or (), strict=True)
-        named = {free: cell.cell_contents for free, cell in cells} | function.__globals__
+        named = {free: cell.cell_contents for free, cell in cells}
+        known = function.__globals__
+        named |= {used: known[used] for used in sorted(_names_in(code)) if used in known}
         values |= named
         beside = (value for value in named.values() if isinstance(value, FunctionType))
         todo += {other for other in beside if other.__code__.co_filename == code.co_filename} - {
@@ -194,6 +196,11 @@ def _kept_elsewhere(judge: Property) -> dict[str, Hashable]:
         for name, value in values.items()
         if not name.startswith("__") and not isinstance(value, (type, ModuleType, FunctionType))
     }
+
+
+def _names_in(code: CodeType) -> set[str]:
+    inner = (_names_in(constant) for constant in code.co_consts if isinstance(constant, CodeType))
+    return set(code.co_names).union(*inner)
 
 
 def _key(value: object) -> Hashable:

@@ -12,7 +12,7 @@ from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Seq
 from typing import Any
 
 from emulators.check.device_copies import DeviceCopies
-from emulators.check.guard import handlers, without_endless_loop
+from emulators.check.guard import as_seen_by, handlers, without_endless_loop
 from emulators.check.mistakes import is_outside
 from emulators.check.property import Property, Violation
 from emulators.Device import Device
@@ -389,7 +389,7 @@ class PropertyMonitors:
         """Return what the properties in a state find when their run is over, or None."""
         properties, scene = self.properties(number), self._scenes[number]
         for judge in properties:
-            self.caller.call(judge, judge.end, self._devices(judge, scene), run)
+            self.caller.call(judge, judge.end, self._devices(judge, scene), as_seen_by(judge, run))
         return next((judge.violation for judge in properties if judge.violation), None)
 
     def doubts(self) -> list[str]:

@@ -11,10 +11,9 @@ from collections import Counter
 from collections.abc import Collection, Hashable, Iterator
 from typing import Any
 
-from emulators.check.device_copies import snapshot_of
 from emulators.check.rest import Rest
 from emulators.check.run_watcher import FAULTS_OF_CHANNELS
-from emulators.check.snapshot import Snapshot
+from emulators.check.snapshot import Snapshot, snapshot_of
 from emulators.check.violation import CannotTell
 from emulators.explore.transition import Numbering, Output, Unsupported
 from emulators.kernel.scheduler import Task

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import copy
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
 from enum import EnumMeta
 from typing import Any, NamedTuple
 
@@ -280,18 +279,20 @@ def is_of_framework(kind: type) -> bool:
     return kind.__module__.startswith("emulators.")
 
 
-@dataclass(frozen=True)
 class _WithNames:
     """Method of an observer that gets events with named fields."""
 
-    method: Callable[[RawEvent], Any]
-
-    @property
-    def __self__(self) -> object:
-        return getattr(self.method, "__self__", self.method)
+    def __init__(self, method: Callable[[RawEvent], Any]) -> None:
+        self._method, self.__self__ = method, getattr(method, "__self__", method)
 
     def __call__(self, event: RawEvent) -> None:
-        self.method(Event._make(event))
+        self._method(Event._make(event))
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, _WithNames) and other._method == self._method
+
+    def __hash__(self) -> int:
+        return hash(self._method)
 
 
 def add_observer(listeners: Listeners, observer: object) -> None:

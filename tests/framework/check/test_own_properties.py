@@ -5,6 +5,7 @@ import json
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
+from emulators.check.factories import by_name, make_properties
 from emulators.check.linearizable import Linearizable
 from emulators.check.property import Property, PropertyMistake
 from emulators.check.sequential_objects import Queue, SequentialSpecification
@@ -133,6 +134,11 @@ class Patient(Property):
         if self.rounds == 30:
             self.violated("30 rounds have passed")
 
+class Final(Property):
+    def end(self, run):
+        if [device.role for device in run.devices].count(Role.LEADER) > 1:
+            self.violated("two lead in the end")
+
 class Forgetful(SequentialSpecification):
     def apply(self, state, name, argument):
         return (argument, None) if name == "push" else (state, None)
@@ -167,7 +173,7 @@ WAYS = [
 def test_every_command_tells_a_right_program_from_a_wrong_one(ask, way):
     right = ask(way, "Right", "safety.py:one_leader,safety.py:led,safety.py:OneVote,deadlock")
     assert (right.status, "not judged" in right.out) == (0, False), right
-    for name in ("safety.py:one_leader", "safety.py:OneVote"):
+    for name in ("safety.py:one_leader", "safety.py:OneVote", "safety.py:Final"):
         wrong = ask(way, "Wrong", name)
         assert wrong.status == 1, wrong
         assert f"{name} is violated" in wrong.out or f"violates {name}" in wrong.out
@@ -201,7 +207,7 @@ def test_stepping_stops_where_a_property_is_violated(ask, tmp_path):
     checks = ("--check", f"{tmp_path / 'safety.py'}:one_leader", "--type", "stepping")
     done = process("exercise_runner.py", *program, *checks, input="until violated\nback\nquit\n")
     assert "Traceback" not in done.stderr
-    assert "one_leader" in done.stdout
+    assert "(violated)" in done.stdout
 
 
 @pytest.mark.parametrize("kind", ["sync", "async"])
@@ -316,6 +322,30 @@ def test_in_a_script_the_run_raises_the_mistake_and_no_device_fails():
     with pytest.raises(PropertyMistake, match=r"properties.py, line \d+: KeyError: 'send'"):
         emulator.run()
     assert emulator.failures == []
+
+
+def test_a_declared_function_or_class_gets_its_name_and_sentence():
+    def all_there(devices):
+        return len(devices) == 3
+
+    class NoTalk(Property):
+        """Nobody says anything.
+
+        This is no part of the sentence.
+        """
+
+    class LessTalk(NoTalk):
+        pass
+
+    declared = by_name(all_there, NoTalk, LessTalk)
+    assert {name: factory.kind.sentence for name, factory in declared.items()} == {
+        "all_there": "All there.",
+        "no_talk": "Nobody says anything.",
+        "less_talk": "Less talk.",
+    }
+    (judge,) = make_properties([(declared["all_there"], ())])
+    SyncEmulator(2, PingPong, seed=1, quiet=True, properties=[judge]).run()
+    assert judge.violation.property == "all_there"
 
 
 def test_an_observer_gets_named_fields_and_can_still_count():
