@@ -29,6 +29,9 @@ LARGEST_NUMBER = 10**100
 """In a scenario, and as a count on the command line."""
 DIGITS = 1000
 """Of any other number that is typed or read, such as a seed."""
+LECTURE_NUMBER = 9_999
+TITLE_CHARACTERS = 200
+"""Of a lecture that `new` writes."""
 ARGUMENT_CHARACTERS = 100_000
 LONGEST_TIME = 1_000_000_000
 """In seconds or rounds."""

@@ -6,7 +6,7 @@ import os
 from collections.abc import Iterator
 from pathlib import Path
 
-from emulators.cli.option_types import path
+from emulators.cli.option_types import natural_number, path
 from emulators.cli.parser import Parser, confirm, simple_parser
 from emulators.files import write_whole
 from emulators.network.scenario import scenario_files
@@ -26,7 +26,11 @@ _FILES = (
 def main(arguments: list[str]) -> int:
     """Run the command `new`: copy missing exercise files; existing ones remain unchanged."""
     options = parser().read(arguments)
-    folder: Path = options.folder
+    if options.lecture is not None:
+        from emulators.cli.new_lecture import write_lecture
+
+        return write_lecture(options, options.folder or "")
+    folder = path(options.folder or ".")
     if not INSTALLED:
         raise UsageError(f"new: the exercises are in {ORIGINALS} already")
     copied = kept = 0
@@ -78,9 +82,9 @@ def parser() -> Parser:
     made.add_argument(
         "folder",
         nargs="?",
-        type=path,
-        default=path("."),
         metavar="DIR",
-        help="the folder (default: the current one)",
+        help="the folder (default: the current one); with --lecture, the title",
     )
+    lecture = "for instructors: write a small lecture with this number, to make your own of it"
+    made.add_argument("--lecture", type=natural_number, metavar="N", help=lecture)
     return made

@@ -119,7 +119,7 @@ def _main(given: list[str], arguments_of_process: bool) -> int:
     folder, given = _without_course(given)
     with contextlib.ExitStack() as stack:
         if folder is not None:
-            stack.enter_context(using_course(folder))
+            stack.enter_context(using_course(folder, may_be_new=given[:1] == ["new"]))
         try:
             return _command(given, arguments_of_process)
         except (UsageError, OSError, MemoryError):

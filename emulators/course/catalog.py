@@ -289,11 +289,11 @@ def default_exercises() -> Path:
 
 
 @contextmanager
-def using_course(folder: Path | str) -> Iterator[Course]:
+def using_course(folder: Path | str, may_be_new: bool = False) -> Iterator[Course]:
     """Context manager: work with the course in a folder. Raises `UsageError` if there is none."""
     global _current
     parts = ("exercises", folders.DECLARATIONS, folders.SETTINGS)
-    if not any(os.path.exists(os.path.join(folder, part)) for part in parts):
+    if not may_be_new and not any(os.path.exists(os.path.join(folder, part)) for part in parts):
         reason = (
             "it has no folder exercises" if os.path.isdir(folder) else "there is no such folder"
         )

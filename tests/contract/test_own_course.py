@@ -1,0 +1,290 @@
+"""An instructor's own course, as docs/courses.md describes it, is known to every command."""
+
+import csv
+import json
+import shlex
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.framework.commands import ROOT, command, process, refusal
+
+COURSE = Path(__file__).with_name("own_course")
+LARGEST = ("--lecture", 42, "--algorithm", "Largest")
+SOLVED = ("--exercises", COURSE / "tests" / "solutions")
+SOLUTION = (COURSE / "tests" / "solutions" / "exercise42.py").read_text("utf-8")
+WRONG = SOLUTION.replace("max(self.largest, self", "min(self.largest, self")
+
+
+def in_course(*arguments, course=COURSE):
+    return command(*arguments, "--course", course)
+
+
+@pytest.fixture
+def course(tmp_path, monkeypatch):
+    """A copy of the course, to change; the current folder lies beside it."""
+    monkeypatch.chdir(tmp_path)
+    return shutil.copytree(COURSE, tmp_path / "course", ignore=shutil.ignore_patterns("__py*"))
+
+
+def change(file, old, new):
+    """Replace a text in a file, and return the number of its line."""
+    text = file.read_text("utf-8")
+    file.write_text(text.replace(old, new, 1), "utf-8")
+    return text[: text.index(old)].count("\n") + 1
+
+
+def hand_in(folder, number=42, **files):
+    for student, text in files.items():
+        (folder / student).mkdir(parents=True)
+        (folder / student / f"exercise{number}.py").write_text(text, "utf-8")
+    return folder
+
+
+def grades(course, handed_in, number=42):
+    book = handed_in.with_name("grades.csv")
+    asked = ("--lecture", number, "--submissions", handed_in, "--gradebook", book, "--seeds", 2)
+    done = in_course("grade", *asked, course=course)
+    with book.open(encoding="utf-8-sig", newline="") as file:
+        return done, {row["submission"]: row for row in csv.DictReader(file)}
+
+
+# -- finding it
+
+
+def test_the_list_has_its_lectures_and_only_those_of_ours_that_it_keeps():
+    assert [line for line in in_course("--list").out.splitlines() if line[0] != " "] == [
+        "Lecture 0: A first look: ping and pong",
+        "Lecture 42: The largest number",
+        "Lecture 43: Greetings",
+        "Lecture 44: Silence",
+    ]
+
+
+def test_a_lecture_that_is_left_out_is_said_to_be():
+    words = refusal("--course", COURSE, "--lecture", 1, "--algorithm", "Gossip")
+    assert words == "there is no lecture 1; course.toml leaves it out; there are 0, 42, 43, 44"
+
+
+def test_a_lecture_of_ours_runs_without_a_copy_of_its_template():
+    assert "Finished" in in_course("--lecture", 0, "--algorithm", "PingPong").out
+
+
+def test_the_next_command_knows_nothing_of_the_course():
+    in_course("--list")
+    assert refusal(*LARGEST).startswith("there is no lecture 42; there are 0, 1, 2")
+
+
+def test_the_current_folder_is_the_course():
+    script = f"import os, runpy, sys; os.chdir({str(COURSE)!r}); sys.path[0] = {str(ROOT)!r}; "
+    done = process("-c", f"{script}runpy.run_module('emulators', run_name='__main__')", "--list")
+    assert "Lecture 42: The largest number" in done.stdout
+
+
+def test_a_template_alone_is_a_lecture(tmp_path):
+    shutil.copy(COURSE / "exercises" / "exercise44.py", tmp_path)
+    done = command("--exercises", tmp_path, "--lecture", 44, "--algorithm", "Silent")
+    assert "Device 2 has said nothing" in done.out
+
+
+@pytest.mark.parametrize("declared", [True, False])
+def test_a_lecture_with_the_number_of_one_of_ours_replaces_it(declared, tmp_path):
+    in_course("new", "--lecture", 1, "Numbers", course=tmp_path)
+    if not declared:
+        (tmp_path / "lectures" / "lecture1.py").unlink()
+    assert in_course("--list", "--lecture", 1, course=tmp_path).out.startswith("Lecture 1: Numbers")
+    assert "secret" not in in_course("--check", "list", "--lecture", 1, course=tmp_path).out
+
+
+def test_the_list_of_one_algorithm_shows_what_is_declared():
+    lines = [line.split() for line in in_course("--list", *LARGEST).out.splitlines()]
+    assert ["must", "survive", "delay"] in lines
+    assert ["the", "grader", "reads", "number,", "largest"] in lines
+
+
+# -- running and searching
+
+
+@pytest.mark.parametrize("network", ["sync", "async"])
+def test_its_solution_keeps_its_promises(network):
+    done = in_course(*LARGEST, *SOLVED, "--type", network, "--check", "all")
+    assert (done.status, done.out.count(" holds: ")) == (0, 3)
+
+
+@pytest.mark.parametrize("network", ["async", pytest.param("process", marks=pytest.mark.slow)])
+def test_a_template_gets_the_devices_modules_and_data_that_are_declared(network):
+    done = in_course("--lecture", 43, "--algorithm", "Greeter", *SOLVED, "--type", network)
+    assert "north has heard west" in done.out
+
+
+def test_a_scenario_of_a_lecture_is_known_by_its_name():
+    assert "Every message takes three rounds" in in_course("--network", "list").out
+
+
+def test_a_search_finds_the_mistake_of_a_wrong_solution(tmp_path):
+    (tmp_path / "exercise42.py").write_text(WRONG)
+    done = in_course("explore", *LARGEST, "--exercises", tmp_path, "--check", "all", "--json")
+    assert done.status == 1
+    assert "largest_known" in json.dumps(json.loads(done.out)["counterexample"])
+
+
+def test_a_sweep_counts_its_messages():
+    done = in_course("sweep", *LARGEST, *SOLVED, "--devices", 5, "--seeds", 2, "--json")
+    assert json.loads(done.out)["rows"][0]["measures"]["messages"]["mean"] == 8
+
+
+def test_a_page_has_its_title_and_its_layout(tmp_path):
+    page = tmp_path / "run.html"
+    in_course("--lecture", 43, "--algorithm", "Greeter", *SOLVED, "--html", page)
+    assert "Greetings, 4 devices" in page.read_text("utf-8")
+    assert "[1.0,0.5]" in page.read_text("utf-8").replace(" ", "")
+
+
+def test_a_recording_names_its_course_and_loads_nothing_by_itself(tmp_path):
+    recording = tmp_path / "run.jsonl"
+    in_course(*LARGEST, "--record", recording)
+    assert "of the course Rings and numbers: name it with" in refusal("--replay", recording)
+    assert str(COURSE) not in recording.read_text("utf-8")
+    assert in_course("--replay", recording).status == 0
+
+
+# -- grading
+
+
+def test_its_solution_gets_all_points_and_its_template_none():
+    assert "3 of 3 points" in in_course("grade", "--lecture", 42, *SOLVED, "--seeds", 2).out
+    assert "0 of 3 points" in in_course("grade", "--lecture", 42, "--seeds", 2).out
+
+
+def test_the_command_below_a_failed_case_plays_the_run(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "mine.py").write_text(WRONG)
+    report = json.loads(in_course("grade", "--lecture", 42, "--file", "mine.py", "--json").out)
+    assert report["points"] == 0
+    replayed = command(*shlex.split(report["cases"][0]["evidence"]["replay"])[2:])
+    assert "largest_known is violated" in replayed.out
+
+
+def test_a_class_is_graded(course, tmp_path):
+    done, rows = grades(course, hand_in(tmp_path / "handed-in", right=SOLUTION, wrong=WRONG))
+    assert (done.status, rows["right"]["points"], rows["wrong"]["points"]) == (0, "3", "0")
+
+
+@pytest.mark.slow
+def test_an_isolated_submission_gets_given_modules_and_data(course, tmp_path):
+    solution = (course / "tests" / "solutions" / "exercise43.py").read_text("utf-8")
+    _, rows = grades(course, hand_in(tmp_path / "handed-in", 43, right=solution), 43)
+    assert (rows["right"]["points"], rows["right"]["note"]) == ("1", "")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("file", ["solutions/exercise42.py", "lectures/test_lecture42.py"])
+def test_a_submission_cannot_read_the_solution_or_the_suite(file, course, tmp_path):
+    curious = f"open({str(course / 'tests' / file)!r}).close()\n{SOLUTION}"
+    _, rows = grades(course, hand_in(tmp_path / "handed-in", curious=curious))
+    assert (rows["curious"]["points"], "it opens" in rows["curious"]["note"]) == ("0", True)
+
+
+@pytest.mark.slow
+def test_a_submission_that_changes_a_declared_property_gets_nothing(course, tmp_path):
+    cheat = f"import lectures.lecture42 as own\nown.LargestKnown.end = lambda *_: None\n{WRONG}"
+    _, rows = grades(course, hand_in(tmp_path / "handed-in", cheat=cheat))
+    assert rows["cheat"]["points"] == "0"
+    assert "changes what it is graded with" in rows["cheat"]["note"]
+
+
+@pytest.mark.slow
+def test_kept_results_are_graded_again_when_the_declaration_changes(course, tmp_path):
+    handed_in = hand_in(tmp_path / "handed-in", right=SOLUTION)
+    assert grades(course, handed_in)[1]["right"]["points"] == "3"
+    change(course / "lectures" / "lecture42.py", "largest != largest", "largest != largest + 1")
+    assert grades(course, handed_in)[1]["right"]["points"] == "0"
+
+
+@pytest.mark.slow
+def test_a_suite_beside_the_work_does_not_replace_ours_for_a_platform(tmp_path):
+    in_course("new", "--lecture", 7, "Easier", course=tmp_path)
+    shutil.copy(tmp_path / "tests" / "solutions" / "exercise7.py", tmp_path / "exercises")
+    asked = ("grade", "--lecture", "7", "--exercises", "exercises", "--gradescope", "results.json")
+    subprocess.run([sys.executable, ROOT / "exercise_runner.py", *asked], cwd=tmp_path, timeout=240)
+    assert json.loads((tmp_path / "results.json").read_text("utf-8"))["score"] == 0
+
+
+@pytest.mark.slow
+def test_pytest_grades_by_its_suites():
+    suites = str(COURSE / "tests" / "lectures")
+    done = process("-m", "pytest", suites, "--exercises", str(SOLVED[1]), "-p", "no:cacheprovider")
+    assert " 3 passed" in done.stdout
+
+
+# -- mistakes of the instructor
+
+SUITE, DECLARATION = "tests/lectures/test_lecture42.py", "lectures/lecture42.py"
+
+
+@pytest.mark.parametrize(
+    ("file", "old", "new", "words"),
+    [
+        (SUITE, "import case", "import cases", "ImportError"),
+        (SUITE, "def few_messages(run):", "def few_messages(run)", "expected ':'"),
+        (SUITE, "points=2", "point=2", "TypeError"),
+        (SUITE, "devices=(2, 3, 5, 8)", "devices=3", "TypeError"),
+        (SUITE, "seeds=5", "seed=5", "TypeError"),
+        (SUITE, "seeds=5", 'seeds=5, network={"los": 1}', "los"),
+        (SUITE, '"largest_known"', '"largest_know"', "did you mean largest_known?"),
+        (SUITE, "len(run.devices) - 2", "len(run.nodes) - 2", "AttributeError"),
+        (DECLARATION, "max(device.number", "max(device.numbr", "did you mean number?"),
+        (DECLARATION, "{device.number for", "{device.number // 0 for", "ZeroDivisionError"),
+        (DECLARATION, "Limits(rounds=200", "Limit(rounds=200", "NameError"),
+        (DECLARATION, '("delay",)', '"delay"', "survives must be a tuple"),
+        (DECLARATION, "devices=(2, 8)", "devices=8", "devices must be the smallest"),
+    ],
+)
+def test_a_mistake_is_told_with_its_line(file, old, new, words, course):
+    line = change(course / file, old, new)
+    done = in_course("grade", "--lecture", 42, *SOLVED, "--seeds", 1, course=course)
+    told = " ".join((done.out + done.err).split())
+    assert done.status != 0
+    assert f"your {'suite' if file == SUITE else 'declaration'}, line {line} of course/" in told
+    assert words in told
+    assert "report it" not in told
+    assert "Traceback" not in told
+
+
+@pytest.mark.slow
+def test_a_mistake_in_a_suite_gives_nobody_a_grade(course, tmp_path):
+    line = change(course / SUITE, "len(run.devices) - 2", "len(run.nodes) - 2")
+    done, rows = grades(course, hand_in(tmp_path / "handed-in", right=SOLUTION))
+    assert (done.status, rows["right"]["points"]) == (1, "")
+    assert f"your suite, line {line} " in rows["right"]["note"]
+
+
+def test_a_mistake_in_a_function_of_a_declaration_is_one_line(course):
+    file = course / "lectures" / "lecture43_ring" / "__init__.py"
+    line = change(file, "devices == 4", "device == 4")
+    words = refusal("--course", course, "--lecture", 43, "--algorithm", "Greeter")
+    assert words.startswith(f"your declaration, line {line} of course/lectures/lecture43_ring/")
+
+
+def test_a_broken_declaration_stops_no_other_lecture(course):
+    change(course / DECLARATION, "LECTURE =", "LECTURE = =")
+    assert in_course("--lecture", 44, "--algorithm", "Silent", course=course).status == 0
+    listed = in_course("--list", course=course)
+    assert (listed.status, "Silence" in listed.out, "line" in listed.err) == (2, True, True)
+
+
+@pytest.mark.parametrize(
+    ("text", "words"),
+    [
+        ("lecture = [42]", "there is no key lecture"),
+        ("lectures = 42", "lectures must be a list of numbers"),
+        ("lectures = [45]", "lecture 45 has no file exercises/exercise45.py"),
+        ("title = 1", "title must be a text"),
+    ],
+)
+def test_a_mistake_in_the_settings_is_one_line(text, words, course):
+    (course / "course.toml").write_text(text)
+    assert words in refusal("--course", course, "--list")
