@@ -4,6 +4,7 @@ So whatever it remembers of the devices, it comes to the same verdict in both.
 """
 
 import random
+from dataclasses import replace
 
 import pytest
 
@@ -11,7 +12,7 @@ from emulators.check.property import Property
 from emulators.explore.explorer import explore
 from emulators.explore.fault_model import Faults, fault_model_of
 from emulators.kernel.scheduler import Scheduler
-from emulators.runs.run import RunConfig
+from emulators.runs.run import RunConfig, prepared
 from emulators.simulation.untimed import (
     Bounds,
     ScheduleOptions,
@@ -126,6 +127,36 @@ def test_so_they_do_with_threads_and_timers(name, tmp_path):
     dice, steps = random.Random(1), (*STEPS, *("thread", "timer", "join", "locked") * 3)
     plans = ([dice.choices(steps, k=3), dice.choices(steps, k=1)] for _ in range(20))
     assert sum(is_compared(tmp_path, planned(plan, WEAVER), name) for plan in plans) >= 8
+
+
+SERVER = """
+    def run(self):
+        super().run()
+        while True:
+            self.answer_all()
+            self.wait()
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", ["sync", "async"])
+def test_a_search_knows_every_quiet_of_devices_that_poll_with_a_clock(kind, tmp_path):
+    file = tmp_path / "chronicles.py"
+    file.write_text(CHRONICLES.format(module=__name__), encoding="utf-8")
+    config = RunConfig(0, "Program", kind, 2, 1, tmp_path, max_rounds=20, max_time=2.0)
+    checks = (f"{file}:Quiets",)
+
+    def runs():
+        for seed in range(10):
+            with prepared(replace(config, seed=seed, checks=checks), quiet=True) as run:
+                run.go()
+
+    for seed in range(12):
+        (tmp_path / "demo.py").write_text(program(seed, 2, 3) + SERVER, encoding="utf-8")
+        searched = noted(
+            lambda: explore(config, checks=checks, strategy="bfs", timeouts=kind == "async")
+        )
+        assert set() < noted(runs) <= searched, seed
 
 
 def is_compared(*arguments, **options):
