@@ -10,29 +10,29 @@ COMMANDS = {
         "",
         "run an algorithm; the word may be left out",
         (
-            "--lecture 1 --algorithm Gossip --type async --devices 5",
-            "--lecture 4 --algorithm TokenRing --check all --quiet",
+            "{run} --type async --devices 5",
+            "{run} --check all --quiet",
         ),
     ),
     "grade": Command(
         "grade",
         "test a solution and give points; also for a whole class",
-        ("--lecture 1", "--lecture 1 --submissions handed-in --gradebook grades.csv"),
+        ("{lecture}", "{lecture} --submissions handed-in --gradebook grades.csv"),
     ),
     "explore": Command(
         "explore",
         "try all orders of messages, to find a run that goes wrong",
         (
-            "--lecture 4 --algorithm TokenRing --devices 3",
-            "--lecture 4 --algorithm Maekawa --devices 2 --record run.jsonl",
+            "{run} --devices 3",
+            "{run} --devices 2 --check all --record run.jsonl",
         ),
     ),
     "sweep": Command(
         "sweep",
         "measure many runs, and print a table",
         (
-            "--lecture 4 --algorithm RicartAgrawala --devices 3,6 --seeds 10",
-            "--lecture 1 --algorithm Gossip --devices 3,6,12 --measures messages,rounds",
+            "{run} --devices 3,6 --seeds 10",
+            "{run} --devices 3,6,12 --measures messages,rounds",
         ),
     ),
     "export": Command(
@@ -58,7 +58,9 @@ COMMANDS = {
     ),
     "setup": Command("setup", "install all packages now, to work offline later", ("", "--quiet")),
 }
-"""The commands of the framework; their `home` is a module beside this one."""
+"""The commands of the framework; their `home` is a module beside this one.
+
+In an example, ``{run}`` and ``{lecture}`` stand for the options of the course's first task."""
 
 
 def all_commands() -> dict[str, Command]:

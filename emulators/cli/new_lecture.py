@@ -9,6 +9,7 @@ from string import Template
 
 from emulators.cli.parser import confirm
 from emulators.course.catalog import LECTURES, Course, current_course
+from emulators.errors import shown_path
 from emulators.files import write_whole
 from emulators.input_limits import LECTURE_NUMBER, TITLE_CHARACTERS, at_most
 from emulators.start.course_folders import SETTINGS, declarations_in
@@ -44,8 +45,7 @@ def write_lecture(options: argparse.Namespace, title: str) -> int:
         confirm(options, f"It takes the place of lecture {number}, {LECTURES[number].title}.")
     if number not in Course(str(folder), ORIGINALS):
         warn(f"add {number} to the lectures in {folder / SETTINGS}: until then it is left out")
-    solutions = os.path.join("tests", "solutions")
-    solutions = solutions if folder == Path.cwd() else str(folder / solutions)
+    solutions = shown_path(str(folder / "tests" / "solutions"))
     confirm(
         options,
         f"Run it:             {command('--lecture', number, '--algorithm', 'Largest')}",

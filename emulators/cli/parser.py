@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 from emulators.cli.closed_pipe import outlive_reader
 from emulators.cli.commands import all_commands
 from emulators.cli.option_types import output_path, path, python_file
-from emulators.cli.suggestions import suggestion
+from emulators.cli.suggestions import filled, first_runs, suggestion
 from emulators.start.file_locations import PROGRAM, command
 from emulators.usage_error import UsageError, warn
 
@@ -67,7 +67,11 @@ class Parser(argparse.ArgumentParser):
     def format_help(self) -> str:
         """Return the help text, with examples first."""
         name = [] if self._command == "run" else [self._command]
-        typed = [command(*name, *one.split()) for one in all_commands()[self._command].examples]
+        task = first_runs()[1]
+        typed = [
+            command(*name, *filled(example, task).split())
+            for example in all_commands()[self._command].examples
+        ]
         places = [one for one in self._actions if not one.option_strings]
         words = (
             {"?": "[{}]", "+": "{} ..."}.get(str(one.nargs), "{}").format(one.metavar)

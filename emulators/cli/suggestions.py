@@ -39,10 +39,8 @@ def suggestion(typed: str, known: Collection[str]) -> str:
         return f"--lecture {word}"
     exact = next((one for one in known if one.lstrip("-") == word.lower()), "")
     meant = _MEANT.get(word.lower(), "")
-    task = first_runs()[1] if "{program}" in meant else []
-    meant = meant.format(
-        word.lower(), program=command(), lecture=" ".join(task[:2]), run=" ".join(task)
-    )
+    meant = filled(meant, first_runs()[1]) if "{program}" in meant else meant
+    meant = meant.replace("{program}", command()).replace("{}", word.lower())
     meant = "" if meant in ("--budget", "--max-time") and meant not in known else meant
     misspelt = closest_match(word, known, 0.9)
     nearest = (
@@ -75,6 +73,11 @@ def first_runs() -> tuple[list[str], list[str]]:
             return runs[0], runs[-1]
     first = next(iter(runs), ["--lecture", "N", "--algorithm", "NAME"])
     return first, first
+
+
+def filled(example: str, run: list[str]) -> str:
+    """Return an example with the options of a run in place of ``{run}`` and ``{lecture}``."""
+    return example.replace("{run}", " ".join(run)).replace("{lecture}", " ".join(run[:2]))
 
 
 def _lectures_with_algorithms() -> Iterator[tuple[Lecture, list[str]]]:

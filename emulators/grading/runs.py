@@ -17,6 +17,7 @@ from emulators.course.unfinished import UNTOUCHED, open_parts
 from emulators.errors import Failure, UsageError
 from emulators.explore.answer import Counterexample, Line
 from emulators.explore.explorer import explore
+from emulators.explore.search_options import SearchOptions
 from emulators.grading.evidence import LINES, evidence, replay_of
 from emulators.grading.graded_run import GradedRun, Judgement, Repair, graded_run, too_slow
 from emulators.grading.suites import Case
@@ -58,6 +59,8 @@ class Runs:
         is reported. Runs in which nobody sends anything fail, unless the case is about given code.
         Raises `Failed`, `NotYetImplemented` or `CouldNotRun`.
         """
+        for config in self.configs[:1]:  # an unknown name is the suite's mistake
+            config.chosen_properties(name for name in judgements if isinstance(name, str))
         by_size = groupby(self.configs, key=lambda config: config.devices)
         silent = self.case is not None and not self.case.given
         for _, configs in by_size:
@@ -263,6 +266,7 @@ class Schedules:
         `checks` are names as after ``--check``. Raises `Failed`, or `CouldNotRun` where the file
         cannot be loaded.
         """
+        self.config.chosen_properties(SearchOptions(self.config, checks).run_properties)
         if self.recording is not None:
             with contextlib.suppress(OSError):  # a read-only folder: the verdict is the same
                 self.recording.parent.mkdir(parents=True, exist_ok=True)

@@ -20,7 +20,7 @@ from emulators.grading.runs import Runs, Schedules, no_class, template_of
 from emulators.grading.suites import Case
 from emulators.grading.verdict import CouldNotRun, Failed, NotPassed, NotYetImplemented
 from emulators.network.scenario import Network
-from emulators.runs.config import exercise_file
+from emulators.runs.config import check_options, exercise_file
 from emulators.runs.run import RunConfig, check
 
 BOTH = ("sync", "async")
@@ -240,10 +240,15 @@ class Submission:
                 self.folder,
                 network=_network(network, size, seed),
                 decisions=tuple(decisions(size, seed)) if decisions else (),
+                stands_for=self._stands_for(algorithm),
                 **options,
             )
             for size, seed, kind in self._matrix(sorted(devices), seeds, types)
         ]
+        if not configs:
+            raise ValueError("there is no run: devices, seeds or types is empty")
+        for config in {(config.type, config.devices): config for config in configs}.values():
+            check_options(config)
         self._check(configs[0])
         return Runs(configs, self._recording(), self.case, self.evidence, judged_apart)
 
@@ -268,9 +273,16 @@ class Submission:
         config = RunConfig(
             self.lecture, name, type, devices, 1, self.folder, settings=dict(settings or {})
         )
+        config = replace(config, stands_for=self._stands_for(algorithm))
+        check_options(config)
         self._check(config)
         asked |= {"states": states, "moves": moves, "strategy": "auto" if moves else "bfs"}
         return Schedules(config, self._recording(), self.case, asked)
+
+    def _stands_for(self, algorithm: str) -> str:
+        """Return the published name of a class that the student has called differently."""
+        published = algorithm or self.algorithm
+        return "" if self.name_of(published) == published else published
 
     def _matrix(
         self, sizes: Sequence[int], seeds: int, types: Sequence[str]

@@ -80,6 +80,7 @@ class RunConfig:
     `NO_LECTURE`. `checks` names the properties to judge it by; they change nothing in it. With a
     `plan`, a run of type stepping is untimed; `decisions` are taken before any is drawn from the
     seed. With `must_end`, devices that all wait are a deadlock whatever the algorithm promises.
+    A class that `stands_for` a published one has the promises and properties of that one.
     """
 
     lecture: int
@@ -105,6 +106,7 @@ class RunConfig:
     decisions: tuple[Decision, ...] = ()
     second_release: bool = False
     must_end: bool = False
+    stands_for: str = ""
 
     @property
     def declaration(self) -> Lecture:
@@ -118,7 +120,7 @@ class RunConfig:
     @property
     def declared(self) -> Algorithm:
         """What the lecture says about the algorithm."""
-        return declared(self.lecture, self.algorithm, partial(exercise_file, self))
+        return declared(*self._subject)
 
     @property
     def promises(self) -> tuple[str, ...]:
@@ -127,11 +129,15 @@ class RunConfig:
 
     def known_properties(self) -> dict[str, PropertyFactory]:
         """Return all properties that can be checked for the algorithm, by their names."""
-        return properties_of(self.lecture, self.algorithm, partial(exercise_file, self))
+        return properties_of(*self._subject)
 
     def chosen_properties(self, names: Iterable[str]) -> list[ChosenProperty]:
         """Return the properties that some names of ``--check`` mean. Raises `UsageError`."""
-        return choose_properties(names, self.lecture, self.algorithm, partial(exercise_file, self))
+        return choose_properties(names, *self._subject)
+
+    @property
+    def _subject(self) -> tuple[int, str, Callable[[], Path]]:
+        return self.lecture, self.stands_for or self.algorithm, partial(exercise_file, self)
 
     @property
     def heading(self) -> str:
@@ -225,8 +231,8 @@ class UnknownAlgorithm(UsageError):
     """Raised if an exercise file has no class with the name of the algorithm."""
 
 
-def check(config: RunConfig) -> None:
-    """Raise `UsageError` for mistakes in a configuration, before anything runs."""
+def check_options(config: RunConfig) -> None:
+    """Raise `UsageError` for the mistakes in a configuration that no exercise file can cause."""
     if config.type not in (types := (*EMULATORS, *REAL)):
         hint = closest_match(config.type, types)
         raise UsageError(
@@ -240,9 +246,14 @@ def check(config: RunConfig) -> None:
             f"a network has at most {input_limits.DEVICES:,} devices, not {config.devices}"
         )
     input_limits.check_memory(config.devices)
-    path = exercise_file(config)
     if config.network is not None:
         config.network.check(config.devices)
+
+
+def check(config: RunConfig) -> None:
+    """Raise `UsageError` for mistakes in a configuration, before anything runs."""
+    path = exercise_file(config)
+    check_options(config)
     if not input_limits.read_bytes(path, "exercise file").strip(b"\0\r\n\t \xef\xbb\xbf"):
         raise UsageError(f"{_shown(path)} is empty: save it in your editor, then try again")
     try:

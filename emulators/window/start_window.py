@@ -31,7 +31,7 @@ from PyQt6.QtWidgets import (
 )
 
 from emulators.course.catalog import current_course, default_exercises
-from emulators.course.declaration import Algorithm, Lecture
+from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture
 from emulators.course.device_classes import find_algorithms
 from emulators.errors import UsageError
 from emulators.runs.run import RunConfig, check
@@ -325,7 +325,7 @@ class StartWindow(QWidget):
         folder = Path(str(kept.value("folder", str(default_exercises()))))
         if kept.value("course", PROJECT) != current_course().folder:  # the folder is of another one
             folder = default_exercises()
-        number = _number(kept.value("lecture"), 0)
+        number = _number(kept.value("lecture"), NO_LECTURE)
         rows = [row for row in range(self.lectures.count())
                 if self.lectures.item(row).data(_ROLE) == number]  # type: ignore[union-attr]  # fmt: skip
         self.lectures.setCurrentRow(rows[0] if rows else 0)

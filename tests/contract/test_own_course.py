@@ -133,7 +133,7 @@ def test_a_search_finds_the_mistake_of_a_wrong_solution(tmp_path):
 
 def test_a_sweep_counts_its_messages():
     done = in_course("sweep", *LARGEST, *SOLVED, "--devices", 5, "--seeds", 2, "--json")
-    assert json.loads(done.out)["rows"][0]["measures"]["messages"]["mean"] == 8
+    assert json.loads(done.out)["rows"][0]["messages"]["mean"] == 8
 
 
 def test_a_page_has_its_title_and_its_layout(tmp_path):
@@ -234,6 +234,7 @@ SUITE, DECLARATION = "tests/lectures/test_lecture42.py", "lectures/lecture42.py"
         (SUITE, "devices=(2, 3, 5, 8)", "devices=3", "TypeError"),
         (SUITE, "seeds=5", "seed=5", "TypeError"),
         (SUITE, "seeds=5", 'seeds=5, network={"los": 1}', "los"),
+        (SUITE, "seeds=5", 'types=("asyn",)', "did you mean async?"),
         (SUITE, '"largest_known"', '"largest_know"', "did you mean largest_known?"),
         (SUITE, "len(run.devices) - 2", "len(run.nodes) - 2", "AttributeError"),
         (DECLARATION, "max(device.number", "max(device.numbr", "did you mean number?"),

@@ -12,6 +12,7 @@ from pathlib import Path
 import grimp
 import pytest
 
+from emulators.course.catalog import LECTURES
 from tests.untouched import changed
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -114,6 +115,22 @@ def test_no_string_imports_a_higher_layer():
 )
 def test_an_import_by_a_string_is_found(source):
     assert hidden_imports(source, layer_of("simulation")) == [1]
+
+
+def test_the_engine_names_no_lecture():
+    """Neither a number, nor a file, nor a class that a lecture declares stands in its code."""
+    names = {name for lecture in LECTURES.values() for name in lecture.algorithms}
+    names |= {*(lecture.file for lecture in LECTURES.values() if lecture.file), "ex9data"}
+    own = "|".join(names - {"Device", "WorkerDevice", "Server"})
+    named = re.compile(rf"\b({own})\b|(?i:lecture\W{{0,6}}(?!42\b)\d)")
+    files = [*(ROOT / "emulators").rglob("*.py"), *(ROOT / "site" / "src").glob("*.py")]
+    found = [
+        f"{file.relative_to(ROOT)}: {line.strip()}"
+        for file in files
+        for line in file.read_text("utf-8").splitlines()
+        if file.name not in IMPORT_BY_TABLE and named.search(line)
+    ]
+    assert not found, "\n".join(found)
 
 
 def test_no_modules_import_each_other_in_a_circle():

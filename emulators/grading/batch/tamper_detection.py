@@ -61,10 +61,15 @@ def state() -> list[Place]:
             while new:
                 place = new.pop()
                 places.append(place)
-                if id(place[3]) not in seen:
+                if _belongs_to(place[3], name) and id(place[3]) not in seen:
                     seen.add(id(place[3]))
                     new += _parts(place[0], place[3], name)
     return places
+
+
+def _belongs_to(value: Any, module: str) -> bool:
+    """Return False for a class of another module: it is looked into there."""
+    return not isinstance(value, type) or value.__module__ == module
 
 
 def changed(before: list[Place]) -> list[str]:
@@ -87,7 +92,7 @@ def _parts(name: str, value: Any, module: str) -> Iterator[Place]:
     elif isinstance(value, (property, classmethod, staticmethod)):
         inner = value.fget if isinstance(value, property) else value.__func__
         yield name, lambda inner: inner, inner, inner
-    elif isinstance(value, type) and value.__module__ == module:
+    elif isinstance(value, type):
         yield from _items(name, vars(value), judges)
         yield from _additions(name, vars(value)) if judges else ()
     elif judges and isinstance(value, (list, tuple)):

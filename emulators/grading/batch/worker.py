@@ -24,6 +24,7 @@ import msgspec
 
 from emulators.course.catalog import Course, current_course
 from emulators.course.declaration import Lecture
+from emulators.course.property_registry import properties_of
 from emulators.grading.batch import sandbox as silent
 from emulators.grading.batch import tamper_detection as integrity
 from emulators.grading.batch.sandbox import Confinement, Limits
@@ -33,6 +34,7 @@ from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, suite
 from emulators.grading.verdict import Outcome, Verdict
 from emulators.simulation import watchdog
+from emulators.usage_error import UsageError
 
 _JUDGING_PACKAGES = ("emulators.check", "emulators.course", "emulators.explore")
 _JUDGING_MODULES = (
@@ -112,6 +114,9 @@ def _load_all() -> None:
         for name in _modules_of(course, lecture):
             with contextlib.suppress(Exception):  # said if a case needs it
                 import_module(name)
+        for algorithm in ("", *lecture.algorithms):
+            with contextlib.suppress(UsageError):
+                properties_of(lecture.number, algorithm)  # gives names to those without one
 
 
 def _modules_of(course: Course, lecture: Lecture) -> list[str]:
