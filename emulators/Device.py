@@ -194,5 +194,5 @@ class WorkerDevice(Device):
 
 
 def __mro_entries__(bases: tuple[Any, ...]) -> tuple[type, ...]:
-    """Make ``class Gossip(Device)`` work after ``from emulators import Device``, too."""
+    """Make ``class Mine(Device)`` work after ``from emulators import Device``, too."""
     return (Device,)

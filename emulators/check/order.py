@@ -79,7 +79,7 @@ class Broadcasts:
         return kind, event[2], (sender, cls.__name__, frozen(content))
 
     def show(self, content: Any) -> str:
-        """Return ``the GossipMessage of device 0``."""
+        """Return ``the VoteMessage of device 0``."""
         return f"the {content[1]} of device {content[0]}"
 
 

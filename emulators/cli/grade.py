@@ -178,7 +178,7 @@ def parser() -> Parser:
         action="append",
         metavar="NAME",
         help="judge this one only, or several; a class of another name takes the place of the "
-        "published one, as in Gossip=MyGossip",
+        "published one, as in Published=Mine",
     )
     add_program(own)
     own.add_argument("--seeds", type=number_of_seeds, metavar="N", help="runs of each test")

@@ -102,7 +102,7 @@ def source_of(file: Path, name: str, only_bases: bool = False) -> str:
 
 
 def full_name(file: Path, name: str) -> str:
-    """Return the name of a class with those that it extends, directly or not: "Best Gossip"."""
+    """Return the name of a class with those that it extends, directly or not: "Mine Given"."""
     names = [name]
     try:
         classes = classes_in(file)

@@ -86,7 +86,8 @@ class Command(NamedTuple):
 class EarlierTemplates(NamedTuple):
     """Fingerprints of code in earlier templates of a lecture, on which students' files may rest.
 
-    The keys are ``Class`` or ``Class.method``; a value has fingerprints with blanks between them.
+    In the first three, keys are ``Class`` or ``Class.method``, and values are fingerprints with
+    blanks between them.
     """
 
     left_open: Mapping[str, str] = _NOTHING
@@ -95,6 +96,9 @@ class EarlierTemplates(NamedTuple):
     """Classes that were complete."""
     mistaken: Mapping[str, str] = _NOTHING
     """Methods that were given with a mistake, of which no student is guilty."""
+    synonyms: Mapping[str, str] = _NOTHING
+    """For classes that had no published name: by a word of that name, a pattern for what students
+    wrote instead."""
 
 
 class Lecture(NamedTuple):

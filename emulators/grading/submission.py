@@ -12,6 +12,7 @@ from typing import Any
 
 from emulators.course.catalog import default_exercises
 from emulators.course.class_source import can_run, defines, full_name, source_of, used_classes
+from emulators.course.declaration import Lecture
 from emulators.course.device_classes import find_algorithms
 from emulators.course.unfinished import adds_nothing_to, is_given, is_open
 from emulators.errors import UsageError
@@ -77,7 +78,7 @@ class Submission:
         own = [one for one in self._own(there) if one not in known and self._is_work(one)]
         left = [one for one in own if can_run(self.file, one)]
         found = {}
-        for name in sorted(missing, key=lambda name: (-len(_words(name)), "Improved" in name)):
+        for name in sorted(missing, key=lambda name: (-len(_words(name, {})), "Improved" in name)):
             if alike := self._named_like(name, left):
                 found[name] = alike
                 left.remove(alike)
@@ -117,7 +118,8 @@ class Submission:
     def _named_like(self, name: str, left: list[str]) -> str:
         """Return the only class whose name fits a published one, or an empty text."""
         full = {one: full_name(self.file, one).replace("Ring", " ring").lower() for one in left}
-        fitting = [one for one in left if all(re.search(word, full[one]) for word in _words(name))]
+        words = _words(name, current_course().get(self.lecture, Lecture()).earlier.synonyms)
+        fitting = [one for one in left if all(re.search(word, full[one]) for word in words)]
         is_improved = "Improved" in name
         alike = [one for one in fitting if bool(_IMPROVED.search(one.lower())) == is_improved]
         return next((some[0] for some in (alike, fitting) if len(some) == 1), "")
@@ -368,24 +370,13 @@ def _network(given: Hostile | None, devices: int, seed: int) -> Network | None:
     return Network.parse(given(devices, seed) if callable(given) else given, "a case of the suite")
 
 
-_ALIKE = {
-    "ring": "(?<![aeo])ring|circ|cycl",  # not in "gathering" or "sharing"
-    "token": "token|ring",
-    "heartbeat": "beat|alive|fault|fail|toler|crash|robust|resilien|surviv",
-    "byzantine": "byz|evil|liar|lying|traitor",
-    "failover": "fail|fault|toler|crash|robust|beat",
-    "backup": "backup|stragg|slow|specul",
-    "attacked": "attack|majority",
-    "signed": "sign|secur",
-    "repairing": "repair|offline|fail|crash|robust|recover|resilien|surviv",
-}
 _IMPROVED = re.compile(
     "improv|better|best|optim|effic|few|fast|quick|smart|minim|less|forbedre|bedre|besser|[2-9]$"
 )
 """How students call a class that does the same with less."""
 
 
-def _words(name: str) -> list[str]:
+def _words(name: str, synonyms: Mapping[str, str]) -> list[str]:
     """Return the words that a class name must contain to stand for a published algorithm."""
     words = re.findall("[A-Z]+(?![a-z])|[A-Z]?[a-z]+", name)
-    return [_ALIKE.get(word, word) for word in map(str.lower, words) if word != "improved"]
+    return [synonyms.get(word, word) for word in map(str.lower, words) if word != "improved"]

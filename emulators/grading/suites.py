@@ -212,7 +212,7 @@ def names_for(asked: str, cases: list[Case], file_has: list[str]) -> dict[str, s
     """Parse ``--algorithm``, which is ``NAME`` or ``PUBLISHED=NAME``, to a name for each algorithm.
 
     A published name means itself. Any other stands for the only algorithm of the suite, or for the
-    one whose name is part of it: ImprovedGossip for Gossip. Raises `UsageError` where that is
+    one whose name is part of it: MyLargest for Largest. Raises `UsageError` where that is
     not clear.
     """
     published = list(dict.fromkeys(case.algorithm for case in cases))

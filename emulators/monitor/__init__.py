@@ -10,7 +10,7 @@ suzuki_kasami               the algorithm, without clock and sockets: events in,
 lost_token_recovery         a lost token is noticed and made again, once
 mutual_exclusion_messages   the documented bytes of requests and tokens, and messages of our own
 
-The simulator runs `suzuki_kasami` as it is (tests/solutions/exercise14.py). How to use the library:
+The simulator runs `suzuki_kasami` as it is. How to use the library:
 docs/monitor.md. How a lost token is made again: docs/design/real-processes.md.
 """
 

@@ -1,7 +1,7 @@
 """Token protocol of the distributed monitor, as a state machine without clock, threads and sockets.
 
 Suzuki and Kasami, "A distributed mutual exclusion algorithm", ACM TOCS 3(4), 1985, with the state
-in the token, as in lecture 14. Whoever runs a `Protocol` tells it what happens and when (`now`, in
+in the token. Whoever runs a `Protocol` tells it what happens and when (`now`, in
 seconds of any clock that does not go back) and does what `take` returns. Rules beyond the paper:
 
 - Every execution makes LN of its process larger, also one that needed no request. So the sum of LN,

@@ -1,7 +1,7 @@
 """Devices that share no memory: each has a copy of the exercise, and messages travel as bytes.
 
 This is so for devices in real processes, and when the simulator executes such a run again. Exercise
-files expect that all devices are built before one runs (``GfsNetwork.gfsmaster`` is a master then).
+files expect that all devices are built before one runs, and may keep one in a class variable.
 So each copy of the exercise builds all devices. All but one of them are placeholders: they never
 run, and what they send is discarded.
 """

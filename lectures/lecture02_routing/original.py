@@ -1,4 +1,4 @@
-"""Fingerprints of the templates of the original course and of earlier releases."""
+"""What is special about files that rest on the original course or on an earlier release."""
 
 from emulators.course import EarlierTemplates
 

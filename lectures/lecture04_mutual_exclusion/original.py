@@ -1,4 +1,4 @@
-"""Fingerprints of the templates of the original course and of earlier releases."""
+"""What is special about files that rest on the original course or on an earlier release."""
 
 from emulators.course import EarlierTemplates
 
@@ -19,5 +19,10 @@ EARLIER = EarlierTemplates(
         "SuzukiKasami.handle_request": "482bfba9",
         "Maekawa.__init__": "0a7426f0",
         "Bully.run": "92a20441 c9953947",
+    },
+    synonyms={
+        "ring": "(?<![aeo])ring|circ|cycl",  # not in "gathering" or "sharing"
+        "token": "token|ring",
+        "heartbeat": "beat|alive|fault|fail|toler|crash|robust|resilien|surviv",
     },
 )

@@ -1,9 +1,12 @@
-"""Fingerprints of the templates of the original course and of earlier releases."""
+"""What is special about files that rest on the original course or on an earlier release."""
 
 from emulators.course import EarlierTemplates
 
 EARLIER = EarlierTemplates(
     left_open={
         "GfsChunkserver.handle_ingoing": "ab0b52c8",
+    },
+    synonyms={
+        "failover": "fail|fault|toler|crash|robust|beat",
     },
 )

@@ -1,4 +1,4 @@
-"""Fingerprints of the templates of the original course and of earlier releases."""
+"""What is special about files that rest on the original course or on an earlier release."""
 
 from emulators.course import EarlierTemplates
 
@@ -6,5 +6,8 @@ EARLIER = EarlierTemplates(
     left_open={
         "MapReduceMaster.handle_ingoing": "e5b081bf e56324ff e91f527f",
         "MapReduceWorker.handle_ingoing": "294608ed",
+    },
+    synonyms={
+        "backup": "backup|stragg|slow|specul",
     },
 )

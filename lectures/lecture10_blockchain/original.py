@@ -1,9 +1,13 @@
-"""Fingerprints of the templates of the original course and of earlier releases."""
+"""What is special about files that rest on the original course or on an earlier release."""
 
 from emulators.course import EarlierTemplates
 
 EARLIER = EarlierTemplates(
     left_open={
         "BlockchainMiner.handle_ingoing": "36784c18 c2758f98",
+    },
+    synonyms={
+        "attacked": "attack|majority",
+        "signed": "sign|secur",
     },
 )

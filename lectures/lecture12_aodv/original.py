@@ -1,9 +1,12 @@
-"""Fingerprints of the templates of the original course and of earlier releases."""
+"""What is special about files that rest on the original course or on an earlier release."""
 
 from emulators.course import EarlierTemplates
 
 EARLIER = EarlierTemplates(
     left_open={
         "AodvNode.handle_ingoing": "fb0e3e4b",
+    },
+    synonyms={
+        "repairing": "repair|offline|fail|crash|robust|recover|resilien|surviv",
     },
 )

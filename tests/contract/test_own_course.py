@@ -289,3 +289,23 @@ def test_a_broken_declaration_stops_no_other_lecture(course):
 def test_a_mistake_in_the_settings_is_one_line(text, words, course):
     (course / "course.toml").write_text(text)
     assert words in refusal("--course", course, "--list")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("has_conftest", [True, False])
+def test_the_entry_point_lets_pytest_run_a_suite_once(has_conftest, course):
+    if not has_conftest:
+        (course / "tests" / "lectures" / "conftest.py").unlink()
+    (course / "exercises" / "exercise42.py").write_text(SOLUTION, "utf-8")
+    assert (
+        " 2 passed"
+        in process("-m", "pytest", "-p", "emulators.pytest_entry", str(course / SUITE)).stdout
+    )
+
+
+@pytest.mark.slow
+def test_pytest_tells_a_mistake_in_a_suite_in_one_line(course):
+    line = change(course / SUITE, "points=2", "point=2")
+    done = process("-m", "pytest", str(course / SUITE))
+    assert f"your suite, line {line} of" in done.stdout
+    assert "in <module>" not in done.stdout

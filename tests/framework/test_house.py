@@ -122,7 +122,7 @@ def test_the_engine_names_no_lecture():
     names = {name for lecture in LECTURES.values() for name in lecture.algorithms}
     names |= {*(lecture.file for lecture in LECTURES.values() if lecture.file), "ex9data"}
     own = "|".join(names - {"Device", "WorkerDevice", "Server"})
-    named = re.compile(rf"\b({own})\b|(?i:lecture\W{{0,6}}(?!42\b)\d)")
+    named = re.compile(rf"\b({own})\b|(?i:lecture[ =!<>\"_]{{0,5}}(?!42\b)\d)")
     files = [*(ROOT / "emulators").rglob("*.py"), *(ROOT / "site" / "src").glob("*.py")]
     found = [
         f"{file.relative_to(ROOT)}: {line.strip()}"

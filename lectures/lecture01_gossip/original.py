@@ -1,0 +1,9 @@
+"""What is special about files that rest on the original course or on an earlier release."""
+
+from emulators.course import EarlierTemplates
+
+EARLIER = EarlierTemplates(
+    synonyms={
+        "ring": "(?<![aeo])ring|circ|cycl",  # not in "gathering" or "sharing"
+    },
+)
