@@ -137,8 +137,12 @@ def print_properties(lecture: int | None, algorithm: str | None, file: File = No
 
 
 def _print_all() -> None:
+    from emulators.check.sequential_objects import SPECIFICATIONS
+
     print("Of any program:")
     _print(GENERAL_PROPERTIES)
+    print(f"  {'FILE.py:NAME':21} A property of your own, from a file.")
+    print(f"  {'linearizable=OBJECT':21} Of a {', '.join(SPECIFICATIONS)}, or FILE.py:NAME.")
     for lecture, own in _of_lectures():
         print(f"Of lecture {lecture}:")
         _print(own)

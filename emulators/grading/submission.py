@@ -10,7 +10,7 @@ from itertools import cycle, islice, product
 from pathlib import Path
 from typing import Any
 
-from emulators.course.catalog import default_exercises
+from emulators.course.catalog import current_course, default_exercises
 from emulators.course.class_source import can_run, defines, full_name, source_of, used_classes
 from emulators.course.declaration import Lecture
 from emulators.course.device_classes import find_algorithms
