@@ -23,7 +23,7 @@ TYPE_CHECKING = False  # `typing` takes a while to import
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
-__version__ = "1.0"
+__version__ = "1.1"
 
 
 def _record_for_notebook(run: "Simulation") -> None:

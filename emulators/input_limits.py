@@ -45,6 +45,11 @@ SEEDS = 100_000
 SWEEP_ROWS = 100_000
 SCHEDULE_STEPS = 1_000_000
 PICTURE_PIXELS = 64_000_000
+GIVEN_BYTES = 500 * MB
+"""Of all files of a handout that an update takes."""
+GIVEN_FILES = 20_000
+MERGED_BYTES = 200_000
+MERGED_LINES = 5000
 
 _BYTES_OF_DEVICE = 8000
 _LONG_NUMBER = re.compile(rf"(?<!\d)\d{{{DIGITS + 1}}}")

@@ -53,8 +53,8 @@ COMMANDS = {
     "site": Command("course_website", "write the course as a web site", ("my-course", "--open")),
     "new": Command(
         "copy_exercises",
-        "copy the exercises of an installed framework, or begin a lecture of your own",
-        ("", "my-course", "--lecture 42 Elections"),
+        "copy the exercises, bring them up to date, or begin a lecture of your own",
+        ("", "my-course", "--update", "--update --from week5.zip", "--lecture 42 Elections"),
     ),
     "setup": Command("setup", "install all packages now, to work offline later", ("", "--quiet")),
 }

@@ -19,12 +19,16 @@ from typing import NamedTuple
 
 from emulators import __version__
 from emulators.files import write_whole
+from emulators.input_limits import GIVEN_FILES, MERGED_BYTES, at_most
+from emulators.usage_error import UsageError, decode_text
 
 RECORD = ".given.json"
 FORMAT = 1
-_MERGED_BYTES = 200_000
-"""Of a larger file, only the hash is kept."""
-_NOT_WORKED_IN = re.compile(r"(emulators|lectures|tests)/.*|.*\.(svg|html)")
+_NOT_WORKED_IN = re.compile(r"(emulators|lectures|tests|docs(?!/lectures/))/.*|.*\.(svg|html)")
+_FORBIDDEN_NAME = re.compile(
+    r"[. ]*|\.git[. ]*|.*[\\:\x00-\x1f\ud800-\udfff].*", re.IGNORECASE | re.DOTALL
+)
+"""A part of a path that could lead out of a folder, or into its history, on some system."""
 
 
 class GivenFile(NamedTuple):
@@ -34,7 +38,16 @@ class GivenFile(NamedTuple):
     packed: str = ""
     """Its compressed text, if students may work in it."""
     beside: str = ""
-    """The name under which it was put beside the student's file, if it could not be merged."""
+    """The path under which it was put beside the student's file, if it could not be merged."""
+
+    @property
+    def text(self) -> bytes | None:
+        """Its text, or None if that was not kept or is damaged."""
+        try:
+            text = zlib.decompressobj().decompress(base64.b64decode(self.packed), MERGED_BYTES)
+        except (ValueError, zlib.error):
+            return None
+        return text if digest(text) == self.digest else None
 
 
 class Given(NamedTuple):
@@ -45,6 +58,19 @@ class Given(NamedTuple):
     """Of the framework."""
     handed_out: str = ""
     """When the handout was written, in UTC; empty for the files of an installed package."""
+
+    def is_older_than(self, other: Given) -> bool:
+        """Return whether these files come from an earlier framework, or an earlier handout."""
+        is_earlier = bool(self.handed_out) and self.handed_out < other.handed_out
+        return is_earlier or _numbers(self.version) < _numbers(other.version)
+
+    def __str__(self) -> str:
+        version = f"version {self.version}"
+        return f"the handout of {self.handed_out} UTC ({version})" if self.handed_out else version
+
+
+def _numbers(version: str) -> list[int]:
+    return [int(digits) for digits in re.findall(r"\d{1,9}", version)]
 
 
 def is_text(content: bytes) -> bool:
@@ -66,7 +92,7 @@ def digest(content: bytes) -> str:
 
 def given_file(name: str, content: bytes) -> GivenFile:
     """Return what is to be remembered of a file."""
-    if _NOT_WORKED_IN.fullmatch(name) or len(content) > _MERGED_BYTES or not is_text(content):
+    if _NOT_WORKED_IN.fullmatch(name) or len(content) > MERGED_BYTES or not is_text(content):
         return GivenFile(digest(content))
     return GivenFile(digest(content), base64.b64encode(zlib.compress(plain(content), 9)).decode())
 
@@ -79,6 +105,39 @@ def encode(given: Given) -> bytes:
         for name, file in sorted(given.files.items())
     )
     return (json.dumps(head)[:-1] + ', "files": {\n' + ",\n".join(lines) + "\n}}\n").encode()
+
+
+def decode(content: bytes, file: object, remedy: str) -> Given:
+    """Return what a record says. Raises `UsageError`, with the `remedy` if `file` is damaged."""
+    try:
+        table = json.loads(decode_text(content))
+        if table["format"] > FORMAT:
+            raise UsageError(
+                f"{file} was written by a newer framework: upgrade this one, "
+                "or use the exercise_runner.py of the newest handout"
+            )
+        files = {name: _entry(name, fields) for name, fields in table["files"].items()}
+        given = Given(files, _printable(table["version"]), _printable(table["handed_out"]))
+    except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
+        raise UsageError(f"{file} is damaged: {remedy}") from None
+    at_most(len(files), GIVEN_FILES, f"files in {file}")
+    for name in files:
+        if name == RECORD or any(map(_FORBIDDEN_NAME.fullmatch, name.split("/"))):
+            raise UsageError(f"{file} names {name!r}, which is no file of a course: {remedy}")
+    return given
+
+
+def _entry(name: str, fields: Mapping[str, object]) -> GivenFile:
+    file = GivenFile(*(_printable(fields.get(field, "")) for field in GivenFile._fields))
+    if file.beside and not re.fullmatch(rf"{re.escape(name)}\.new\d*", file.beside):
+        raise ValueError(file.beside)
+    return file
+
+
+def _printable(value: object) -> str:
+    if not isinstance(value, str) or not value.isprintable():
+        raise TypeError(value)
+    return value
 
 
 def remember_given(folder: Path, files: Mapping[str, bytes]) -> None:
