@@ -12,6 +12,9 @@ from difflib import SequenceMatcher
 from emulators.course.given_files import is_text, plain
 from emulators.input_limits import MERGED_BYTES, MERGED_LINES
 
+_LINES_COMPARED_EXACTLY = 1000
+"""In a longer text no match begins with a frequent line; that would take long."""
+
 
 class Unmergeable(Exception):
     """Raised where two versions of a file cannot be made one; the text tells the student why."""
@@ -53,7 +56,8 @@ def _lines(content: bytes) -> list[bytes]:
 
 def _places(base: list[bytes], changed: list[bytes]) -> dict[int, int]:
     """Return where the lines of the base that have stayed are in a changed text."""
-    blocks = SequenceMatcher(None, base, changed, autojunk=False).get_matching_blocks()
+    is_long = len(base) > _LINES_COMPARED_EXACTLY
+    blocks = SequenceMatcher(None, base, changed, autojunk=is_long).get_matching_blocks()
     return {block.a + step: block.b + step for block in blocks for step in range(block.size)}
 
 

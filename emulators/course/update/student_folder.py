@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Container
 from itertools import count
 from pathlib import Path
 
-from emulators.course.given_files import RECORD, Given, GivenFile, decode, digest
+from emulators.course.given_files import RECORD, Given, GivenFile, decode, digest, encode
 from emulators.input_limits import GIVEN_BYTES, read_bytes
 from emulators.start.course_folders import DECLARATIONS
 from emulators.start.file_locations import ORIGINALS
 
-_RELEASES = Path(ORIGINALS, DECLARATIONS, "released")
+_RELEASES = f"{DECLARATIONS}/released"
 """Records of the releases that left none in a student's folder, in the order of their names."""
 
 
@@ -65,8 +66,7 @@ class StudentFolder:
         """
         if self.has(RECORD):
             return _record(self.path / RECORD)
-        releases = [_record(file) for file in sorted(_RELEASES.glob("*.json"))]
-        return Given(self._recognised(releases, offered), version="0")
+        return Given(self._recognised([*_releases().values()], offered), version="0")
 
     def _recognised(self, releases: list[Given], offered: Given) -> dict[str, GivenFile]:
         """Return the files of the folder as they were given by one of the releases, oldest first.
@@ -89,6 +89,26 @@ class StudentFolder:
         release = releases[origin].files if origin < len(releases) else {}
         bases = {name: file for name, file in release.items() if name in names}
         return bases | {name: untouched[at][name] for name, at in newest.items()}
+
+
+def records_of_releases(handed_out: Container[str]) -> dict[str, bytes]:
+    """Return the files with which a handout recognises a folder of a release, by their paths.
+
+    They have the earlier texts of the files that are `handed_out`, and of no others.
+    """
+    records = {}
+    for path, release in _releases().items():
+        files = {
+            name: file if name in handed_out else GivenFile(file.digest)
+            for name, file in release.files.items()
+        }
+        records[path] = encode(release._replace(files=files))
+    return records
+
+
+def _releases() -> dict[str, Given]:
+    files = sorted(Path(ORIGINALS, _RELEASES).glob("*.json"))
+    return {f"{_RELEASES}/{file.name}": _record(file) for file in files}
 
 
 def _record(file: Path) -> Given:

@@ -32,7 +32,7 @@ def student(installed, request):  # noqa: F811
 @pytest.mark.parametrize("is_told", [True, False])
 def test_untouched_files_are_replaced_and_work_is_merged(student, is_told):
     home, typed = student
-    worked = [home / "exercises" / name for name in ("exercise4.py", "emulators.py")]
+    worked = [home / "exercises" / name for name in ("exercise7.py", "emulators.py")]
     worked = [file for file in worked if file.exists()]
     for file in worked:
         file.write_bytes(file.read_bytes() + WORK)
