@@ -18,12 +18,11 @@ the folder `lectures`.
 
 from emulators import former_names as former_names
 from emulators.simulation import notebook_hook
+from emulators.start.version import __version__ as __version__
 
 TYPE_CHECKING = False  # `typing` takes a while to import
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
-
-__version__ = "1.1"
 
 
 def _record_for_notebook(run: "Simulation") -> None:

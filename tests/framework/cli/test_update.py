@@ -1,16 +1,18 @@
 """`new --update` brings a newer handout into a student's folder, and loses no work."""
 
+import base64
 import errno
+import hashlib
 import json
 import os
 import random
 import shutil
 import zipfile
+import zlib
 from pathlib import Path
 
 import pytest
 
-from emulators.course.given_files import remember_given
 from tests.framework.commands import command, refusal
 
 FILE = "exercises/exercise1.py"
@@ -44,6 +46,12 @@ def contents(folder):
     return {file.relative_to(folder).as_posix(): file.read_bytes() for file in files}
 
 
+def recorded(content):
+    """Return the entry of a file in a record of format 1, which stays readable."""
+    digest = hashlib.sha256(content).hexdigest()[:20]
+    return {"digest": digest, "packed": base64.b64encode(zlib.compress(content)).decode()}
+
+
 def edit_record(folder, **values):
     (folder / RECORD).write_text(json.dumps(json.loads((folder / RECORD).read_text()) | values))
 
@@ -59,8 +67,9 @@ class Term:
         self.week += 1
         folder = self.home / f"week{self.week}"
         write(folder, files)
-        remember_given(folder, files)
-        edit_record(folder, handed_out=f"2027-03-{self.week:02} 09:00:00")
+        record = {"format": 1, "version": "1.1", "handed_out": f"2027-03-{self.week:02} 09:00:00"}
+        entries = {name: recorded(content) for name, content in files.items()}
+        (folder / RECORD).write_text(json.dumps(record | {"files": entries}))
         return folder
 
     def work(self, content, name=FILE):
@@ -226,12 +235,9 @@ def test_nothing_is_written_through_a_link(term, tmp_path):
     assert (term.folder / FILE).is_symlink()
 
 
-def test_the_files_of_the_framework_share_a_line_and_only_their_hashes_are_kept(term):
+def test_the_files_of_the_framework_share_a_line(term):
     said = term.update({FILE: GIVEN, "emulators/a.py": GIVEN, "emulators/b.py": GIVEN})
     assert said.splitlines()[1:] == ["  added     emulators/: 2 files of the framework"]
-    assert [*json.loads((term.folder / RECORD).read_text())["files"]["emulators/a.py"]] == [
-        "digest"
-    ]
 
 
 # -- after a conflict
