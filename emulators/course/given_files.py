@@ -118,6 +118,8 @@ def decode(content: bytes, file: object, remedy: str) -> Given:
             )
         files = {name: _entry(name, fields) for name, fields in table["files"].items()}
         given = Given(files, _printable(table["version"]), _printable(table["handed_out"]))
+        if not re.fullmatch(r"(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d)?", given.handed_out):
+            raise ValueError(given.handed_out)
     except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
         raise UsageError(f"{file} is damaged: {remedy}") from None
     at_most(len(files), GIVEN_FILES, f"files in {file}")

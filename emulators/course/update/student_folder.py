@@ -113,4 +113,5 @@ def _releases() -> dict[str, Given]:
 
 def _record(file: Path) -> Given:
     remedy = "restore it, or delete it, and newer files are put beside yours"
-    return decode(read_bytes(file, "record of given files", GIVEN_BYTES), file, remedy)
+    content = read_bytes(file, "record of given files", GIVEN_BYTES) if file.is_file() else b""
+    return decode(content, file, remedy)
