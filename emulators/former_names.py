@@ -1,4 +1,4 @@
-"""Module names of earlier releases: importing one gives the module that has taken its place."""
+"""Names of earlier releases: importing one gives the module or function that has its place now."""
 
 import sys
 from importlib import import_module
@@ -54,7 +54,7 @@ FORMER = {
         "lectures.lecture14_monitor.properties lectures.lecture16_coteries.properties"
     ),
     "course.replication_game_score": "lectures.lecture15_game.score",
-    "course.lectures": "course.catalog course.device_classes",
+    "course.lectures": "runs.config course.catalog course.declaration course.device_classes",
     "gui.app": "window.app",
     "kernel.carrier": "kernel.coroutines",
     "kernel.choices": "kernel.decisions",
@@ -79,6 +79,10 @@ FORMER = {
 }
 """By former name: the modules that have its contents now."""
 MOVED = {
+    "check.property": "check.method_calls",
+    "course.property_registry": "check.factories",
+    "page.export_formats": "page.html_page page.notebook_cell page.repeated_run page.text_formats",
+    "runs.run": "runs.prepared_run runs.recording_reader runs.run_in_steps",
     "todo": "course.unfinished course.class_source course.fingerprints",
 }
 """By the name of a module that is still there: the modules that have some of its former names."""

@@ -9,7 +9,7 @@ from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
-    from emulators.check.snapshot import Snapshot, Translation
+    from emulators.check.value_snapshot import Snapshot, Translation
 
 
 class DeviceCopies(Mapping[int, Any]):

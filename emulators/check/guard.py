@@ -175,7 +175,7 @@ class SafeProperty(Observer):
     def _named(self, event: RawEvent) -> Event:
         if not self._copies_events:
             return Event._make(event)
-        from emulators.check.snapshot import private_subject
+        from emulators.check.value_snapshot import private_subject
 
         return Event(*event[:3], private_subject(event[3], self._translate))
 

@@ -16,6 +16,7 @@ from emulators.check.guard import SafeProperty
 from emulators.check.mistakes import PropertyMistake, given_code, is_outside
 from emulators.check.readers import attribute, carried, field, has_flag, is_a, parts, table
 from emulators.check.violation import CannotTell, Violation
+from emulators.former_names import moved_names
 from emulators.kernel.time_units import seconds
 from emulators.trace.events import CHANGE, QUIET, Observer, RawEvent
 
@@ -226,3 +227,7 @@ def when_quiet(function: _Function) -> _Function:
     """Decorator: a function of the devices has to be true only when the network is quiet."""
     function.when_quiet = True  # type: ignore[attr-defined]
     return function
+
+
+if not TYPE_CHECKING:  # new code imports them from where they are
+    __getattr__ = moved_names(__name__)

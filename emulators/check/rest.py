@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterable
 
-from emulators.check.snapshot import snapshot_of
+from emulators.check.value_snapshot import snapshot_of
 from emulators.errors import is_framework_file
 from emulators.kernel.scheduler import Task
 

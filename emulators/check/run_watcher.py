@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from emulators.check.rest import Rest
-from emulators.check.snapshot import Snapshot, snapshot_of
+from emulators.check.value_snapshot import Snapshot, snapshot_of
 from emulators.kernel.scheduler import Resumable, Task
 from emulators.trace.events import CHANGE, QUIET, RawEvent
 

@@ -14,7 +14,7 @@ from emulators.course.importing import forget_modules_in, import_declaration, mo
 from emulators.kernel.time_units import Limits
 from emulators.start import course_folders as folders
 from emulators.start.file_locations import ORIGINALS
-from emulators.usage_error import UsageError
+from emulators.usage_error import UsageError, warn
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -197,6 +197,9 @@ class Course(Mapping[int, Lecture]):
 
     @cached_property
     def _found(self) -> set[int]:
+        parts = (os.path.join(ORIGINALS, part) for part in (folders.DECLARATIONS, folders.SETTINGS))
+        if not any(map(os.path.exists, parts)):
+            warn(f"{ORIGINALS} has no folder lectures: copy it from the project again")
         names = (folders.names_in(os.path.join(home, "exercises")) for home in self.homes)
         numbers = {folders.number_of_template(name) for home in names for name in home}
         return {number for number in numbers if number is not None}.union(*self._declarations)

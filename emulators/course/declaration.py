@@ -143,8 +143,8 @@ class Lecture(NamedTuple):
 
     @property
     def networks(self) -> list[str]:
-        """The algorithms that are made of several roles, or need a certain number of devices."""
-        return [name for name, known in self.algorithms.items() if known.roles or known.requires]
+        """The algorithms that need a certain number of devices, and are offered first."""
+        return [name for name, known in self.algorithms.items() if known.requires]
 
     def algorithm(self, lineage: Sequence[str]) -> Algorithm:
         """Return what holds for a class, given its name and then those of its base classes."""

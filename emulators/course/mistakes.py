@@ -11,9 +11,9 @@ from emulators.start.course_folders import DECLARATIONS, SUITES, homes
 _PARTS = {SUITES: "suite", DECLARATIONS: "declaration"}
 
 
-def mistake_in_course(error: BaseException) -> str:
+def mistake_in_course(error: BaseException, suite: str = "") -> str:
     """Return ``your suite, line 13 …`` for the last line of a course's code that an exception has
-    passed through, or an empty text.
+    passed through, or an empty text. `suite` is the file of one that may lie elsewhere.
     """
     lines = [(frame.f_code.co_filename, line) for frame, line in walk_tb(error.__traceback__)]
     what = describe(error)
@@ -21,7 +21,7 @@ def mistake_in_course(error: BaseException) -> str:
         lines.append((error.filename or "", error.lineno or 0))
         what = error.msg
     for file, line in reversed(lines):
-        if part := part_of_course(file):
+        if part := "suite" if suite and file == suite else part_of_course(file):
             return located(part, file, line, what)
     return ""
 

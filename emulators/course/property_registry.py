@@ -19,6 +19,7 @@ from emulators.check.factories import (
 )
 from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture
+from emulators.former_names import moved_names
 from emulators.usage_error import UsageError, closest_match
 
 if TYPE_CHECKING:
@@ -152,3 +153,7 @@ def _print(offers: dict[str, PropertyFactory], stars: tuple[str, ...] = ()) -> N
     for name, offer in offers.items():
         number = "=N" if offer.numbered else ""
         print(f"{'*' if name in stars else ' '} {name + number:21} {offer.kind.sentence}")
+
+
+if not TYPE_CHECKING:  # new code imports them from where they are
+    __getattr__ = moved_names(__name__)

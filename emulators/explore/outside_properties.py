@@ -10,7 +10,7 @@ from typing import Any, NoReturn
 from emulators.check.guard import ask, follows_devices
 from emulators.check.mistakes import codes_of, is_outside, mistake_in
 from emulators.check.property import CannotTell, Property, frozen
-from emulators.check.snapshot import Snapshot, private_subject
+from emulators.check.value_snapshot import Snapshot, private_subject
 from emulators.errors import describe
 from emulators.explore import transition
 from emulators.trace.events import Event, RawEvent

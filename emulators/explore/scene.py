@@ -13,7 +13,7 @@ from typing import Any
 
 from emulators.check.rest import Rest
 from emulators.check.run_watcher import FAULTS_OF_CHANNELS
-from emulators.check.snapshot import Snapshot, snapshot_of
+from emulators.check.value_snapshot import Snapshot, snapshot_of
 from emulators.check.violation import CannotTell
 from emulators.explore.transition import Numbering, Output, Unsupported
 from emulators.kernel.scheduler import Task

@@ -186,7 +186,9 @@ def _verdict_of_error(case: Case, submission: Submission, error: Exception) -> V
         part = part_of_course(error.file)
         words = located(part, error.file, error.line, error.problem) if part else str(error)
         return Verdict(case, Outcome.SUITE_ERROR, words)
-    if not _is_ours(error) and (mistake := mistake_in_course(error)):
+    suite = getattr(getattr(case.judge, "__code__", None), "co_filename", "")
+    is_suites = not _is_ours(error)
+    if is_suites and (mistake := mistake_in_course(error, "" if is_engine_file(suite) else suite)):
         return Verdict(case, Outcome.SUITE_ERROR, mistake)
     details = tuple(traceback.format_exception(error))
     return Verdict(case, Outcome.FRAMEWORK_ERROR, describe(error), hint=REPORT, details=details)

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from emulators.files import write_whole
+from emulators.former_names import moved_names
 from emulators.page.html_page import page
 from emulators.page.repeated_run import recorded_data
 from emulators.page.run_data import MOST_EVENTS
@@ -58,3 +59,7 @@ def left_out(data: dict[str, Any], path: Path) -> str:
     if events >= MOST_EVENTS:
         return f"{path} has only the first {MOST_EVENTS:,} events of the run"
     return ""
+
+
+if not TYPE_CHECKING:  # new code imports them from where they are
+    __getattr__ = moved_names(__name__)

@@ -69,10 +69,15 @@ def check_origin(header: Header, exercises: Path, recording: Path) -> None:
         return
     if header.lecture == NO_LECTURE or (file and exercises == course.exercises):
         raise UsageError(f"{recording} is a run of the file {file}: name it with --file")
-    if header.lecture in course or (exercises / f"exercise{header.lecture}.py").is_file():
-        return
-    missing = f"of the course {name}: name it with --course DIR" if name else "which does not exist"
-    raise UsageError(f"{recording} is of lecture {header.lecture}{'' if name else ','} {missing}")
+    try:
+        course.lecture(header.lecture, exercises)
+    except UsageError as error:
+        if name and header.lecture not in course:
+            words = (
+                f"is of lecture {header.lecture} of the course {name}: name it with --course DIR"
+            )
+            raise UsageError(f"{recording} {words}") from None
+        raise UsageError(f"{recording} cannot be played: {error}") from None
 
 
 def config_of(header: Header, exercises: Path | None = None) -> RunConfig:

@@ -76,3 +76,19 @@ def test_an_observer_hears_of_a_kind_of_event(kind: str) -> None:
 def test_a_file_is_where_commands_look_for_it(name: str) -> None:
     with published(name):
         assert (ROOT / name).exists()
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        "check.property.report_method_calls",
+        "course.lectures.LECTURES",
+        "course.property_registry.make_properties",
+        "page.export_formats.run_again",
+        "runs.run.read_recording",
+        "todo.open_parts",
+    ],
+)
+def test_a_name_that_has_moved_is_found_where_it_was(name):
+    module, _, inner = name.rpartition(".")
+    assert hasattr(importlib.import_module(f"emulators.{module}"), inner)

@@ -52,4 +52,5 @@ def test_a_class_that_extends_a_role_is_no_algorithm(tmp_path):
 def test_every_declared_role_and_base_is_a_class_of_its_exercise():
     listed = command("--list").out.replace(",", "").split()
     for lecture in LECTURES.values():
-        assert {name for names in (*lecture.roles, lecture.bases) for name in names} <= {*listed}
+        for name, known in lecture.algorithms.items():
+            assert {*known.roles, *[name] * known.only_extended} <= {*listed}

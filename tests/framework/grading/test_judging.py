@@ -1,5 +1,8 @@
 """Verdicts: each outcome for its cause, each cause once, and nobody blamed for what is ours."""
 
+import re
+from functools import partial
+
 import pytest
 
 from emulators.check.property import Property
@@ -167,12 +170,24 @@ class Broken(Property):
 
 
 @pytest.mark.parametrize("judgement", [Broken, lambda run: run.nothing], ids=["property", "rule"])
-def test_a_fault_of_ours_is_never_the_submissions(judgement, tmp_path):
+def test_a_mistake_of_a_suite_is_never_the_submissions(judgement, tmp_path):
     @case("PingPong")
     def test_it(submission):
         """Nothing is ever known."""
         submission.runs(seeds=1).satisfy(judgement)
 
+    (verdict,) = verdicts(handed_in(tmp_path), cases_of(test_it))
+    assert verdict.outcome is Outcome.SUITE_ERROR
+    assert re.search(r"test_judging\.py.*nothing", verdict.happened)
+
+
+def test_a_fault_of_ours_is_neither_the_submissions_nor_the_suites(tmp_path, monkeypatch):
+    @case("PingPong")
+    def test_it(submission):
+        """Nothing is ever known."""
+        submission.runs(seeds=1).satisfy()
+
+    monkeypatch.setattr("emulators.runs.config.RunConfig.options", partial({}.pop, "nothing"))
     (verdict,) = verdicts(handed_in(tmp_path), cases_of(test_it))
     assert verdict.outcome is Outcome.FRAMEWORK_ERROR
     assert "please report it" in verdict.hint

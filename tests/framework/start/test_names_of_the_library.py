@@ -22,7 +22,7 @@ class Sized(Device):
 def checkout(tmp_path_factory):
     """A copy of the project in which a student has tried something."""
     folder = tmp_path_factory.mktemp("checkout")
-    for name in ("emulators", "exercises"):
+    for name in ("emulators", "exercises", "lectures"):
         shutil.copytree(ROOT / name, folder / name, ignore=lambda *_: {"__pycache__"})
     shutil.copy(ROOT / "exercise_runner.py", folder)
     for name in ("random", "queue", "types", "json", "heapq"):
