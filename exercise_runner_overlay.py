@@ -1,4 +1,4 @@
-"""Opens the start window: ``python3 exercise_runner_overlay.py``.
+"""Opens the start window: ``python3 exercise_runner_overlay.py [--course DIR]``.
 
 The first start installs what is needed. Everything else is in emulators/window.
 """
@@ -15,8 +15,11 @@ if __name__ == "__main__":
     library_first()
 ensure()
 
+from emulators.cli.course_option import course_of
 from emulators.cli.display_check import no_display, no_window
+from emulators.course.catalog import current_course
 from emulators.start.file_locations import command
+from emulators.usage_error import UsageError
 
 
 def main():
@@ -27,7 +30,13 @@ def main():
         return 2
     from emulators.window.app import run_start_window
 
-    return run_start_window()
+    try:
+        with course_of(sys.argv[1:]):
+            len(current_course())  # a mistake in course.toml is told before a window opens
+            return run_start_window()
+    except UsageError as error:
+        print(f"exercise_runner_overlay.py: {error}", file=sys.stderr)
+        return 2
 
 
 if __name__ == "__main__":

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import errno
 import os
 import sys
@@ -11,8 +10,9 @@ from typing import Any
 
 from emulators import input_limits
 from emulators.cli.commands import COMMANDS, all_commands
-from emulators.course.catalog import current_course, using_course
-from emulators.start.file_locations import COURSE_VARIABLE, PROGRAM, command
+from emulators.cli.course_option import course_of
+from emulators.course.catalog import current_course
+from emulators.start.file_locations import PROGRAM, command
 from emulators.usage_error import UsageError
 
 
@@ -116,12 +116,9 @@ def _main(given: list[str], arguments_of_process: bool) -> int:
         most = input_limits.ARGUMENT_CHARACTERS
         input_limits.at_most(len(argument), most, "characters in one argument")
         input_limits.check_digits(argument, "the command line")
-    folder, given = _without_course(given)
-    with contextlib.ExitStack() as stack:
-        if folder is not None:
-            stack.enter_context(using_course(folder, may_be_new=given[:1] == ["new"]))
+    with course_of(given) as others:
         try:
-            return _command(given, arguments_of_process)
+            return _command(others, arguments_of_process)
         except (UsageError, OSError, MemoryError):
             raise
         except Exception as error:
@@ -130,18 +127,6 @@ def _main(given: list[str], arguments_of_process: bool) -> int:
             if mistake := mistake_in_course(error):
                 raise UsageError(mistake) from None
             raise
-
-
-def _without_course(given: list[str]) -> tuple[str | None, list[str]]:
-    """Return the folder of ``--course``, or of the variable for it, and the other arguments."""
-    folder, others, words = os.environ.get(COURSE_VARIABLE) or None, [], iter(given)
-    for word in words:
-        name, equals, value = word.partition("=")
-        if name != "--course":
-            others.append(word)
-        elif not (folder := value if equals else next(words, "")):
-            raise UsageError("--course needs the folder of a course, as in --course my-course")
-    return folder and os.path.expanduser(folder), others
 
 
 def _command(given: list[str], arguments_of_process: bool) -> int:

@@ -337,6 +337,10 @@ class StartWindow(QWidget):
         self.options.setText(str(kept.value("options", "")))
         self.quiet.setChecked(bool(_number(kept.value("quiet"), 0)))
         self.theme_box.setCurrentIndex(self.theme_box.findData(self.theme.name))
+        try:
+            dict(current_course())
+        except UsageError as error:  # that lecture is not in the list
+            self._say(str(error))
 
     def closeEvent(self, event: QCloseEvent | None) -> None:  # noqa: N802
         """End all runs when the window is closed."""

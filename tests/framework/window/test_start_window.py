@@ -1,11 +1,13 @@
 """The application: the start window, and what a command gets back from a window."""
 
 import gc
+from pathlib import Path
 
 import pytest
 from PyQt6 import sip
 from PyQt6.QtCore import QObject, QSettings, QTimer
 
+from emulators.course.catalog import using_course
 from emulators.errors import UsageError
 from emulators.window.app import run_start_window, run_stepping
 from emulators.window.main_window import MainWindow
@@ -226,3 +228,15 @@ def test_the_settings_of_the_first_release_are_taken_over_and_newer_ones_stay(
         (tmp_path / file).parent.mkdir()
         (tmp_path / file).write_text(f"[General]\n{text}")
     assert (settings().value("theme"), settings().value("lecture")) == ("dark", "6")
+
+
+def test_an_own_course_has_its_lectures_and_starts_them(app):
+    with using_course(Path(__file__).parents[2] / "contract" / "own_course"):
+        start = StartWindow()
+        assert start.lectures.count() == 4
+        start.lectures.setCurrentRow(2)
+        assert (start.algorithm.currentText(), start.devices.value()) == ("Greeter", 4)
+        view = start.start()
+        wait(view.ended)
+        start.close()
+    assert "north has heard" in view.output.toPlainText()
