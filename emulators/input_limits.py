@@ -21,6 +21,8 @@ TOPOLOGY_BYTES = 16 * MB
 RECORDING_BYTES = 4000 * MB
 LINE_BYTES = 250 * MB
 """Of a line of a recording, which holds a whole message; and of the part of one machine."""
+HANDOUT_BYTES = 500 * MB
+"""Of all files of a course that are handed out."""
 NESTING = 50
 """Lists and tables inside each other, in a scenario and in a value of ``--set``."""
 RECORDED_NESTING = 200

@@ -50,6 +50,11 @@ COMMANDS = {
         "make one recording of those of several machines",
         ("run.jsonl part-0 part-1", "whole.jsonl part-0 part-1 part-2"),
     ),
+    "handout": Command(
+        "hand_out",
+        "write the students' copy of the course, without solutions",
+        ("../students", "../students --lectures 0-4,7"),
+    ),
     "site": Command("course_website", "write the course as a web site", ("my-course", "--open")),
     "new": Command(
         "copy_exercises",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import importlib.util
 import inspect
 import re
@@ -10,7 +11,7 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from types import ModuleType
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.course.catalog import current_course
 from emulators.course.mistakes import located, mistake_in_course
@@ -36,7 +37,7 @@ class Case:
     template has complete: it is worth no points, but shall not be broken. `needs` are the names of
     the cases that must pass first. `parts` are the methods that it is about, all where it is empty:
     what is still to be done elsewhere does not matter to it. With `anyway` it is tried also where
-    one that it needs has failed.
+    one that it needs has failed. A `hidden` case is not handed out.
     """
 
     name: str
@@ -52,9 +53,49 @@ class Case:
     parts: tuple[str, ...] = ()
     fits: Fits | None = None
     anyway: bool = False
+    hidden: bool = False
 
     def __str__(self) -> str:
         return self.sentence
+
+
+HIDDEN_CASES = "HIDDEN_CASES"
+"""The constant in the suite of a handout that has the fields of its `HiddenCases`."""
+
+
+class HiddenCases(NamedTuple):
+    """What students are told of the hidden cases of a suite."""
+
+    cases: int = 0
+    points: float = 0
+    bonus: float = 0
+
+    @classmethod
+    def among(cls, cases: Iterable[Case]) -> HiddenCases:
+        """Count the hidden ones of some cases."""
+        hidden = [case for case in cases if case.hidden]
+        points = sum(case.points for case in hidden if not case.bonus)
+        return cls(len(hidden), points, sum(case.points for case in hidden if case.bonus))
+
+    def __str__(self) -> str:
+        def counted(number: float, what: str) -> str:
+            return f"{number:g} {what}{'' if number == 1 else 's'}"
+
+        worth = [counted(self.points, "point")] if self.points or not self.bonus else []
+        worth += [counted(self.bonus, "bonus point")] if self.bonus else []
+        verb = "is" if self.cases == 1 else "are"
+        return f"{counted(self.cases, 'case')} with {' and '.join(worth)} {verb} hidden"
+
+
+def left_out_of(lecture: int) -> HiddenCases:
+    """Return the hidden cases that were taken out of the suite of a lecture for a handout."""
+    course = current_course()
+    try:
+        source = course.suite(lecture).read_text("utf-8") if lecture in course else ""
+        line = re.search(rf"^{HIDDEN_CASES} = (\{{.*\}})$", source, re.MULTILINE)
+        return HiddenCases(**ast.literal_eval(line[1])) if line else HiddenCases()
+    except (OSError, SyntaxError, TypeError, ValueError):  # a constant of the suite's author
+        return HiddenCases()
 
 
 def case(
@@ -69,6 +110,7 @@ def case(
     parts: Sequence[str] = (),
     fits: Fits | None = None,
     anyway: bool = False,
+    hidden: bool = False,
 ) -> Callable[[Judge], Judge]:
     """Decorator that makes a test function a case of the suite, for one or several algorithms.
 
@@ -78,14 +120,22 @@ def case(
     algorithm where they judge it. `parts` are the methods that it is about, where a template leaves
     more open than these. `task` is the number in the text of the lecture. With `fits`, missing
     classes of the whole suite are looked for by what the other classes do. With `anyway` the case
-    is tried also where one that it needs has failed: then it passes, or could not run.
+    is tried also where one that it needs has failed: then it passes, or could not run. A
+    `hidden` case counts, but is in no handout and on no site; only hidden ones can need it.
     """
     names = (of,) if isinstance(of, str) else tuple(of)
+    needed = tuple(needs)
 
     def mark(judge: Judge) -> Judge:
         sentence = inspect.getdoc(judge)
         if not sentence:
             raise TypeError(f"{judge.__name__} has no docstring: the sentence that it judges")
+        for need in () if hidden else needed:
+            if any(known.hidden for known in cases_of(need)):
+                raise TypeError(
+                    f"{judge.__name__} needs the hidden case {need.__name__}, which students do "
+                    "not get: hide both, or take it out of needs"
+                )
         made = [
             Case(
                 name=_name(judge, name, len(names)),
@@ -97,10 +147,11 @@ def case(
                 given=given,
                 hint=hint,
                 task=task,
-                needs=tuple(one.name for need in needs for one in _needed(need, name)),
+                needs=tuple(one.name for need in needed for one in _needed(need, name)),
                 parts=tuple(parts),
                 fits=fits,
                 anyway=anyway,
+                hidden=hidden,
             )
             for name in names
         ]
@@ -174,19 +225,26 @@ def suite(lecture: int, folder: Path | None = None) -> list[Case]:
         raise UsageError(f"there is no suite for lecture {lecture}; there are suites for {known}")
     if folder is None:
         course.lecture(lecture)  # the suite may import from the folder of its declaration
-    try:
-        cases = cases_in(_executed(path))
-    except (Exception, SystemExit) as error:
-        if not (mistake := mistake_in_course(error)):
-            raise
-        raise UsageError(mistake) from None
+    cases = cases_in(load_suite(path))
+    if not cases and (hidden := left_out_of(lecture)).cases:
+        raise UsageError(f"only your instructor can grade lecture {lecture}: {hidden}")
     if not cases:
         what = "it has no case: a function test_… with @case above it"
         raise UsageError(located("suite", str(path), 1, what))
     return cases
 
 
-def _executed(path: Path) -> ModuleType:
+def load_suite(path: Path, source: str | None = None) -> ModuleType:
+    """Run the file of a suite, or another `source` in its place. Raises `UsageError`."""
+    try:
+        return _executed(path, source)
+    except (Exception, SystemExit) as error:
+        if not (mistake := mistake_in_course(error)):
+            raise
+        raise UsageError(mistake) from None
+
+
+def _executed(path: Path, source: str | None) -> ModuleType:
     name = f"tests.lectures.{path.stem}"
     spec = importlib.util.spec_from_file_location(name, path)
     assert spec is not None
@@ -195,7 +253,10 @@ def _executed(path: Path) -> ModuleType:
     before = sys.modules.get(name)
     sys.modules[name] = module  # dataclasses look there
     try:
-        spec.loader.exec_module(module)
+        if source is None:
+            spec.loader.exec_module(module)
+        else:
+            exec(compile(source, path, "exec", dont_inherit=True), vars(module))
     finally:
         if before is not None:
             sys.modules[name] = before

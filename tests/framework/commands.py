@@ -19,7 +19,7 @@ FAILURES = Path(__file__).resolve().parent / "data" / "failures"
 PING = ("--lecture", "0", "--algorithm", "PingPong", "--seed", "1")
 COMMANDS = (
     *("run", "grade", "explore", "sweep", "export", "keys", "join", "site", "new", "setup"),
-    *("bank", "game"),
+    *("handout", "bank", "game"),
 )
 
 

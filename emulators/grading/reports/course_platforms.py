@@ -14,14 +14,19 @@ Classroom 50: ``result.json`` after ``classroom50/result/v1``. Its runner gives 
 and assignment in environment variables. Scores are whole numbers there, and none is above its
 maximum: so all are multiplied if a case has a fraction of a point, and the maximum contains the
 bonus points.
+
+Gradescope shows a hidden case when the grades are published. The two classrooms show everything at
+once, so they get its points only.
 """
 
 from __future__ import annotations
 
+import itertools
 import json
 import math
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from dataclasses import replace
 from datetime import datetime, timezone
 from fractions import Fraction
 from pathlib import Path
@@ -30,7 +35,15 @@ from xml.etree import ElementTree as ET
 
 from emulators.grading.grader import Report
 from emulators.grading.reports import html_page as page
-from emulators.grading.reports.text_and_json import as_json, points_of, summary, text_of, total
+from emulators.grading.reports.text_and_json import (
+    as_json,
+    not_judged,
+    points_of,
+    summary,
+    text_of,
+    total,
+)
+from emulators.grading.suites import HiddenCases
 from emulators.grading.verdict import Outcome, Verdict
 from emulators.usage_error import write_text
 
@@ -45,7 +58,7 @@ def gradescope_values(report: Report) -> dict[str, Any]:
     return {
         "score": report.points,
         "execution_time": round(sum(verdict.seconds for verdict in report.verdicts)),
-        "output": summary(report),
+        "output": _gradescope_output(report),
         "output_format": "text",
         "test_output_format": "text",
         "test_name_format": "text",
@@ -53,6 +66,17 @@ def gradescope_values(report: Report) -> dict[str, Any]:
         "tests": [_gradescope_test(verdict) for verdict in report.verdicts],
         "extra_data": {"lecture": report.submission.lecture},
     }
+
+
+def _gradescope_output(report: Report) -> str:
+    """Return the summary that students read at once: it tells nothing of hidden cases' results."""
+    hidden = HiddenCases.among(verdict.case for verdict in report.verdicts)
+    visible = tuple(verdict for verdict in report.verdicts if not verdict.case.hidden)
+    lines = (
+        summary(replace(report, verdicts=visible)) if visible or not hidden.cases else "",
+        f"{hidden} until the grades are published" if hidden.cases else not_judged(report),
+    )
+    return "\n".join(filter(None, lines))
 
 
 def _gradescope_test(verdict: Verdict) -> dict[str, Any]:
@@ -64,7 +88,7 @@ def _gradescope_test(verdict: Verdict) -> dict[str, Any]:
         "name": case.sentence,
         "output": f"{verdict.outcome} ({points_of(verdict)})\n{text_of(verdict)}".rstrip(),
         "tags": [case.algorithm],
-        "visibility": "visible",
+        "visibility": "after_published" if case.hidden else "visible",
         "extra_data": {"case": case.name, "outcome": str(verdict.outcome)},
     }
     if case.task:
@@ -124,6 +148,18 @@ def _add(suite: ET.Element, verdict: Verdict, lecture: int) -> None:
         told.text = text_of(verdict)
 
 
+def _masked(report: Report) -> Iterator[Verdict]:
+    """Return the verdicts of a report; of a hidden case only the outcome and the points."""
+    numbers = itertools.count(1)
+    for verdict in report.verdicts:
+        if verdict.case.hidden:
+            number = next(numbers)
+            case = replace(verdict.case, name=f"hidden_{number}", sentence=f"Hidden case {number}")
+            yield Verdict(case, verdict.outcome, seconds=verdict.seconds)
+        else:
+            yield verdict
+
+
 _CLASSROOM_STATUS = {
     Outcome.PASSED: "pass",
     Outcome.FRAMEWORK_ERROR: "error",
@@ -138,7 +174,7 @@ def classroom_text(report: Report) -> str:
 
 def classroom_values(report: Report) -> dict[str, Any]:
     """Return a report as a dictionary in the format of GitHub Classroom."""
-    tests = [_classroom_test(verdict) for verdict in report.verdicts]
+    tests = [_classroom_test(verdict) for verdict in _masked(report)]
     states = {test["status"] for test in tests}
     return {
         "version": 1,
@@ -170,7 +206,7 @@ def classroom50_values(report: Report) -> dict[str, Any]:
     """Return a report as a dictionary in the format of Classroom 50."""
     points = [_exact(verdict.case.points) for verdict in report.verdicts]
     factor = math.lcm(*(one.denominator for one in points))
-    tests = [_classroom50_test(verdict, factor) for verdict in report.verdicts]
+    tests = [_classroom50_test(verdict, factor) for verdict in _masked(report)]
     told = os.environ.get
     return {
         "schema": "classroom50/result/v1",

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from emulators.course.catalog import current_course
 from emulators.grading.grader import Report
-from emulators.grading.reports.text_and_json import points_of, total
+from emulators.grading.reports.text_and_json import not_judged, points_of, total
 from emulators.grading.verdict import Evidence, Outcome, Verdict
 from emulators.page.html_page import PLAYER, in_html
 
@@ -32,7 +32,10 @@ def _page(report: Report) -> Iterator[str]:
     yield f"<header>\n<h1>{escape(title)}</h1>\n<p>{escape(name)}</p>"
     yield _bar(report)
     counts = ", ".join(f"{report.counts[one]} {one}" for one in Outcome if report.counts[one])
-    yield f"<p><strong>{escape(total(report))}</strong> · {escape(counts)}</p>\n</header>"
+    yield f"<p><strong>{escape(total(report))}</strong> · {escape(counts)}</p>"
+    if words := not_judged(report):
+        yield f"<p>{escape(words)}</p>"
+    yield "</header>"
     causes: set[str] = set()
     for verdict in report.verdicts:
         is_new = verdict.happened not in causes

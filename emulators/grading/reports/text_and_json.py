@@ -9,6 +9,7 @@ from typing import Any, TextIO
 
 from emulators.course.catalog import current_course
 from emulators.grading.grader import Report
+from emulators.grading.suites import left_out_of
 from emulators.grading.verdict import Evidence, Outcome, Verdict
 from emulators.trace.console_and_log_files import colored
 
@@ -65,6 +66,12 @@ def summary(report: Report) -> str:
     return f"{total(report)}: {', '.join(counts)}"
 
 
+def not_judged(report: Report) -> str:
+    """Return a sentence about the hidden cases that a handout lacks, or an empty text."""
+    hidden = left_out_of(report.submission.lecture)
+    return f"Not judged here: {hidden}" if hidden.cases else ""
+
+
 def total(report: Report) -> str:
     """Return the sum of points in words."""
     bonus = sum(one.points for one in report.verdicts if one.case.bonus)
@@ -96,7 +103,8 @@ _SENTENCE = " " * 19
 def line(verdict: Verdict, stream: TextIO) -> str:
     """Return the line of one case: its result, its points and its sentence."""
     word, color = _MARKS[verdict.outcome]
-    sentence = "\n".join(wrapped(verdict.case.sentence, _SENTENCE, _SENTENCE)).lstrip()
+    words = verdict.case.sentence + " (hidden)" * verdict.case.hidden
+    sentence = "\n".join(wrapped(words, _SENTENCE, _SENTENCE)).lstrip()
     return f"  {colored(f'{word:<8}', color, stream)}{points_of(verdict):>7}  {sentence}"
 
 
@@ -111,6 +119,8 @@ def rest(report: Report, stream: TextIO) -> Iterator[str]:
             yield from _one_by_one(verdicts) if in_full else _by_cause(verdicts)
     yield ""
     yield colored(summary(report), "bold", stream)
+    if words := not_judged(report):
+        yield words
 
 
 def _one_by_one(verdicts: Iterable[Verdict]) -> Iterator[str]:
@@ -141,6 +151,7 @@ def as_json(report: Report) -> str:
 def as_dict(report: Report) -> dict[str, Any]:
     """Convert a report to a dictionary for JSON."""
     lecture = report.submission.lecture
+    hidden = left_out_of(lecture)
     return {
         "version": VERSION,
         "lecture": lecture,
@@ -150,6 +161,7 @@ def as_dict(report: Report) -> dict[str, Any]:
         "most_bonus": report.most_bonus,
         "counts": {str(one): report.counts[one] for one in Outcome if report.counts[one]},
         "cases": [as_case(verdict) for verdict in report.verdicts],
+        **({"hidden": hidden._asdict()} if hidden.cases else {}),
     }
 
 
@@ -166,6 +178,7 @@ def as_case(verdict: Verdict) -> dict[str, Any]:
         "most": case.points,
         "bonus": case.bonus,
         "given": case.given,
+        **({"hidden": True} if case.hidden else {}),
         "expected": verdict.expected,
         "happened": verdict.happened,
         "hint": verdict.hint,

@@ -1,0 +1,80 @@
+"""Files that a Python file imports, found without running it."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterator, Sequence
+from pathlib import Path, PurePosixPath
+from typing import NamedTuple
+
+from emulators.errors import shown_path
+from emulators.former_names import FORMER
+from emulators.start.file_locations import PACKAGE
+from emulators.usage_error import UsageError
+
+
+class Import(NamedTuple):
+    """A file that is imported in a line. `name` is its path within a handout.
+
+    With `in_passing` it is the ``__init__.py`` of a package from which only a module is wanted.
+    """
+
+    name: str
+    file: Path
+    line: int
+    in_passing: bool
+
+
+def imports_of(name: str, source: bytes, file: Path, homes: Sequence[Path]) -> Iterator[Import]:
+    """Return what a file imports from the folders of a course, or from the framework.
+
+    Raises `UsageError` for a syntax error.
+    """
+    try:
+        tree = ast.parse(source)
+    except (SyntaxError, ValueError) as error:
+        line, what = getattr(error, "lineno", 1), getattr(error, "msg", error)
+        raise UsageError(f"{shown_path(str(file))}, line {line}: {what}") from None
+    folder = PurePosixPath(name).parent.parts
+    for node in ast.walk(tree):
+        if isinstance(node, (ast.Import, ast.ImportFrom)):
+            for module in _modules(node, folder, homes):
+                for length in range(1, len(module) + 1):
+                    if found := _find(module[:length], homes):
+                        yield Import(*found, node.lineno, length < len(module))
+
+
+def _modules(
+    node: ast.Import | ast.ImportFrom, folder: tuple[str, ...], homes: Sequence[Path]
+) -> Iterator[tuple[str, ...]]:
+    """Return the modules that a statement can mean, each as the parts of its name."""
+    for alias in node.names:
+        if isinstance(node, ast.Import):
+            base, wanted = tuple(alias.name.split(".")), ()
+        else:
+            above = folder[: len(folder) + 1 - node.level] if node.level else ()
+            base = (*above, *filter(None, (node.module or "").split(".")))
+            wanted = (alias.name,)  # type: ignore[assignment]
+        for start in ((), folder) if base[:1] != ("emulators",) else ((),):  # also a file beside it
+            whole = (*start, *base, *wanted)
+            is_module = _find(whole, homes) or ".".join(whole[1:]) in FORMER
+            yield from _of_today(whole if is_module else (*start, *base))
+
+
+def _of_today(module: tuple[str, ...]) -> Iterator[tuple[str, ...]]:
+    """Return a module, or those that have taken the place of a former one."""
+    successors = FORMER.get(".".join(module[1:]), "") if module[:1] == ("emulators",) else ""
+    if not successors:
+        yield module
+    for successor in successors.split():
+        parts = tuple(successor.split("."))
+        yield from _of_today(parts if parts[0] == "lectures" else ("emulators", *parts))
+
+
+def _find(module: tuple[str, ...], homes: Sequence[Path]) -> tuple[str, Path] | None:
+    path = "/".join(module)
+    for home in [Path(PACKAGE).parent] if module[:1] == ("emulators",) else homes:
+        for name in (f"{path}/__init__.py", f"{path}.py"):
+            if module and (home / name).is_file():
+                return name, home / name
+    return None

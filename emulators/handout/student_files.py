@@ -1,0 +1,236 @@
+"""Files that students get of a course. Nothing goes out unless it is named here, or imported or
+shown by a file that is.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Sequence
+from pathlib import Path, PurePosixPath
+from typing import NamedTuple
+
+from emulators import input_limits
+from emulators.course.catalog import LECTURES, Course, current_course
+from emulators.errors import shown_path
+from emulators.grading.suites import cases_in, lecture_of, load_suite
+from emulators.handout import links
+from emulators.handout.front_pages import INDEX, MANUAL, front_pages
+from emulators.handout.hidden_cases import without_hidden_cases
+from emulators.handout.imported_files import Import, imports_of
+from emulators.start.course_folders import DECLARATIONS, number_of_declaration
+from emulators.start.file_locations import ORIGINALS, PACKAGE, SCRIPT
+from emulators.usage_error import UsageError
+
+_SUITES = "tests/lectures"
+_OF_THE_PROJECT = (
+    *(SCRIPT, "exercise_runner_overlay.py", "requirements.txt"),
+    *("exercises/__init__.py", "exercises/emulators.py", "docs/examples/properties/*.py"),
+    *(f"docs/{page}.md" for page in MANUAL),
+)
+_OF_THE_FRAMEWORK = (".py", ".toml", ".css", ".html", ".js", ".txt")
+_WITH_SOLUTIONS = ("monitor", "course/example", "course/files")
+"""Folders of the framework that no run needs, and in which a task is solved."""
+_NEVER = ("tests/solutions", "tests/mutants", "docs/lectures/teaching.md", ".git")
+"""What stays with the instructor, even if a pattern of `data` or an import asks for it."""
+
+
+class StudentFiles(NamedTuple):
+    """The contents of files by their paths with slashes, and what the instructor should know."""
+
+    contents: dict[str, bytes]
+    warnings: list[str]
+
+
+def student_files(numbers: Sequence[int], with_hidden: bool = False) -> StudentFiles:
+    """Return a project with some lectures of the current course. Raises `UsageError`."""
+    course = current_course()
+    chosen = _Selection(course, numbers, with_hidden)
+    try:
+        chosen.add_framework()
+        for number in numbers:
+            chosen.add_lecture(number)
+        chosen.check_hidden_cases()
+    except OSError as error:
+        raise UsageError(f"cannot read {error.filename}: {error.strerror}") from None
+    contents = chosen.contents
+    for name, text in front_pages(course, numbers, contents, with_hidden).items():
+        contents[name] = text.encode()
+    chosen.check_links()
+    texts = [name for name in contents if name.endswith(".md")]
+    contents |= {name: links.without_dead_links(name, contents) for name in texts}
+    return StudentFiles(dict(sorted(contents.items())), list(dict.fromkeys(chosen.warnings)))
+
+
+class _Selection:
+    """The files that are chosen so far."""
+
+    def __init__(self, course: Course, numbers: Sequence[int], with_hidden: bool) -> None:
+        self.course, self.numbers, self.with_hidden = course, numbers, with_hidden
+        self.homes = [Path(home) for home in course.homes]
+        self.contents: dict[str, bytes] = {}
+        self.warnings: list[str] = []
+        self._sources: dict[str, Path] = {}
+        self._bytes = 0
+        self._secrets = [
+            path.resolve()
+            for known in (course, LECTURES)
+            for lecture in known.usable()
+            for path in known.solutions_beside(lecture.number)
+        ] + [(home / name).resolve() for home in self.homes for name in _NEVER]
+
+    def add_framework(self) -> None:
+        for name, file in _framework():
+            self.contents[name] = file.read_bytes()
+        ours = Path(ORIGINALS)
+        for file in (ours / "LICENSE", Path(PACKAGE, "LICENSE")):
+            if file.is_file():
+                self.contents["emulators/LICENSE"] = file.read_bytes()
+        for pattern in _OF_THE_PROJECT:
+            for file in sorted(ours.glob(pattern)):
+                self._add(file.relative_to(ours).as_posix(), file)
+        if not all(map(self.course.is_own, self.numbers)) and (ours / INDEX).is_file():
+            self.contents[INDEX] = (ours / INDEX).read_bytes()  # for the books that texts cite
+
+    def add_lecture(self, number: int) -> None:
+        course, lecture = self.course, self.course[number]
+        named = {
+            f"exercises/{lecture.file}.py": course.template(number),
+            f"docs/lectures/{number:02}.md": course.text(number),
+            f"{_SUITES}/test_lecture{number}.py": course.suite(number),
+            **dict(self._declaration(number)),
+        }
+        if course.suite(number).is_file():
+            named[f"{_SUITES}/conftest.py"] = self._find(f"{_SUITES}/conftest.py")
+        for name, file in named.items():
+            if file.is_file() and self._is_secret(file):
+                raise UsageError(f"{shown_path(str(file))} leads to a solution; make it a file")
+            if file.is_file():
+                self._add(name, file)
+        for name, file in course.data(number).items():
+            if self._is_secret(file):
+                self.warnings.append(f"{name} is data of {lecture}, but is never handed out")
+            else:
+                self._add(name, file)
+
+    def _declaration(self, number: int) -> Iterator[tuple[str, Path]]:
+        """Return the declaration of a lecture, with its commands, networks and controls."""
+        path = self.course.declaration(number)
+        if path is None:
+            return
+        files = [path]
+        if path.is_dir():
+            commands = self.course[number].commands.values()
+            modules = [command.home.partition(":")[0].replace(".", "/") for command in commands]
+            files = [path / "__init__.py", path / "site.toml", *path.glob("networks/*.toml")]
+            files += [path / f"{name}{end}" for name in modules for end in (".py", "/__init__.py")]
+        for file in files:
+            if file.name == "__init__.py" or not self._is_secret(file):
+                yield f"{DECLARATIONS}/{file.relative_to(path.parent).as_posix()}", file
+
+    def _find(self, name: str) -> Path:
+        files = [home / name for home in self.homes]
+        return next((file for file in files if file.is_file()), files[0])
+
+    def _is_secret(self, file: Path) -> bool:
+        return any(map(file.resolve().is_relative_to, self._secrets))
+
+    def _add(self, name: str, file: Path) -> None:
+        """Add a file, with all that it imports or shows."""
+        if name in self.contents:
+            return
+        self._bytes += file.stat().st_size
+        input_limits.at_most(self._bytes, input_limits.HANDOUT_BYTES, f"bytes with {name}")
+        self._check_lecture(name)
+        is_cut = _is_suite(name) and not self.with_hidden
+        content = without_hidden_cases(file) if is_cut else file.read_bytes()
+        self.contents[name], self._sources[name] = content, file
+        if name.endswith(".py"):
+            for imported in imports_of(name, content, file, self.homes):
+                self._add_imported(imported, name)
+        elif name.endswith(".md"):
+            self._add_pictures(name, file)
+
+    def _add_imported(self, imported: Import, importer: str) -> None:
+        if imported.in_passing and _declared_by(imported.name) is not None:
+            return  # a module beside a declaration does without it
+        if not self._is_secret(imported.file) or (self.with_hidden and _is_suite(importer)):
+            self._add(imported.name, imported.file)
+        elif not (importer.startswith(DECLARATIONS) and imported.name.startswith(DECLARATIONS)):
+            raise UsageError(
+                f"{importer} imports {imported.name}, which students do not get; "
+                "only a hidden case can use it"
+            )
+
+    def _add_pictures(self, name: str, text: Path) -> None:
+        home = text.parents[len(PurePosixPath(name).parts) - 1]
+        for path, is_shown in links.targets(name, self.contents[name]):
+            if is_shown and not path.startswith("../"):
+                file = home / path if (home / path).is_file() else self._find(path)
+                if file.is_file() and not self._is_secret(file):
+                    self._add(path, file)
+
+    def _check_lecture(self, name: str) -> None:
+        """Say so if a file is the template or the suite of a lecture that is not handed out."""
+        for lecture in self.course.usable():
+            own = (f"exercises/{lecture.file}.py", f"{_SUITES}/test_lecture{lecture.number}.py")
+            if name in own and lecture.number not in self.numbers:
+                self.warnings.append(f"{name} of {lecture} goes out too: another lecture needs it")
+        number = _declared_by(name)
+        for other in self.contents if number is not None else ():
+            if _declared_by(other) == number:
+                raise UsageError(
+                    f"{name} and {other} are both needed, and both declare lecture {number}; "
+                    "import from a module beside a declaration instead"
+                )
+
+    def check_hidden_cases(self) -> None:
+        """Look for code of hidden cases in files that go out for the sake of other code."""
+        for suite in [] if self.with_hidden else filter(_is_suite, self._sources):
+            file = self._sources[suite]
+            whole = file.read_bytes()
+            if whole == self.contents[suite]:
+                continue
+            given = {source.resolve() for source in self._sources.values()} - {file.resolve()}
+            for case in cases_in(load_suite(file)):
+                code = getattr(case.judge, "__code__", None)
+                if case.hidden and code and Path(code.co_filename).resolve() in given:
+                    raise UsageError(
+                        f"the hidden case {case.name} lies in {shown_path(code.co_filename)}, "
+                        f"which students get; move it to {suite}"
+                    )
+            for imported in imports_of(suite, whole, file, self.homes):
+                if imported.name in self._sources and imported.name.startswith(_SUITES):
+                    self.warnings.append(
+                        f"students get all of {imported.name}, also what only hidden cases use"
+                    )
+
+    def check_links(self) -> None:
+        """Say so if an instructor's text refers to a file that stays behind, and is no text."""
+        for name, file in self._sources.items():
+            if name.endswith(".md") and not file.is_relative_to(ORIGINALS + os.sep + "docs"):
+                for path, _ in links.targets(name, self.contents[name]):
+                    is_behind = path not in self.contents and self._find(path).is_file()
+                    if is_behind and not path.endswith(".md"):
+                        self.warnings.append(
+                            f"{name} links to {path}, which is not handed out; "
+                            "the `data` of a declaration is"
+                        )
+
+
+def _framework() -> Iterator[tuple[str, Path]]:
+    """Return the files of the framework, that every handout has."""
+    left_out = {Path(PACKAGE, name) for name in _WITH_SOLUTIONS}
+    for above, folders, names in os.walk(PACKAGE, followlinks=True):
+        folders[:] = [name for name in folders if Path(above, name) not in left_out]
+        for file in (Path(above, name) for name in names if name.endswith(_OF_THE_FRAMEWORK)):
+            yield f"emulators/{file.relative_to(PACKAGE).as_posix()}", file
+
+
+def _is_suite(name: str) -> bool:
+    return name.startswith(_SUITES) and lecture_of(Path(name)) is not None
+
+
+def _declared_by(name: str) -> int | None:
+    """Return the lecture of which a file is the declaration, or None."""
+    folder, _, module = name.removesuffix("/__init__.py").partition("/")
+    return number_of_declaration(module) if folder == DECLARATIONS else None
