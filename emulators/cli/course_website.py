@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import inspect
 import io
@@ -13,33 +14,38 @@ import sys
 import tarfile
 import webbrowser
 import zipfile
-from collections.abc import Iterator
+from collections.abc import Mapping, Sequence
 from functools import partial
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 
+import msgspec
+
+from emulators.cli.chosen_lectures import add_lectures, chosen_lectures, in_words
 from emulators.cli.option_types import path
 from emulators.cli.parser import Parser, confirm, simple_parser
-from emulators.course.catalog import LECTURES
+from emulators.course.catalog import current_course
 from emulators.Device import Device
 from emulators.files import temporary_folder, write_whole
-from emulators.grading import suites
+from emulators.handout.front_pages import USUAL_TITLE
+from emulators.handout.site_content import example, pictures, site_lecture
+from emulators.handout.student_files import student_files
+from emulators.handout.template_points import solved_templates
 from emulators.Medium import Medium
 from emulators.page.export_formats import write
-from emulators.page.repeated_run import run_again
-from emulators.runs.config import RunConfig
-from emulators.start.file_locations import ORIGINALS, PACKAGE, PROGRAM
+from emulators.start.file_locations import PROGRAM
 from emulators.start.required_packages import SetupError
 from emulators.start.virtualenv import pip_install_into
-from emulators.usage_error import UsageError
+from emulators.usage_error import UsageError, warn
 
 PYODIDE = "pyodide@314.0.8"
 """The npm package with Python for browsers …"""
 MSGSPEC = ("msgspec==0.23.0", "pyemscripten_2026_0_wasm32", "3.14")
 """… and the one package that the framework needs there, made for that Python."""
 _PLAIN = ("pyodide.mjs", "pyodide.asm.mjs")
-_NOT_IN_A_BROWSER = ("monitor/", "course/files/", "page/site/")
+_PAGE = "emulators/page/site/"
+_NOT_IN_A_BROWSER = (_PAGE, "lectures/released/")
 _RARELY_NEEDED = (
     *(f"{name}/" for name in ("_pyrepl", "idlelib", "sqlite3", "wsgiref", "xmlrpc")),
     *(f"encodings/{name}" for name in ("cp1", "cp7", "cp8", "cp9", "iso", "koi8", "mac_")),
@@ -47,6 +53,10 @@ _RARELY_NEEDED = (
 )
 """Parts of the standard library that are left out, so that the first visit is short."""
 _MARK = "course.json"
+_LIST = "files.json"
+_PICTURES = "pictures/"
+_EXAMPLE = "example.html"
+_OF_EXAMPLE = ("lecture", "algorithm", "type", "devices")
 
 
 def main(arguments: list[str]) -> int:
@@ -54,53 +64,105 @@ def main(arguments: list[str]) -> int:
     options = _parser().read(arguments)
     if options.folder is None and not options.open:
         raise UsageError(f"site needs a folder, as in: {PROGRAM} site my-course; or --open")
+    numbers = chosen_lectures(options.lectures)
     with temporary_folder() as temporary:
         folder: Path = options.folder or temporary / "site"
         _check(folder)
         try:
-            size = write_site(folder)
+            size = write_site(folder, numbers)
         except OSError as error:
             where = error.filename or folder
             raise UsageError(f"cannot write {where}: {error.strerror or error}") from None
-        confirm(
-            options, f"The course is in {folder.resolve()}: {size / 1e6:.1f} MB for any web server"
-        )
+        what = f"{in_words(numbers)}, {size / 1e6:.1f} MB for any web server"
+        confirm(options, f"The course is in {folder.resolve()}: {what}")
+        for warning in solved_templates(numbers):
+            warn(warning)
         return _serve(folder) if options.open else 0
 
 
 def _check(folder: Path) -> None:
     if folder.exists() and not folder.is_dir():
         raise UsageError(f"{folder} is a file; the site needs a folder")
-    if folder.is_dir() and any(folder.iterdir()) and not (folder / _MARK).is_file():
+    is_taken = folder.is_dir() and any(file.name[0] != "." for file in folder.iterdir())
+    if is_taken and not (folder / _MARK).is_file():
         raise UsageError(f"{folder} has other files in it; name a new folder")
 
 
-def write_site(folder: Path) -> int:
-    """Write all files of the site, and return how many bytes they have."""
+def write_site(folder: Path, numbers: Sequence[int] | None = None) -> int:
+    """Write the site with some lectures or all, and return how many bytes its files have."""
+    numbers = numbers or chosen_lectures(None)
+    given, warnings = student_files(numbers)
+    lectures = [site_lecture(number, given) for number in numbers]
     with temporary_folder() as temporary:
-        python = _fetch_python(temporary)
-        folder.mkdir(parents=True, exist_ok=True)
-        (folder / _MARK).touch()  # so that the folder is known again if this is interrupted
-        for name in _PLAIN:
-            _copy(python / name, folder / name)
-        lock = json.loads((python / "pyodide-lock.json").read_text("utf-8"))
-        lock["packages"] = {}  # none is fetched later
-        _write_json(folder / "pyodide-lock.json", lock)
-        _compress((python / "pyodide.asm.wasm").read_bytes(), folder / "pyodide.asm.wasm.xz")
-        _compress(_stored(python / "python_stdlib.zip"), folder / "python_stdlib.zip.xz")
-        framework = io.BytesIO()
-        with zipfile.ZipFile(framework, "w") as archive:  # compressed as a whole
-            for name, file in _files_of_python(python / "packages"):
-                content = _stored(file) if file.suffix == ".zip" else file.read_bytes()
-                archive.writestr(zipfile.ZipInfo(name), content)
-        _compress(framework.getvalue(), folder / "framework.zip.xz")
-    shutil.copytree(Path(PACKAGE, "page", "site"), folder, copy_function=_copy, dirs_exist_ok=True)
-    pictures = Path(ORIGINALS, "docs", "lectures", "pictures")
-    if pictures.is_dir():
-        shutil.copytree(pictures, folder / "pictures", copy_function=_copy, dirs_exist_ok=True)
-    example, _ = run_again(RunConfig(lecture=0, algorithm="PingPong", type="async", seed=7))
-    write(example, folder / "example.html")
-    return _write_course(folder)
+        files = _python_with(given, _fetch_python(temporary))
+    files |= {name.removeprefix(_PAGE): given[name] for name in given if name.startswith(_PAGE)}
+    files |= {_PICTURES + name: content for name, content in pictures(numbers, given).items()}
+    first = example(numbers)
+    if first is not None:
+        with temporary_folder() as temporary:
+            write(first.data, temporary / _EXAMPLE)
+            files[_EXAMPLE] = (temporary / _EXAMPLE).read_bytes()
+    course = {
+        "title": current_course().title or USUAL_TITLE,
+        "lectures": lectures,
+        "names": _names(),
+        "example": first and {name: getattr(first.config, name) for name in _OF_EXAMPLE},
+    }
+    digest = hashlib.sha256(msgspec.json.encode(course))
+    for name in sorted(files):
+        digest.update(files[name])
+    files[_MARK] = msgspec.json.encode({"version": digest.hexdigest()[:16], **course})
+    _write_files(folder, files)
+    for warning in warnings:
+        warn(warning)
+    return sum(map(len, files.values()))
+
+
+def _write_files(folder: Path, files: Mapping[str, bytes]) -> None:
+    """Write the files and their list, and remove those that only an earlier site had."""
+    folder.mkdir(parents=True, exist_ok=True)
+    (folder / _MARK).touch()  # so that the folder is known again if this is interrupted
+    earlier = []
+    with contextlib.suppress(OSError, msgspec.DecodeError):
+        earlier = msgspec.json.decode((folder / _LIST).read_bytes(), type=list[str])
+    for name in set(earlier) - set(files):
+        is_ours = name.startswith(_PICTURES) or name == _EXAMPLE
+        if is_ours and (folder / name).resolve().is_relative_to(folder.resolve()):
+            (folder / name).unlink(missing_ok=True)
+    write_whole(folder / _LIST, json.dumps(["./", *sorted(files)]).encode())
+    for name, content in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        write_whole(folder / name, content)
+
+
+def _python_with(given: Mapping[str, bytes], python: Path) -> dict[str, bytes]:
+    """Return the files of Python for browsers, with the students' files that it needs."""
+    lock = json.loads((python / "pyodide-lock.json").read_text("utf-8"))
+    lock["packages"] = {}  # none is fetched later
+    packages = python / "packages"
+    inside = {name: content for name, content in given.items() if _is_needed(name)}
+    for file in sorted(packages.rglob("*")):
+        if file.is_file() and "__pycache__" not in file.parts:
+            inside[file.relative_to(packages).as_posix()] = file.read_bytes()
+    framework = io.BytesIO()
+    with zipfile.ZipFile(framework, "w") as archive:  # compressed as a whole
+        for name, content in inside.items():
+            is_archive = zipfile.is_zipfile(io.BytesIO(content)) and name.endswith(".zip")
+            archive.writestr(zipfile.ZipInfo(name), _stored(content) if is_archive else content)
+    library = _stored((python / "python_stdlib.zip").read_bytes(), _RARELY_NEEDED)
+    return {
+        **{name: (python / name).read_bytes() for name in _PLAIN},
+        "pyodide-lock.json": json.dumps(lock).encode(),
+        "pyodide.asm.wasm.xz": _compressed((python / "pyodide.asm.wasm").read_bytes()),
+        "python_stdlib.zip.xz": _compressed(library),
+        "framework.zip.xz": _compressed(framework.getvalue()),
+    }
+
+
+def _is_needed(name: str) -> bool:
+    """Return whether a run in the browser can need a file of a handout."""
+    is_to_read = name.startswith("docs/") and name.endswith((".md", ".png", ".svg"))
+    return not is_to_read and not name.startswith(_NOT_IN_A_BROWSER)
 
 
 def _fetch_python(folder: Path) -> Path:
@@ -134,76 +196,18 @@ def _fetch_python(folder: Path) -> Path:
     return folder
 
 
-def _files_of_python(packages: Path) -> Iterator[tuple[str, Path]]:
-    """Return the files that Python has in the browser, each with its name there."""
-    home = Path(ORIGINALS)
-    folders = {
-        "emulators/": Path(PACKAGE),
-        **{
-            f"{name}/": home / name
-            for name in ("exercises", "ex9data", "lectures", "tests/lectures")
-        },
-        "": packages,
-    }
-    for below, folder in folders.items():
-        for file in sorted(folder.rglob("*")):
-            name = file.relative_to(folder).as_posix()
-            left_out = below == "emulators/" and name.startswith(_NOT_IN_A_BROWSER)
-            if file.is_file() and "__pycache__" not in name and not left_out:
-                yield below + name, file
-
-
-def _stored(archive: Path) -> bytes:
+def _stored(archive: bytes, left_out: tuple[str, ...] = ()) -> bytes:
     """Return a zip archive with its files uncompressed: as a whole they become smaller."""
     stored = io.BytesIO()
-    with zipfile.ZipFile(archive) as source, zipfile.ZipFile(stored, "w") as target:
+    with zipfile.ZipFile(io.BytesIO(archive)) as source, zipfile.ZipFile(stored, "w") as target:
         for name in source.namelist():
-            if not name.startswith(_RARELY_NEEDED):
+            if not name.startswith(left_out):
                 target.writestr(zipfile.ZipInfo(name), source.read(name))
     return stored.getvalue()
 
 
-def _compress(content: bytes, target: Path) -> None:
-    write_whole(target, lzma.compress(content, check=lzma.CHECK_CRC32, preset=9))
-
-
-def _copy(source: Path | str, target: Path | str) -> None:
-    write_whole(Path(target), Path(source).read_bytes())
-
-
-def _write_json(target: Path, value: object) -> None:
-    write_whole(target, json.dumps(value).encode())
-
-
-def _write_course(folder: Path) -> int:
-    """Write the lectures and the list of all files as JSON; return the site's size in bytes."""
-    home = Path(ORIGINALS)
-    graded = suites.lectures()
-    lectures = []
-    for lecture in LECTURES.values():
-        text = home / "docs" / "lectures" / f"{lecture.number:02}.md"
-        file = f"{lecture.file}.py" if lecture.file else ""
-        source = (home / "exercises" / file).read_text("utf-8") if file else ""
-        lectures.append(
-            {
-                "number": lecture.number,
-                "title": lecture.title,
-                "text": text.read_text("utf-8"),
-                "file": file,
-                "source": source,
-                "graded": lecture.number in graded,
-                "algorithm": next(iter(lecture.networks), ""),
-            }
-        )
-    others = sorted(one for one in folder.rglob("*") if one.is_file() and one.name != _MARK)
-    digest = hashlib.sha256(json.dumps(lectures).encode())
-    for other in others:
-        digest.update(other.read_bytes())
-    course = {"version": digest.hexdigest()[:16], "lectures": lectures, "names": _names()}
-    _write_json(folder / _MARK, course)
-    files = ["./", _MARK, *(other.relative_to(folder).as_posix() for other in others)]
-    _write_json(folder / "files.json", files)
-    return sum(one.stat().st_size for one in (*others, folder / _MARK))
+def _compressed(content: bytes) -> bytes:
+    return lzma.compress(content, check=lzma.CHECK_CRC32, preset=9)
 
 
 def _names() -> dict[str, list[dict[str, str]]]:
@@ -255,5 +259,6 @@ def _parser() -> Parser:
         "browser. Any web server can serve them; nothing of what a student writes leaves the page.",
     )
     parser.add_argument("folder", type=path, nargs="?", metavar="FOLDER", help="a new folder")
+    add_lectures(parser)
     parser.add_argument("--open", action="store_true", help="serve it here, and show it")
     return parser

@@ -5,6 +5,7 @@ imported_files    the files that a Python file imports
 hidden_cases      a suite without its hidden cases
 links             texts whose links all lead somewhere
 front_pages       the files that are written for a handout, such as its README
-template_points   whether a template is a solution already
+template_points   whether a template is a solution, of its lecture or of another
+site_content      what a web site shows of them
 folder            writes the files over those of an earlier handout
 """

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import glob
-import json
 import os
 from collections.abc import Mapping
 from pathlib import Path, PurePosixPath
@@ -12,7 +11,7 @@ from typing import NamedTuple
 
 from emulators import input_limits
 from emulators.course.catalog import current_course
-from emulators.course.given_files import RECORD, digest, remember_given
+from emulators.course.given_files import RECORD, decode, digest, remember_given
 from emulators.files import write_whole
 from emulators.start.file_locations import PACKAGE
 from emulators.usage_error import UsageError
@@ -86,16 +85,11 @@ def _earlier(folder: Path) -> dict[str, str]:
     """Return the hashes of the files of the earlier handout in a folder, by their paths."""
     if not (folder / RECORD).is_file():
         return {}
-    try:
-        text = input_limits.read_text(folder / RECORD, "record", input_limits.HANDOUT_BYTES)
-        record = json.loads(text)
-        hashes = {name: str(file["digest"]) for name, file in record["files"].items()}
-        is_handout = bool(record["handed_out"])
-    except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
-        raise UsageError(f"{folder / RECORD} is damaged; name a new folder") from None
-    if not is_handout:
+    content = input_limits.read_bytes(folder / RECORD, "record", input_limits.GIVEN_BYTES)
+    given = decode(content, folder / RECORD, "restore it, or name a new folder")
+    if not given.handed_out:
         raise UsageError(f"{folder} is a folder to work in, and no handout; name a new folder")
-    return hashes
+    return {name: file.digest for name, file in given.files.items()}
 
 
 def _is_recorded(folder: Path, files: Mapping[str, bytes]) -> bool:

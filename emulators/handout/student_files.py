@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from emulators import input_limits
 from emulators.course.catalog import LECTURES, Course, current_course
+from emulators.course.update.student_folder import records_of_releases
 from emulators.errors import shown_path
 from emulators.grading.suites import cases_in, lecture_of, load_suite
 from emulators.handout import links
@@ -55,6 +56,7 @@ def student_files(numbers: Sequence[int], with_hidden: bool = False) -> StudentF
     contents = chosen.contents
     for name, text in front_pages(course, numbers, contents, with_hidden).items():
         contents[name] = text.encode()
+    contents |= records_of_releases(set(contents))
     chosen.check_links()
     texts = [name for name in contents if name.endswith(".md")]
     contents |= {name: links.without_dead_links(name, contents) for name in texts}

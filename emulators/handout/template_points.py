@@ -2,27 +2,43 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from emulators.course.catalog import current_course
+from emulators.course.device_classes import find_algorithms
 from emulators.errors import shown_path
 from emulators.grading.grader import Judging, prepare_data
 from emulators.grading.submission import Submission
-from emulators.grading.suites import Case, cases_in, load_suite
+from emulators.grading.suites import Case, lectures, suite
+from emulators.usage_error import UsageError
 
 
 def solved_templates(numbers: Iterable[int]) -> Iterator[str]:
-    """Return a warning for each of some lectures whose template earns points."""
+    """Return a warning wherever the template of one of some lectures earns points.
+
+    It is graded for its own lecture, and for any other whose suite asks for a class that it has.
+    """
     course = current_course()
+    suites = dict(_suites())
     for number in numbers:
-        template, suite = course.template(number), course.suite(number)
-        if template.is_file() and suite.is_file():
-            prepare_data(number)
-            cases = cases_in(load_suite(suite))
-            if points := points_of(template, number, cases):
-                name, most = shown_path(str(template)), sum(case.points for case in cases)
-                yield f"students get {name}, which already earns {points:g} of {most:g} points"
+        template = course.template(number)
+        classes = find_algorithms(template) if template.is_file() else []
+        for lecture, cases in suites.items() if classes else ():
+            if lecture == number or any(case.algorithm in classes for case in cases if case.points):
+                prepare_data(lecture)
+                if points := points_of(template, lecture, cases):
+                    name, most = shown_path(str(template)), sum(case.points for case in cases)
+                    earned = f"{points:g} of the {most:g} points of lecture {lecture}"
+                    yield f"students get {name}, which already earns {earned}"
+
+
+def _suites() -> Iterator[tuple[int, list[Case]]]:
+    """Return the cases of each lecture, but for one of a later week whose suite has a mistake."""
+    for number in lectures():
+        with contextlib.suppress(UsageError):
+            yield number, suite(number)
 
 
 def points_of(file: Path, lecture: int, cases: list[Case]) -> float:

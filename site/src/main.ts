@@ -2,20 +2,27 @@
 
 import { marked } from "marked";
 import { Editor, type Names } from "./editor.js";
+import type { Example } from "./messages.js";
 import { Output } from "./output.js";
 import { Python, isSupported } from "./python.js";
 import { download, keep, kept, packed, unpacked } from "./work.js";
 
+/** A number that students choose: the value of a constant, a number of devices, or both. */
+interface Field { label: string; range: [number, number]; value: number; constant: string; devices: boolean }
+interface Controls { field: Field[]; button: { label: string; command: string; purpose: string }[]; other_devices: number }
 /** One lecture; `algorithm` is the one to begin with, where that is not the first of the file. */
-interface Lecture { number: number; title: string; text: string; file: string; source: string; algorithm: string; graded: boolean }
-interface Course { version: string; lectures: Lecture[]; names: Names }
+interface Lecture {
+  number: number; title: string; text: string; file: string; source: string; algorithm: string; graded: boolean; controls: Controls;
+}
+interface Course { version: string; title: string; lectures: Lecture[]; names: Names; example: Example | null }
 
 const get = <T extends HTMLElement>(id: string) => document.getElementById(id) as T;
 const field = (id: string) => get<HTMLInputElement | HTMLSelectElement>(id);
 const PAGE = "/run.html";
 const RECORDING = "/run.jsonl";
-const GAME = 15;
-const FIELDS = ["algorithm", "devices", "level", "clients", "nodes", "type", "trouble", "seed"];
+/** What can be chosen for a run, each with its name in a link. */
+const choices = () => Array.from(get("options").querySelectorAll<HTMLInputElement | HTMLSelectElement>("input, select"),
+  (choice) => [choice.id || choice.name, choice] as const);
 
 const course: Course = await (await fetch("course.json")).json();
 const byNumber = new Map(course.lectures.map((lecture) => [lecture.number, lecture]));
@@ -68,7 +75,7 @@ const changed = () => {
 };
 get("share").onclick = async () => {
   const link = new URLSearchParams({ lecture: String(lecture.number) });
-  for (const id of FIELDS) if (field(id).value) link.set(id, field(id).value);
+  for (const [name, { value }] of choices()) if (value) link.set(name, value);
   if (editor.text !== lecture.source) link.set("program", await packed(editor.text));
   const address = `${location.href.split("#")[0]}#${link}`;
   const copied = await navigator.clipboard?.writeText(address).then(() => true, () => false);
@@ -84,8 +91,8 @@ const showTab = (name: string) => {
 };
 for (const tab of document.querySelectorAll<HTMLElement>("[role=tab]")) tab.onclick = () => showTab(tab.dataset.tab!);
 
-/** The lecture whose run is on the page: at first the example of lecture 0. */
-let played = 0;
+/** The lecture whose run is on the page: at first that of the example. */
+let played = course.example?.lecture;
 /** Take the run of another lecture off the page. */
 const clear = () => {
   shown = null;
@@ -95,25 +102,51 @@ const clear = () => {
   delete get("verdict").dataset.good;
 };
 
+/** A text as elements. Its pictures lie below `pictures`, with their paths in the course. */
+const rendered = async (markdown: string) => {
+  const template = document.createElement("template");
+  template.innerHTML = await marked(markdown);
+  for (const picture of template.content.querySelectorAll("img")) {
+    const source = picture.getAttribute("src") ?? "";
+    if (!/^([a-z][\w+.-]*:|\/)/i.test(source)) picture.setAttribute("src", `pictures/docs/lectures/${source}`);
+  }
+  return template.content;
+};
+
+/** The lecture whose own fields and buttons are on the page. */
+let controlled: Lecture | null = null;
+const showControls = () => {
+  if (controlled === lecture) return;
+  controlled = lecture;
+  const { field: fields, button: buttons } = lecture.controls;
+  get("fields").replaceChildren(...fields.map(({ label, range: [min, max], value }) => {
+    const element = document.createElement("label");
+    element.append(`${label} `, Object.assign(document.createElement("input"),
+      { type: "number", name: label.toLowerCase(), min, max, value, required: true }));
+    return element;
+  }));
+  get("commands").replaceChildren(...buttons.map(({ label, command, purpose }) => Object.assign(document.createElement("button"),
+    { type: "button", textContent: label, title: purpose, onclick: () => run(words(command)) })));
+  get("number").hidden = fields.some(({ devices }) => devices);
+};
+
 const show = async (number: number) => {
   lecture = byNumber.get(number) ?? lecture;
   field("lecture").value = String(lecture.number);
-  document.title = `${lecture.title} – Distributed systems`;
+  document.title = `${lecture.title} – ${course.title}`;
   const text = get("text");
-  text.innerHTML = await marked(lecture.text);
+  text.replaceChildren(await rendered(lecture.text));
   text.scrollTop = 0;
   for (const link of text.querySelectorAll("a")) {
     const target = link.getAttribute("href") ?? "";
-    const other = /^(\d\d)\.md/.exec(target);
-    if (other) link.href = `#lecture=${Number(other[1])}`;
+    const other = /^(\d+)\.md/.exec(target);
+    if (other && byNumber.has(Number(other[1]))) link.href = `#lecture=${Number(other[1])}`;
     else if (/^https?:/.test(target)) link.target = "_blank";
     else if (!target.startsWith("#")) link.replaceWith(...link.childNodes); // a page that the site does not have
   }
   for (const wide of text.querySelectorAll<HTMLElement>("pre, table")) wide.tabIndex = 0; // to scroll with keys
   for (const block of text.querySelectorAll("pre")) addButtons(block);
-  const game = lecture.number === GAME;
-  for (const id of ["game", "levels"]) get(id).hidden = !game;
-  get("number").hidden = game;
+  showControls();
   get("grade").hidden = !lecture.graded;
   if (lecture.number !== played) clear();
   played = lecture.number;
@@ -126,7 +159,7 @@ const show = async (number: number) => {
 const addButtons = (block: HTMLPreElement) => {
   const found = (block.textContent ?? "").matchAll(/^\$?\s*(?:python3? )?exercise[_-]runner(?:\.py)? +(.+)$/gm);
   const commands = Array.from(found, ([, command]) => command!)
-    .filter((command) => !/stepping|process|tests\/|^(site|new|setup)/.test(command));
+    .filter((command) => !/stepping|process|tests\/|^(site|handout|new|setup)/.test(command));
   if (!commands.length) return;
   const frame = document.createElement("div");
   const buttons = document.createElement("div");
@@ -163,9 +196,12 @@ const showButtons = () => {
 const options = (): string[] => {
   const value = (id: string) => field(id).value;
   const given = ["--lecture", String(lecture.number), "--algorithm", value("algorithm")];
-  if (lecture.number === GAME) given.push("--devices", String(1 + Number(value("clients")) + Number(value("nodes"))),
-    "--set", `level=${value("level")}`, "--set", `NUMBER_OF_CLIENTS=${value("clients")}`);
-  else if (value("devices")) given.push("--devices", value("devices"));
+  const inputs = get("fields").querySelectorAll("input");
+  const chosen = lecture.controls.field.map((own, index) => ({ ...own, value: Number(inputs[index]!.value) }));
+  const counts = chosen.filter(({ devices }) => devices);
+  const devices = counts.length ? String(counts.reduce((sum, own) => sum + own.value, lecture.controls.other_devices)) : value("devices");
+  if (devices) given.push("--devices", devices);
+  for (const own of chosen) if (own.constant) given.push("--set", `${own.constant}=${own.value}`);
   return given;
 };
 
@@ -257,7 +293,6 @@ get<HTMLFormElement>("options").onsubmit = (event) => { event.preventDefault(); 
 get<HTMLFormElement>("typed").onsubmit = (event) => { event.preventDefault(); run(words(field("command").value)); };
 get("explore").onclick = () => run(["explore", ...options()]);
 get("grade").onclick = () => run(["grade", "--lecture", String(lecture.number)]);
-get("levels").onclick = () => run(["game", "--seeds", "1"]);
 addEventListener("message", ({ data, source }) => {
   if (!shown || source !== get<HTMLIFrameElement>("player").contentWindow || typeof data?.destroy !== "number") return;
   // The page goes on where the message is lost. In steps, an async run begins with a swap.
@@ -279,7 +314,7 @@ const follow = async () => {
     for (const [name, value] of before) link.set(name, value);
   sessionStorage.removeItem(SETTINGS); // for the first look after a reload only
   await show(Number(link.get("lecture") ?? lecture.number));
-  for (const id of FIELDS) if (link.has(id)) field(id).value = link.get(id)!;
+  for (const [name, choice] of choices()) if (link.has(name)) choice.value = link.get(name)!;
   const program = await unpacked(link.get("program") ?? "").catch(() => "");
   if (program) {
     const own = kept(lecture.file);
@@ -295,11 +330,15 @@ const follow = async () => {
 /** Keep what is chosen for a reload of this page. */
 addEventListener("pagehide", () => {
   const chosen = new URLSearchParams({ lecture: String(lecture.number), tab: document.body.dataset.tab! });
-  for (const id of FIELDS) if (field(id).value) chosen.set(id, field(id).value);
+  for (const [name, { value }] of choices()) if (value) chosen.set(name, value);
   sessionStorage.setItem(SETTINGS, chosen.toString());
 });
 field("lecture").replaceChildren(...course.lectures.map(({ number, title }) => new Option(`${number}  ${title}`, String(number))));
-field("level").replaceChildren(...[1, 2, 3, 4, 5, 6].map((level) => new Option(String(level))));
+get("title").textContent = course.title;
+if (course.example) {
+  get("verdict").textContent = `An example: ${course.example.algorithm} with ${course.example.devices} devices`;
+  get<HTMLIFrameElement>("player").src = "example.html";
+} else clear();
 field("lecture").onchange = () => { location.hash = `lecture=${field("lecture").value}`; };
 addEventListener("hashchange", follow);
 showTab("text");

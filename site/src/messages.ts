@@ -9,6 +9,9 @@ export interface Job {
   files: Record<string, string>;
 }
 
+/** The run that the page plays at first. */
+export interface Example { lecture: number; algorithm: string; type: string; devices: number }
+
 export type Answer =
   | { kind: "ready"; milliseconds: number }
   | { kind: "output"; lines: string[] }

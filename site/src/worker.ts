@@ -3,7 +3,7 @@
 import { XzReadableStream } from "xz-decompress";
 import greenlet from "./greenlet.py";
 import start from "./start.py";
-import type { Answer, Job } from "./messages.js";
+import type { Answer, Example, Job } from "./messages.js";
 
 interface Python {
   FS: {
@@ -53,6 +53,7 @@ const print = (line: string) => {
 async function load(): Promise<(job: Job) => Promise<void>> {
   const here = new URL("./", import.meta.url).href;
   const framework = fetch(`${here}framework.zip`).then((response) => response.arrayBuffer());
+  const course: Promise<{ example: Example | null }> = fetch(`${here}course.json`).then((response) => response.json());
   const { loadPyodide } = await import(`${here}pyodide.mjs`);
   const python: Python = await loadPyodide({ indexURL: here, stdout: print, stderr: print, stdin: () => input.shift() ?? null,
     env: { HOME: COURSE, PYTHONHASHSEED: "0" } });
@@ -62,7 +63,9 @@ async function load(): Promise<(job: Job) => Promise<void>> {
   await python.runPythonAsync(start);
   const main = python.globals.get("main");
   // The modules of a run are imported before somebody waits for them.
-  await main.callPromising(python.toPy(["--lecture", "0", "--algorithm", "PingPong", "--html", PAGE]));
+  const { example } = await course;
+  const options = Object.entries(example ?? {}).flatMap(([name, value]) => [`--${name}`, String(value)]);
+  if (example) await main.callPromising(python.toPy([...options, "--html", PAGE]));
 
   return async ({ commands, input: typed, files }) => {
     const started = performance.now();

@@ -1,4 +1,5 @@
-/** The site in a real browser: `SITE=folder CHROMIUM=/usr/bin/chromium npm test`. */
+/** The site in a real browser: `SITE=folder OWN_SITE=folder CHROMIUM=/usr/bin/chromium npm test`.
+ * `OWN_SITE` is that of tests/contract/own_course, with `--lectures 42-44`. */
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -14,6 +15,7 @@ import { chromium, type Browser, type BrowserContext, type Page } from "playwrig
 
 const browserPath = process.env.CHROMIUM ?? "/usr/bin/chromium";
 const site = process.env.SITE ?? "";
+const ownSite = process.env.OWN_SITE ?? "";
 const project = join(process.cwd(), "..");
 const skip = !existsSync(browserPath) || !existsSync(join(site, "course.json")) ? "no browser, or no site in SITE" : false;
 const quiet = ["--disable-gpu", "--disable-background-networking", "--disable-component-update", "--disable-sync",
@@ -25,12 +27,13 @@ let context: BrowserContext;
 let page: Page;
 let server: Server;
 const errors: string[] = [];
-const types: Record<string, string> = { html: "text/html", css: "text/css", js: "text/javascript", mjs: "text/javascript" };
+const types: Record<string, string> = { html: "text/html", css: "text/css", js: "text/javascript", mjs: "text/javascript", svg: "image/svg+xml" };
 
 before(async () => {
   if (skip) return;
   server = createServer((request, response) => {
-    const name = join(site, new URL(request.url!, "http://x").pathname.replace(/\/$/, "/index.html"));
+    const path = new URL(request.url!, "http://x").pathname.replace(/\/$/, "/index.html");
+    const name = path.startsWith("/own/") ? join(ownSite, path.slice("/own".length)) : join(site, path);
     response.setHeader("content-type", types[name.split(".").pop()!] ?? "application/octet-stream");
     response.statusCode = existsSync(name) ? 200 : 404;
     response.end(existsSync(name) ? readFileSync(name) : "");
@@ -81,6 +84,43 @@ const solved = (lecture: number): string => {
 test("the text is there before Python is, and an example plays", { skip }, async () => {
   assert.match((await page.textContent("#text h1"))!, /Lecture 0/);
   await page.frameLocator("#player").locator("#next").click();
+});
+
+test("a text shows its picture", { skip }, async () => {
+  await page.waitForFunction(() => document.querySelector<HTMLImageElement>("#text img")!.naturalWidth > 0);
+});
+
+test("a course of one's own is shown, run and graded", { skip: skip || (!ownSite && "no site in OWN_SITE") }, async () => {
+  const ours = page;
+  const solution = (lecture: number) => readFileSync(join(project, `tests/contract/own_course/tests/solutions/exercise${lecture}.py`), "utf8");
+  page = await browser.newPage({ viewport: { width: 1280, height: 720 } });
+  page.on("pageerror", (error) => errors.push(error.message));
+  try {
+    await page.goto(address("own/"));
+    await page.waitForSelector("body[data-ready]");
+    assert.equal(await page.title(), "The largest number – Rings and numbers");
+    assert.equal(await page.textContent("#verdict"), "An example: Largest with 3 devices");
+    await page.frameLocator("#player").locator("#next").click();
+    await python();
+    await click("#grade");
+    assert.match((await page.textContent("#verdict"))!, /^0 of 3 points/);
+    await write(42, solution(42));
+    await click("#go");
+    assert.match((await page.textContent("#verdict"))!, /^Finished/);
+    await click("#grade");
+    assert.match((await page.textContent("#verdict"))!, /^3 of 3 points/);
+    await write(43, solution(43)); // it has data, and a module that is given
+    await click("#grade");
+    assert.match((await page.textContent("#verdict"))!, /^1 of 1 points/);
+    await page.selectOption("#lecture", "44"); // it has a template, and nothing else
+    await page.waitForSelector("#grade", { state: "hidden" });
+    assert.match((await page.textContent("#text"))!, /Lecture 44: Silence\s+This lecture has no other file/);
+    await click("#go");
+    assert.match((await output())!, /Device 2 has said nothing/);
+  } finally {
+    await page.close();
+    page = ours;
+  }
 });
 
 test("a run is the same as outside, for the same seed", { skip }, async () => {
@@ -188,7 +228,7 @@ test("a click destroys a message, and the run goes on without it", { skip }, asy
 
 test("the game says the score, and has its own numbers of clients and nodes", { skip }, async () => {
   await write(15, solved(15));
-  await page.fill("#nodes", "3");
+  await page.fill("[name=nodes]", "3");
   await click("#go");
   assert.match((await page.textContent("#verdict"))!, /^Score: \d+ of 100\. Consistency: linearizable/);
   assert.match(await page.inputValue("#command"), /--devices 7/);
