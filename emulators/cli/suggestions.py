@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from emulators.course.catalog import current_course
 from emulators.course.device_classes import find_algorithms
+from emulators.start.course_folders import SUITES
 from emulators.start.file_locations import command
 
 if TYPE_CHECKING:
@@ -69,7 +70,8 @@ def first_runs() -> tuple[list[str], list[str]]:
     course, runs = current_course(), []
     for lecture, found in _lectures_with_algorithms():
         runs.append(["--lecture", str(lecture.number), "--algorithm", _usual(lecture, found)])
-        if course.suite(lecture.number).is_file():
+        suite = course.locate(lecture.number, SUITES, f"test_lecture{lecture.number}.py")
+        if os.path.isfile(suite):
             return runs[0], runs[-1]
     first = next(iter(runs), ["--lecture", "N", "--algorithm", "NAME"])
     return first, first
@@ -83,13 +85,15 @@ def filled(example: str, run: list[str]) -> str:
 def _lectures_with_algorithms() -> Iterator[tuple[Lecture, list[str]]]:
     course = current_course()
     for lecture in course.usable():
-        if lecture.file and (found := _algorithms_in(course.template(lecture.number))):
+        if found := _algorithms_in(
+            course.locate(lecture.number, "exercises", f"{lecture.file}.py")
+        ):
             yield lecture, found
 
 
-def _algorithms_in(file: os.PathLike[str] | str) -> list[str]:
+def _algorithms_in(file: str) -> list[str]:
     try:
-        return find_algorithms(os.fspath(file))
+        return find_algorithms(file)
     except (OSError, SyntaxError, ValueError):
         return []
 

@@ -4,13 +4,7 @@ The lectures themselves are in the folder `lectures` of a course (docs/courses.m
 """
 
 from emulators.course import importing as importing
-from emulators.course.declaration import (
-    Algorithm,
-    Command,
-    EarlierTemplates,
-    Lecture,
-    Picture,
-)
+from emulators.course.declaration import Algorithm, Command, Lecture, Picture
 from emulators.kernel.time_units import Limits
 
-__all__ = ["Algorithm", "Command", "EarlierTemplates", "Lecture", "Limits", "Picture"]
+__all__ = ["Algorithm", "Command", "Lecture", "Limits", "Picture"]

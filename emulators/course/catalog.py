@@ -81,7 +81,7 @@ class Course(Mapping[int, Lecture]):
     @property
     def exercises(self) -> Path:
         """The folder of the exercise files that commands use unless they are told another."""
-        return _real(self.folder) / "exercises"
+        return _path(_real(self.folder), "exercises")
 
     def exercise_file(self, lecture: Lecture, exercises: Path) -> Path:
         """Return the path of a lecture's file in a folder of exercise files.
@@ -171,9 +171,13 @@ class Course(Mapping[int, Lecture]):
             return False
         return bool(theirs) and set(theirs).isdisjoint(ours)
 
+    def locate(self, number: int, *parts: str) -> str:
+        """Return the path of any file of a lecture, given its path within a course."""
+        paths = [os.path.join(_real(home), *parts) for home in self.homes_of(number)]
+        return next(filter(os.path.exists, paths), paths[0])
+
     def _file(self, number: int, *parts: str) -> Path:
-        paths = [_real(home).joinpath(*parts) for home in self.homes_of(number)]
-        return next((path for path in paths if path.exists()), paths[0])
+        return _path(self.locate(number, *parts))
 
     # -- finding and reading
 
@@ -240,9 +244,7 @@ def _path(*parts: str) -> Path:
     return Path(*parts)
 
 
-@cache
-def _real(folder: str) -> Path:
-    return _path(os.path.realpath(folder))
+_real = cache(os.path.realpath)
 
 
 def _declared(file: str) -> Lecture:

@@ -4,15 +4,22 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Iterator
+from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
 Function = ast.FunctionDef | ast.AsyncFunctionDef
 
 
+@lru_cache(maxsize=16)
+def syntax_tree(source: bytes) -> ast.Module:
+    """Return the syntax tree of a file's content, which nobody may change. Raises SyntaxError."""
+    return ast.parse(source)
+
+
 def classes_in(file: Path) -> dict[str, ast.ClassDef]:
     """Return the classes of a file by their names. Raises SyntaxError and OSError."""
-    body = ast.parse(file.read_bytes()).body
+    body = syntax_tree(file.read_bytes()).body
     return {node.name: node for node in body if isinstance(node, ast.ClassDef)}
 
 

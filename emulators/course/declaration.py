@@ -83,24 +83,6 @@ class Command(NamedTuple):
     examples: tuple[str, ...] = ()
 
 
-class EarlierTemplates(NamedTuple):
-    """Fingerprints of code in earlier templates of a lecture, on which students' files may rest.
-
-    In the first three, keys are ``Class`` or ``Class.method``, and values are fingerprints with
-    blanks between them.
-    """
-
-    left_open: Mapping[str, str] = _NOTHING
-    """What was left for students to write, without a call of `todo`."""
-    given: Mapping[str, str] = _NOTHING
-    """Classes that were complete."""
-    mistaken: Mapping[str, str] = _NOTHING
-    """Methods that were given with a mistake, of which no student is guilty."""
-    synonyms: Mapping[str, str] = _NOTHING
-    """For classes that had no published name: by a word of that name, a pattern for what students
-    wrote instead."""
-
-
 class Lecture(NamedTuple):
     """A lecture, as `LECTURE` in its declaration. Every field may be left out."""
 
@@ -132,7 +114,6 @@ class Lecture(NamedTuple):
     commands: Mapping[str, Command] = _NOTHING
     solutions: tuple[str, ...] = ()
     """Files and folders beside the declaration that give a solution away."""
-    earlier: EarlierTemplates = EarlierTemplates()
     file: str | None = None
     """The name of its template without the ending, if not ``exerciseN``; ``""`` for none."""
     number: int = NO_LECTURE

@@ -7,6 +7,7 @@ import os
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
+from emulators.course.class_source import syntax_tree
 from emulators.course.device_classes import files_of_module, source_of_file
 
 if TYPE_CHECKING:
@@ -32,7 +33,7 @@ def _statements(source: bytes) -> list[ast.stmt]:
             return [found for part in ast.iter_child_nodes(node) for found in inside(part)]
         return [node] if isinstance(node, ast.stmt) else []
 
-    return inside(ast.parse(source))
+    return inside(syntax_tree(source))
 
 
 class _Search:

@@ -15,7 +15,7 @@ from emulators.course.class_source import (
     used_classes,
     used_parts,
 )
-from emulators.course.declaration import EarlierTemplates
+from emulators.course.earlier_templates import EarlierTemplates, earlier_templates
 from emulators.course.fingerprints import does_nothing, fingerprint, shape
 from emulators.start.course_folders import number_of_template
 
@@ -130,9 +130,9 @@ def _is_empty(made: ast.AST) -> bool:
 
 
 def _earlier(file: Path) -> EarlierTemplates:
-    """Return the earlier templates of the lecture that a file is named after, or else of all."""
+    """Return the earlier templates of a file's lecture; those of all for a file from elsewhere."""
     course, number = current_course(), number_of_template(file.name)
-    if number is not None and number in course:
-        return course[number].earlier
-    kinds = zip(*(lecture.earlier for lecture in course.usable()), strict=True)
+    if number is not None or file.parent == course.exercises:
+        return EarlierTemplates() if number is None else earlier_templates(number)
+    kinds = zip(*(earlier_templates(lecture.number) for lecture in course.usable()), strict=True)
     return EarlierTemplates(*(dict(ChainMap(*map(dict, tables))) for tables in kinds))

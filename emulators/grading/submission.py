@@ -10,10 +10,10 @@ from itertools import cycle, islice, product
 from pathlib import Path
 from typing import Any
 
-from emulators.course.catalog import current_course, default_exercises
+from emulators.course.catalog import default_exercises
 from emulators.course.class_source import can_run, defines, full_name, source_of, used_classes
-from emulators.course.declaration import Lecture
 from emulators.course.device_classes import find_algorithms
+from emulators.course.earlier_templates import earlier_templates
 from emulators.course.unfinished import adds_nothing_to, is_given, is_open
 from emulators.errors import UsageError
 from emulators.grading.graded_run import Judgement, graded_run
@@ -118,7 +118,7 @@ class Submission:
     def _named_like(self, name: str, left: list[str]) -> str:
         """Return the only class whose name fits a published one, or an empty text."""
         full = {one: full_name(self.file, one).replace("Ring", " ring").lower() for one in left}
-        words = _words(name, current_course().get(self.lecture, Lecture()).earlier.synonyms)
+        words = _words(name, earlier_templates(self.lecture).synonyms)
         fitting = [one for one in left if all(re.search(word, full[one]) for word in words)]
         is_improved = "Improved" in name
         alike = [one for one in fitting if bool(_IMPROVED.search(one.lower())) == is_improved]

@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from emulators.course import Algorithm, Lecture
-from lectures.lecture01_gossip.original import EARLIER
 
 if TYPE_CHECKING:
     from emulators.check.factories import Constants, Declared
@@ -47,5 +46,4 @@ LECTURE = Lecture(
     devices=(2, 13),
     properties=_properties,
     reads=("secrets",),
-    earlier=EARLIER,
 )

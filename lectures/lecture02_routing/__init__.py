@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from emulators.course import Algorithm, Lecture, Limits
-from lectures.lecture02_routing.original import EARLIER
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -30,5 +29,4 @@ LECTURE = Lecture(
     limits=Limits(rounds=200, time=20.0, messages=100_000),
     properties=_properties,
     reads=("neighbors", "routing_table"),
-    earlier=EARLIER,
 )

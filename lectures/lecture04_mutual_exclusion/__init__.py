@@ -6,7 +6,6 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from emulators.course import Algorithm, Lecture, Limits, Picture
-from lectures.lecture04_mutual_exclusion.original import EARLIER
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -55,5 +54,4 @@ LECTURE = Lecture(
     properties=_properties,
     reads=("leader",),
     picture=Picture(places=_places, partners=_voting_set),
-    earlier=EARLIER,
 )

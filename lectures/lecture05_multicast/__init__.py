@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from emulators.course import Algorithm, Lecture, Limits
-from lectures.lecture05_multicast.original import EARLIER
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -41,5 +40,4 @@ LECTURE = Lecture(
     devices=(2, 6),
     limits=Limits(rounds=200, time=20.0, messages=100_000),
     properties=_properties,
-    earlier=EARLIER,
 )

@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from emulators.course import Algorithm, Lecture, Limits
-from lectures.lecture06_consensus.original import EARLIER
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -55,5 +54,4 @@ LECTURE = Lecture(
     devices=(3, 13),
     limits=Limits(rounds=200, time=100.0, messages=1_000_000),
     properties=_properties,
-    earlier=EARLIER,
 )

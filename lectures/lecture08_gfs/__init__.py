@@ -7,7 +7,6 @@ from types import ModuleType
 from typing import TYPE_CHECKING
 
 from emulators.course import Algorithm, Lecture, Limits
-from lectures.lecture08_gfs.original import EARLIER
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -41,5 +40,4 @@ LECTURE = Lecture(
     limits=Limits(rounds=10_000, time=1000.0, messages=1_000_000),
     properties=_properties,
     reads=("localchunks", "chunkservers"),
-    earlier=EARLIER,
 )

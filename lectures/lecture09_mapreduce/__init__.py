@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.course import Algorithm, Lecture, Limits
 from emulators.usage_error import UsageError
-from lectures.lecture09_mapreduce.original import EARLIER
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -68,5 +67,4 @@ LECTURE = Lecture(
     reads=("result_files", "M_stored_results"),
     data=("ex9data/*", "tests/lectures/books/**/*"),
     prepare=_unpack_books,
-    earlier=EARLIER,
 )

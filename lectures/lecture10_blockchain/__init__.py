@@ -7,7 +7,6 @@ from types import ModuleType
 from typing import TYPE_CHECKING
 
 from emulators.course import Algorithm, Lecture, Limits, Picture
-from lectures.lecture10_blockchain.original import EARLIER
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -51,5 +50,4 @@ LECTURE = Lecture(
     properties=_properties,
     reads=("blockchain",),
     picture=Picture(chain=_chain),
-    earlier=EARLIER,
 )

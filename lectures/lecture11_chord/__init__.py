@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING
 
 from emulators.course import Algorithm, Lecture, Limits, Picture
 from emulators.usage_error import UsageError
-from lectures.lecture11_chord.original import EARLIER
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -63,5 +62,4 @@ LECTURE = Lecture(
     properties=_properties,
     reads=("routing_data", "saved_data"),
     picture=Picture(partners=_fingers, address=_address),
-    earlier=EARLIER,
 )

@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from emulators.course import Algorithm, Lecture, Limits
-from lectures.lecture12_aodv.original import EARLIER
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -27,5 +26,4 @@ LECTURE = Lecture(
     limits=Limits(rounds=500, time=50.0, messages=1_000_000),
     properties=_properties,
     reads=("neighbors", "forward_path", "saved_data"),
-    earlier=EARLIER,
 )

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.course import Algorithm, Lecture, Limits, Picture
 from emulators.course.declaration import Constant
-from lectures.lecture16_coteries.original import EARLIER
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -74,5 +73,4 @@ LECTURE = Lecture(
     properties=_properties,
     picture=Picture(places=_places, partners=_coterie),
     network=_late_now_and_then,
-    earlier=EARLIER,
 )

@@ -237,6 +237,6 @@ def test_an_own_course_has_its_lectures_and_starts_them(app):
         start.lectures.setCurrentRow(2)
         assert (start.algorithm.currentText(), start.devices.value()) == ("Greeter", 4)
         view = start.start()
-        wait(view.ended)
+        wait(lambda: view.status is not None, view.ended)
         start.close()
     assert "north has heard" in view.output.toPlainText()
