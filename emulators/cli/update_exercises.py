@@ -14,7 +14,14 @@ from emulators.course.update.plan import Outcome, Plan
 from emulators.course.update.sources import Source, handout, installed_package
 from emulators.course.update.student_folder import StudentFolder
 from emulators.course.update.transaction import change_files
-from emulators.start.file_locations import COURSE_VARIABLE, INSTALLED, ORIGINALS, command
+from emulators.start.file_locations import (
+    COURSE_VARIABLE,
+    INSTALLED,
+    ORIGINALS,
+    SCRIPT,
+    command,
+    command_line,
+)
 from emulators.usage_error import UsageError, warn
 
 _FRAMEWORK = "emulators/"
@@ -52,7 +59,11 @@ def preview(options: argparse.Namespace) -> bool:
     if folder is None and options.source is not None:
         raise UsageError("new: --from is for a folder with exercises; to begin, unpack the handout")
     path = _handout_of(options, folder) if folder else None
-    if folder is None or path is None or not (options.source or (path / RECORD).exists()):
+    if (
+        folder is None
+        or path is None
+        or not (options.source or path.is_file() or _is_handout(path))
+    ):
         return False
     plan, offered = _plan(options, folder, path)
     if not announce(options, plan, offered):
@@ -67,12 +78,20 @@ def announce(options: argparse.Namespace, plan: Plan, offered: Given) -> bool:
     if names:
         confirm(options, "", f"There are newer files in {offered}:")
         confirm(options, *(f"  {name}" for name in sorted(names)))
-        source = ("--from", options.source) if options.source else ()
-        typed = command("new", "--update", *source, *_typed_folder(options))
-        confirm(options, f"To get them and keep your work: {typed}")
+        confirm(options, f"To get them and keep your work: {_update_command(options)}")
     for line in _lines([outcome for outcome in plan.outcomes if outcome.action == "waiting"]):
         confirm(options, line)
     return bool(names)
+
+
+def _update_command(options: argparse.Namespace) -> str:
+    """Return the command that was typed, with ``--update``."""
+    source = ("--from", options.source) if options.source else ()
+    typed = command("new", "--update", *source, *_typed_folder(options))
+    if INSTALLED or Path.cwd() == Path(ORIGINALS).resolve():
+        return typed
+    running = command_line([os.path.join(ORIGINALS, SCRIPT)])  # not that of the student's folder
+    return typed.replace(f" {SCRIPT} new ", f" {running} new ", 1)
 
 
 def hint() -> str:
@@ -81,7 +100,7 @@ def hint() -> str:
     return f"; to take those of a newer handout: {typed}" if _is_handout(ORIGINALS) else ""
 
 
-def _is_handout(folder: str) -> bool:
+def _is_handout(folder: Path | str) -> bool:
     return os.path.isfile(os.path.join(folder, RECORD))
 
 

@@ -85,7 +85,7 @@ def _earlier(folder: Path) -> dict[str, str]:
     """Return the hashes of the files of the earlier handout in a folder, by their paths."""
     if not (folder / RECORD).is_file():
         return {}
-    content = input_limits.read_bytes(folder / RECORD, "record", input_limits.GIVEN_BYTES)
+    content = input_limits.read_bytes(folder / RECORD, "record", input_limits.HANDOUT_BYTES)
     given = decode(content, folder / RECORD, "restore it, or name a new folder")
     if not given.handed_out:
         raise UsageError(f"{folder} is a folder to work in, and no handout; name a new folder")

@@ -15,7 +15,10 @@ from tests.contract.published import FOLDER
 
 ROOT = FOLDER.parents[1]
 RECORDS = {"1392694": "1-1392694.json", "791e26b": "2-791e26b.json"}
-GIVEN = re.compile(r"(emulators|exercises|ex9data|docs|tests/lectures)/.*|[^/]*")
+GIVEN = re.compile(
+    r"(emulators|exercises|ex9data|docs|tests/lectures)/.*"
+    r"|exercise_runner\w*\.py|README\.md|requirements\.txt|\.gitignore"
+)
 """What `new` copied, and what else a handout replaces in a copy of the whole project."""
 MERGED = re.compile(r"(exercises|networks)/.*")
 SCENARIOS = "emulators/network/scenarios/"

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from emulators.course.catalog import LECTURES
 from emulators.course.given_files import RECORD, Given, decode, given_file
-from emulators.input_limits import GIVEN_BYTES, too_large
+from emulators.input_limits import HANDOUT_BYTES, too_large
 from emulators.network.scenario import scenario_files
 from emulators.start.course_folders import SUITES, declaration_folders
 from emulators.usage_error import UsageError
@@ -79,14 +79,14 @@ def handout(path: Path) -> Source:
 
 def _read(path: Path, read: _Reader) -> Source:
     """Return the files that the record of a handout names; nothing else in it is looked at."""
-    left = GIVEN_BYTES
+    left = HANDOUT_BYTES
 
     def within_limit(name: str) -> bytes | None:
         nonlocal left
         content = read(name, left + 1)
         left -= len(content or b"")
         if left < 0:
-            raise too_large(path, "a handout", GIVEN_BYTES)
+            raise too_large(path, "a handout", HANDOUT_BYTES)
         return content
 
     record = within_limit(RECORD)
@@ -131,7 +131,7 @@ def _in_archive(path: Path, archive: zipfile.ZipFile) -> _Reader:
         if member is None:
             return None
         if member.file_size >= most:
-            raise too_large(path, "a handout", GIVEN_BYTES)
+            raise too_large(path, "a handout", HANDOUT_BYTES)
         with archive.open(member) as stream:
             return stream.read(member.file_size + 1)
 

@@ -8,7 +8,7 @@ from itertools import count
 from pathlib import Path
 
 from emulators.course.given_files import RECORD, Given, GivenFile, decode, digest, encode
-from emulators.input_limits import GIVEN_BYTES, read_bytes
+from emulators.input_limits import HANDOUT_BYTES, read_bytes
 from emulators.start.course_folders import DECLARATIONS
 from emulators.start.file_locations import ORIGINALS
 
@@ -39,7 +39,7 @@ class StudentFolder:
         """Return the content of a file; None if it is missing, no ordinary file or unreadable."""
         file = self.path / name
         try:
-            is_readable = file.is_file() and file.stat().st_size <= GIVEN_BYTES
+            is_readable = file.is_file() and file.stat().st_size <= HANDOUT_BYTES
             return file.read_bytes() if is_readable else None
         except OSError:
             return None
@@ -113,5 +113,5 @@ def _releases() -> dict[str, Given]:
 
 def _record(file: Path) -> Given:
     remedy = "restore it, or delete it, and newer files are put beside yours"
-    content = read_bytes(file, "record of given files", GIVEN_BYTES) if file.is_file() else b""
+    content = read_bytes(file, "record of given files", HANDOUT_BYTES) if file.is_file() else b""
     return decode(content, file, remedy)
