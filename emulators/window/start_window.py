@@ -30,7 +30,7 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
-from emulators.course.catalog import current_course, default_exercises
+from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture
 from emulators.course.device_classes import find_algorithms
 from emulators.errors import UsageError
@@ -57,7 +57,8 @@ class StartWindow(QWidget):
         super().__init__()
         self.setWindowTitle("Start a run")
         self.theme = themes.theme(str(settings().value("theme", themes.NAMES[0])))
-        self.folder = default_exercises()
+        self.course = current_course()
+        self.folder = self.course.exercises
         self.banner = Banner(self)
         self._make_fields()
         self._lay_out()
@@ -100,7 +101,7 @@ class StartWindow(QWidget):
         self.tabs = QTabWidget()
         self.tabs.setTabsClosable(True)
         self.tabs.setDocumentMode(True)
-        for lecture in current_course().usable():
+        for lecture in self.course.usable():
             item = QListWidgetItem(f"{lecture.number:\u2007>2}   {lecture.title}", self.lectures)
             item.setData(_ROLE, lecture.number)
             if not lecture.file:
@@ -172,9 +173,7 @@ class StartWindow(QWidget):
     def lecture(self) -> Lecture:
         """The chosen lecture."""
         item = self.lectures.currentItem()
-        return (
-            Lecture("no lecture", file="") if item is None else current_course()[item.data(_ROLE)]
-        )
+        return Lecture("no lecture", file="") if item is None else self.course[item.data(_ROLE)]
 
     def config(self) -> RunConfig:
         """Return the configuration that the user chose. Raises `UsageError` for a mistake."""
@@ -199,7 +198,7 @@ class StartWindow(QWidget):
         made += ["--type", config.type, "--devices", str(config.devices)]
         if config.seed is not None:
             made += ["--seed", str(config.seed)]
-        if config.exercises != default_exercises():
+        if config.exercises != self.course.exercises:
             made += ["--exercises", str(config.exercises)]
         if self.quiet.isChecked() and config.type != "stepping":
             made.append("--quiet")
@@ -213,7 +212,7 @@ class StartWindow(QWidget):
         if not lecture.file:
             self._say(f"Lecture {lecture.number} has no exercise here: {lecture.title}", bad=False)
             return
-        path = current_course().exercise_file(lecture, self.folder)
+        path = self.course.exercise_file(lecture, self.folder)
         try:
             found = find_algorithms(path)
         except SyntaxError as error:
@@ -317,19 +316,19 @@ class StartWindow(QWidget):
         kept.setValue("options", self.options.text())
         kept.setValue("quiet", int(self.quiet.isChecked()))
         kept.setValue("folder", str(self.folder))
-        kept.setValue("course", current_course().folder)
+        kept.setValue("course", self.course.folder)
         kept.sync()
 
     def _remember(self) -> None:
         kept = settings()
-        folder = Path(str(kept.value("folder", str(default_exercises()))))
-        if kept.value("course", PROJECT) != current_course().folder:  # the folder is of another one
-            folder = default_exercises()
+        folder = Path(str(kept.value("folder", str(self.course.exercises))))
+        if kept.value("course", PROJECT) != self.course.folder:  # the folder is of another one
+            folder = self.course.exercises
         number = _number(kept.value("lecture"), NO_LECTURE)
         rows = [row for row in range(self.lectures.count())
                 if self.lectures.item(row).data(_ROLE) == number]  # type: ignore[union-attr]  # fmt: skip
         self.lectures.setCurrentRow(rows[0] if rows else 0)
-        self.set_folder(str(folder if folder.is_dir() else default_exercises()))
+        self.set_folder(str(folder if folder.is_dir() else self.course.exercises))
         self.algorithm.setCurrentText(str(kept.value("algorithm", "")))
         self.type.setCurrentIndex(max(0, self.type.findData(kept.value("type", "sync"))))
         self.devices.setValue(_number(kept.value("devices"), 3))
@@ -338,7 +337,7 @@ class StartWindow(QWidget):
         self.quiet.setChecked(bool(_number(kept.value("quiet"), 0)))
         self.theme_box.setCurrentIndex(self.theme_box.findData(self.theme.name))
         try:
-            dict(current_course())
+            dict(self.course)
         except UsageError as error:  # that lecture is not in the list
             self._say(str(error))
 
@@ -429,7 +428,8 @@ class RunView(QWidget):
     def start(self) -> None:
         """Start the process of the run."""
         self._write(f"{command(*self.arguments)}\n", self.theme.muted)
-        self.process.start(sys.executable, ["-m", "emulators", *self.arguments])
+        program = ["-m", "emulators"] if INSTALLED else [str(Path(ORIGINALS, SCRIPT))]
+        self.process.start(sys.executable, [*program, *self.arguments])
 
     @property
     def is_running(self) -> bool:
