@@ -35,7 +35,7 @@ from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture
 from emulators.course.device_classes import find_algorithms
 from emulators.errors import UsageError
 from emulators.runs.run import RunConfig, check
-from emulators.start.file_locations import command
+from emulators.start.file_locations import INSTALLED, ORIGINALS, SCRIPT, command
 from emulators.stdlib.loader import PROJECT
 from emulators.window import theme as themes
 from emulators.window.theme import Theme, settings
