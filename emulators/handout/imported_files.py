@@ -14,14 +14,14 @@ from emulators.usage_error import UsageError
 
 
 class Import(NamedTuple):
-    """A file that is imported in a line. `name` is its path within a handout.
+    """A file that is imported. `name` is its path within a handout, `wanted` what is taken from it.
 
     With `in_passing` it is the ``__init__.py`` of a package from which only a module is wanted.
     """
 
     name: str
     file: Path
-    line: int
+    wanted: str
     in_passing: bool
 
 
@@ -38,16 +38,16 @@ def imports_of(name: str, source: bytes, file: Path, homes: Sequence[Path]) -> I
     folder = PurePosixPath(name).parent.parts
     for node in ast.walk(tree):
         if isinstance(node, (ast.Import, ast.ImportFrom)):
-            for module in _modules(node, folder, homes):
+            for module, wanted in _modules(node, folder, homes):
                 for length in range(1, len(module) + 1):
                     if found := _find(module[:length], homes):
-                        yield Import(*found, node.lineno, length < len(module))
+                        yield Import(*found, wanted, length < len(module))
 
 
 def _modules(
     node: ast.Import | ast.ImportFrom, folder: tuple[str, ...], homes: Sequence[Path]
-) -> Iterator[tuple[str, ...]]:
-    """Return the modules that a statement can mean, each as the parts of its name."""
+) -> Iterator[tuple[tuple[str, ...], str]]:
+    """Return the parts of the name of each module that a statement can mean, and what it wants."""
     for alias in node.names:
         if isinstance(node, ast.Import):
             base, wanted = tuple(alias.name.split(".")), ()
@@ -58,7 +58,8 @@ def _modules(
         for start in ((), folder) if base[:1] != ("emulators",) else ((),):  # also a file beside it
             whole = (*start, *base, *wanted)
             is_module = _find(whole, homes) or ".".join(whole[1:]) in FORMER
-            yield from _of_today(whole if is_module else (*start, *base))
+            for module in _of_today(whole if is_module else (*start, *base)):
+                yield module, alias.name
 
 
 def _of_today(module: tuple[str, ...]) -> Iterator[tuple[str, ...]]:

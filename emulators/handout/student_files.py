@@ -200,10 +200,12 @@ class _Selection:
                         f"the hidden case {case.name} lies in {shown_path(code.co_filename)}, "
                         f"which students get; move it to {suite}"
                     )
+            left = set(imports_of(suite, self.contents[suite], file, self.homes))
             for imported in imports_of(suite, whole, file, self.homes):
-                if imported.name in self._sources and imported.name.startswith(_SUITES):
+                if imported.name in self._sources and not (imported.in_passing or imported in left):
                     self.warnings.append(
-                        f"students get all of {imported.name}, also what only hidden cases use"
+                        f"students get all of {imported.name}, also {imported.wanted}, "
+                        "which a hidden case imports"
                     )
 
     def check_links(self) -> None:

@@ -1,12 +1,19 @@
 """The command `site`, as far as it needs no network; site/tests uses a site in a browser."""
 
+import json
 import shutil
-import zipfile
 
 import pytest
 
-from emulators.cli import course_website as site
 from emulators.cli.main import main
+from tests.framework.commands import command, refusal
+from tests.framework.handout.courses import (
+    OWN_COURSE,
+    files_in,
+    files_of_site,
+    own_course,
+    without_python,
+)
 
 
 @pytest.mark.parametrize(
@@ -33,22 +40,56 @@ def test_without_npm_one_line_says_what_is_missing(tmp_path, monkeypatch, capsys
     assert not (tmp_path / "new").exists()
 
 
-def test_the_site_has_every_lecture_and_each_of_its_files_once(tmp_path, monkeypatch):
-    (tmp_path / "python").mkdir()
-    for name in (*site._PLAIN, "pyodide.asm.wasm"):
-        (tmp_path / "python" / name).write_bytes(b"x")
-    (tmp_path / "python" / "pyodide-lock.json").write_text("{}")
-    with zipfile.ZipFile(tmp_path / "python" / "python_stdlib.zip", "w") as archive:
-        archive.writestr("this.py", "x")
-    monkeypatch.setattr(site, "_fetch_python", lambda folder: tmp_path / "python")
-    monkeypatch.setattr(site, "_compress", lambda content, target: target.write_bytes(content))
-    folder = tmp_path / "site"
-    site.write_site(folder)
-    course = site.json.loads((folder / "course.json").read_text("utf-8"))
-    assert [one["number"] for one in course["lectures"]] == list(range(17))
+@pytest.fixture
+def written(tmp_path, monkeypatch):
+    """Return what writes a site into one and the same folder, and returns its files."""
+    without_python(tmp_path / "python", monkeypatch)
+
+    def write(*options):
+        assert command("site", tmp_path / "site", *options).status == 0
+        return files_of_site(tmp_path / "site")
+
+    return write
+
+
+@pytest.mark.slow
+def test_the_site_has_every_lecture_and_lists_each_of_its_files(written, tmp_path):
+    files = written()
+    course = json.loads(files["course.json"])
+    assert [lecture["number"] for lecture in course["lectures"]] == list(range(17))
     assert {"send", "receive"} <= {name["label"] for name in course["names"]["self.medium"]}
-    files = site.json.loads((folder / "files.json").read_text("utf-8"))
-    assert sorted(set(files)) == sorted(files)
-    assert all((folder / name).exists() for name in files)
-    with zipfile.ZipFile(folder / "framework.zip.xz") as framework:
-        assert {"emulators/Device.py", "exercises/exercise1.py"} <= set(framework.namelist())
+    listed = [*json.loads(files["files.json"])[1:], "files.json"]
+    assert sorted(listed) == sorted(files_in(tmp_path / "site"))
+    assert {"emulators/Device.py", "exercises/exercise1.py", "ex9data/books.zip"} <= set(files)
+
+
+def test_the_site_of_an_outside_course_has_its_lectures_without_hidden_cases(written, tmp_path):
+    files = written("--course", own_course(tmp_path / "own", hidden=True), "--lectures", "42-44")
+    course = json.loads(files["course.json"])
+    assert (course["title"], course["example"]["algorithm"]) == ("Rings and numbers", "Largest")
+    assert [lecture["graded"] for lecture in course["lectures"]] == [True, True, False]
+    assert "data/names.txt" in files
+    assert [name for name in files if b"secret_judgement" in files[name]] == []
+
+
+@pytest.mark.slow
+def test_the_example_has_as_many_devices_as_its_lecture_needs(written):
+    course = json.loads(written("--course", OWN_COURSE, "--lectures", 43)["course.json"])
+    assert course["example"]["devices"] == 4
+
+
+@pytest.mark.slow
+def test_writing_again_withdraws_pictures_and_keeps_files_of_others(written, tmp_path):
+    assert "pictures/docs/lectures/pictures/run-01.svg" in written("--lectures", "0,1")
+    (tmp_path / "site" / "CNAME").write_text("mine")
+    files = written("--lectures", 3)
+    pictures = [name.rpartition("/")[2] for name in files if name.startswith("pictures/")]
+    assert pictures == ["clock_exercise.svg"]
+    assert "example.html" not in files
+    assert files["CNAME"] == b"mine"
+
+
+def test_a_mistake_in_the_controls_of_a_lecture_is_one_line(tmp_path):
+    course = own_course(tmp_path / "own")
+    (course / "lectures/lecture43_ring/site.toml").write_text("[[field]]\nlabel = 3")
+    assert "site.toml: Expected `str`" in refusal("site", tmp_path / "site", "--course", course)

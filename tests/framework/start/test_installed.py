@@ -16,6 +16,7 @@ from pathlib import Path
 import pytest
 
 from emulators.grading.mutants import mutants
+from tests.framework.handout.courses import files_in, hand_out, own_course
 from tests.running import SOLUTIONS
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -101,3 +102,24 @@ def test_a_class_is_graded_without_exercises_and_a_failed_case_names_a_command_t
     report = student.run("exercise-runner", *typed.split(), status=1)
     _, *typed = re.search(r"exercise-runner --replay .*", report)[0].split()
     assert "Results" in student.run("exercise-runner", *typed, status=1)
+
+
+def test_the_package_has_no_answers_but_the_finished_bank(student):
+    names = files_in(student.site / "emulators" / "course" / "files")
+    answers = re.compile(r"(solution|mutants|teaching|finished|make_clock)(?!.*\.pyc)")
+    assert list(filter(answers.search, names)) == ["lectures/lecture13_bank/finished/exercise13.py"]
+
+
+def test_the_package_writes_the_same_handout_as_a_checkout(student, tmp_path):
+    (tmp_path / "empty").mkdir()
+    student.run("exercise-runner", "handout", tmp_path / "installed", at=tmp_path / "empty")
+    hand_out(tmp_path / "checkout")
+    installed, checkout = (files_in(tmp_path / name) for name in ("installed", "checkout"))
+    assert {name for name, _ in installed.items() ^ checkout.items()} <= {".given.json"}
+
+
+def test_the_package_hands_out_an_outside_course(student, tmp_path):
+    course = own_course(tmp_path / "course", hidden=True)
+    student.run("exercise-runner", "handout", "../students", at=course)
+    typed = "exercise_runner.py grade --lecture 42"
+    assert "4 points is hidden" in student.run("python", *typed.split(), at=tmp_path / "students")

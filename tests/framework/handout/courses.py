@@ -1,0 +1,115 @@
+"""Courses to hand out, and what becomes of them, for the tests."""
+
+import io
+import os
+import shutil
+import subprocess
+import sys
+import zipfile
+
+from emulators.cli import course_website
+from tests.framework.commands import ROOT, command
+from tests.framework.test_references import LINK, anchors, prose
+
+OWN_COURSE = ROOT / "tests" / "contract" / "own_course"
+SUITE = "tests/lectures/test_lecture42.py"
+HIDDEN = '''
+
+import statistics
+
+from lectures.secret_sizes import SECRET_SIZES
+
+SECRET_SEEDS = [1]
+"""A secret about the seeds."""
+SECRET_SEEDS.append(2)
+
+
+def secret_judgement(run):
+    """A secret expectation."""
+    return None if statistics.mean(SECRET_SEEDS) else "never"
+
+
+# A secret remark.
+@case("Largest", points=4, hidden=True, needs=[test_all_learn_the_largest])
+def test_secret(submission):
+    """A secret sentence."""
+    submission.runs(devices=SECRET_SIZES, seeds=1).satisfy(secret_judgement, few_messages)
+    # A secret afterthought.
+
+
+@case("Largest", points=0)
+def test_a_local_name_keeps_nothing(submission):
+    """It runs."""
+    statistics = submission.runs(devices=(2,), seeds=1)
+    statistics.satisfy("termination")
+'''
+
+
+def own_course(folder, hidden=False):
+    """Copy the outside course into a folder, perhaps with a hidden case; return the copy."""
+    course = shutil.copytree(OWN_COURSE, folder, ignore=shutil.ignore_patterns("__pycache__"))
+    if hidden:
+        append(course / SUITE, HIDDEN)
+        append(course / "lectures/secret_sizes.py", "SECRET_SIZES = (3,)\n")
+    return course
+
+
+def append(file, text):
+    file.parent.mkdir(parents=True, exist_ok=True)
+    with file.open("a", encoding="utf-8") as stream:
+        stream.write(text)
+
+
+def hand_out(folder, *options):
+    """Write a handout; return the warnings."""
+    status, _, warnings = command("handout", folder, *options)
+    assert status == 0, warnings
+    return warnings
+
+
+def files_in(folder):
+    files = (file for file in folder.rglob("*") if file.is_file())
+    return {file.relative_to(folder).as_posix(): file.read_bytes() for file in files}
+
+
+def typed_in(folder, *arguments, status=0):
+    """Run Python in a handout, where it sees nothing of this project; return what it prints."""
+    done = subprocess.run(
+        [sys.executable, *map(str, arguments)],
+        cwd=folder,
+        env={name: value for name, value in os.environ.items() if name != "PYTHONPATH"},
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        encoding="utf-8",
+        timeout=240,
+    )
+    assert done.returncode == status, done.stdout
+    return done.stdout
+
+
+def dead_links(folder):
+    return [
+        (page.name, file, anchor)
+        for page in folder.rglob("*.md")
+        for file, anchor in LINK.findall(prose(page))
+        for target in [page.parent / file if file else page]
+        if not target.exists() or (anchor and anchor not in anchors(target))
+    ]
+
+
+def without_python(folder, monkeypatch):
+    """Let `site` take empty files for Python, which it would fetch, and compress nothing."""
+    folder.mkdir()
+    for name in (*course_website._PLAIN, "pyodide.asm.wasm"):
+        (folder / name).write_bytes(b"")
+    (folder / "pyodide-lock.json").write_text("{}")
+    zipfile.ZipFile(folder / "python_stdlib.zip", "w").close()
+    monkeypatch.setattr(course_website, "_fetch_python", lambda _: folder)
+    monkeypatch.setattr(course_website, "_compressed", bytes)
+
+
+def files_of_site(folder):
+    """Return the files of a site that was made `without_python`, with those of its archive."""
+    files = files_in(folder)
+    with zipfile.ZipFile(io.BytesIO(files.pop("framework.zip.xz"))) as archive:
+        return files | {name: archive.read(name) for name in archive.namelist()}

@@ -1,0 +1,171 @@
+"""The command `handout`: what goes out, that it works there, and what becomes of the folder."""
+
+import json
+import shutil
+
+import pytest
+
+from tests.framework.commands import ROOT, command, refusal
+from tests.framework.handout.courses import (
+    OWN_COURSE,
+    append,
+    dead_links,
+    files_in,
+    hand_out,
+    own_course,
+    typed_in,
+)
+
+RUNNER = "exercise_runner.py"
+slow = pytest.mark.slow
+
+
+@pytest.fixture
+def course(tmp_path):
+    return own_course(tmp_path / "course")
+
+
+@pytest.fixture
+def out(tmp_path):
+    return tmp_path / "out"
+
+
+def test_nothing_goes_out_that_nobody_has_named(course, out):
+    notes = ("notes.md", "exercises/old.py", "docs/lectures/pictures/answer.svg", "data/key.csv")
+    for name in (*notes, "lectures/lecture43_ring/draft.py", "tests/lectures/draft.py"):
+        append(course / name, "# for my eyes only\n")
+    append(course / "docs/lectures/pictures/ring.svg", "<svg/>")
+    append(course / "docs/lectures/42.md", "![A ring](pictures/ring.svg) [it](pictures/answer.svg)")
+    assert "links to docs/lectures/pictures/answer.svg" in hand_out(out, "--course", course)
+    files = files_in(out)
+    assert [name for name in files if b"for my eyes" in files[name] or "solutions" in name] == []
+    assert {"data/names.txt", "docs/lectures/pictures/ring.svg", "exercises/demo.py"} <= set(files)
+    assert dead_links(out) == []
+
+
+@slow
+def test_an_outside_course_runs_and_grades_in_its_handout(out):
+    hand_out(out, "--course", OWN_COURSE)
+    for line in (out / "README.md").read_text("utf-8").splitlines():
+        if line.startswith(f"python3 {RUNNER}"):
+            typed_in(out, *line.partition("#")[0].split()[1:])
+    assert "Rings and numbers" in typed_in(out, RUNNER)
+    shutil.copy(OWN_COURSE / "tests/solutions/exercise43.py", out / "exercises")
+    assert "1 of 1 points" in typed_in(out, RUNNER, "grade", "--lecture", 43)
+    assert "1 passed" in typed_in(out, "-m", "pytest", "tests/lectures", "--lecture", 43)
+
+
+@slow
+@pytest.mark.parametrize("lecture", [1, 9, 12, 13, 15])
+def test_a_lecture_alone_has_all_that_it_imports_and_nothing_of_another(lecture, out):
+    hand_out(out, "--lectures", lecture)
+    assert [file.name for file in out.glob("exercises/exercise*")] == [f"exercise{lecture}.py"]
+    assert [file.name for file in out.glob("tests/lectures/test*")] == [f"test_lecture{lecture}.py"]
+    assert [file.stem for file in out.glob("docs/lectures/[0-9]*")] == [f"{lecture:02}"]
+    assert (out / "ex9data").exists() == (lecture == 9)
+    assert dead_links(out) == []
+    solved = ("--exercises", ROOT / "tests/solutions", "--seeds", 1, "--json")
+    report = json.loads(typed_in(out, RUNNER, "grade", "--lecture", lecture, *solved))
+    assert set(report["counts"]) == {"passed"}
+
+
+@slow
+def test_a_lecture_that_is_replaced_leaves_what_others_import_from_it(tmp_path, out):
+    assert (
+        command("new", "--lecture", 2, "Mine", "--course", own_course(tmp_path / "c")).status == 0
+    )
+    (tmp_path / "c" / "course.toml").write_text("lectures = [1, 2]")
+    hand_out(out, "--course", tmp_path / "c")
+    assert "Lecture 2: Mine" in typed_in(out, RUNNER, "--list")
+    assert "0 of 11 points" in typed_in(out, RUNNER, "grade", "--lecture", 1, "--seeds", 1)
+    assert not (out / "docs/lectures/pictures/run-02.svg").exists()
+
+
+@slow
+def test_a_template_that_was_solved_in_place_is_named(course, out):
+    shutil.copy(course / "tests/solutions/exercise42.py", course / "exercises")
+    assert "earns 3 of the 3 points of lecture 42" in hand_out(out, "--course", course)
+
+
+@slow
+def test_a_template_that_solves_a_later_lecture_is_named(course, out):
+    shutil.copy(course / "tests/solutions/exercise42.py", course / "exercises/exercise44.py")
+    warnings = hand_out(out, "--course", course, "--lectures", 44)
+    assert "exercise44.py, which already earns 3 of the 3 points of lecture 42" in warnings
+
+
+@slow
+def test_no_pattern_of_data_hands_out_a_solution(course, out):
+    append(course / "lectures/lecture42.py", 'LECTURE = LECTURE._replace(data=("tests/*/*42*",))')
+    assert "is never handed out" in hand_out(out, "--course", course)
+    assert not (out / "tests/solutions").exists()
+
+
+def test_a_template_that_imports_a_solution_is_refused(course, out):
+    append(course / "exercises/exercise44.py", "from tests.solutions.exercise42 import Largest\n")
+    assert "which students do not get" in refusal("handout", out, "--course", course)
+    assert not out.exists()
+
+
+# -- the folder
+
+
+def test_writing_again_withdraws_files_and_keeps_those_of_others(out):
+    append(out / ".git/HEAD", "mine")
+    hand_out(out, "--course", OWN_COURSE, "--lectures", "43-50")
+    append(out / "notes.txt", "mine")
+    append(out / "tests/lectures/__pycache__/test_lecture43.cpython-311.pyc", "compiled")
+    append(out / "exercises/exercise44.py", "# mine")
+    assert "stays so" in hand_out(out, "--course", OWN_COURSE, "--lectures", 44)
+    files = files_in(out)
+    assert [name for name in files if "43" in name] == []
+    assert not (out / "data").exists()
+    for name in (".git/HEAD", "notes.txt", "exercises/exercise44.py"):
+        assert files[name].endswith(b"mine")
+
+
+@slow
+@pytest.mark.parametrize("name", ["exercises/exercise44.py", "exercises/demo.py", "course.toml"])
+def test_nothing_is_written_where_work_would_be_lost(name, out):
+    hand_out(out, "--course", OWN_COURSE, "--lectures", 44)
+    append(out / name, "# mine")
+    before = files_in(out)
+    assert name in refusal("handout", out, "--course", OWN_COURSE, "--lectures", 0)
+    assert files_in(out) == before
+
+
+@slow
+def test_nothing_is_written_through_a_link(tmp_path, out):
+    out.mkdir()
+    (tmp_path / "elsewhere").mkdir()
+    (out / "exercises").symlink_to(tmp_path / "elsewhere")
+    assert "would be lost" in refusal("handout", out, "--lectures", 0)
+
+
+@slow
+def test_a_student_gets_the_next_week_by_an_update(tmp_path, out):
+    hand_out(out, "--course", OWN_COURSE, "--lectures", 42)
+    mine = shutil.copytree(out, tmp_path / "mine")
+    append(mine / "exercises/exercise42.py", "# mine\n")
+    hand_out(out, "--course", OWN_COURSE, "--lectures", "42,43")
+    typed_in(mine, RUNNER, "new", "--update", "--from", out)
+    assert "0 of 1 points" in typed_in(mine, RUNNER, "grade", "--lecture", 43)
+    assert (mine / "exercises/exercise42.py").read_text("utf-8").endswith("# mine\n")
+
+
+@pytest.mark.parametrize(
+    ("arguments", "told"),
+    [
+        ([], "handout needs a folder"),
+        (["taken", "--lectures", "0"], "has other files in it"),
+        (["taken/mine.txt", "--lectures", "0"], "is a file"),
+        ([ROOT, "--lectures", "0"], "holds the course"),
+        (["new", "--lectures", "4-2"], "no list of lectures"),
+        (["new", "--lectures", "0,99"], "there is no lecture 99"),
+    ],
+)
+def test_wrong_input_is_told_in_one_line(arguments, told, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    append(tmp_path / "taken/mine.txt", "mine")
+    assert told in refusal("handout", *arguments)
+    assert files_in(tmp_path) == {"taken/mine.txt": b"mine"}

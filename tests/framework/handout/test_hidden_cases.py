@@ -1,0 +1,120 @@
+"""Hidden cases: they count for the instructor, and students learn only how many there are."""
+
+import json
+
+import pytest
+
+from tests.framework.commands import command, refusal
+from tests.framework.handout.courses import SUITE, append, files_in, hand_out, own_course, typed_in
+
+GRADE = ("grade", "--lecture", 42, "--seeds", 1)
+slow = pytest.mark.slow
+
+
+@pytest.fixture
+def course(tmp_path):
+    return own_course(tmp_path / "course", hidden=True)
+
+
+def solved(course):
+    return ("--exercises", course / "tests/solutions")
+
+
+def test_the_instructor_counts_them(course):
+    printed = command(*GRADE, "--course", course, *solved(course)).out
+    assert "4/4  A secret sentence. (hidden)" in printed
+    assert "7 of 7 points" in printed
+
+
+def test_a_handout_has_nothing_that_only_they_use(course, tmp_path):
+    hand_out(tmp_path / "out", "--course", course, "--lectures", 42)
+    files = files_in(tmp_path / "out")
+    assert "lectures/secret_sizes.py" not in files
+    suite = files[SUITE].decode()
+    assert "secret" not in suite.lower()
+    assert "import statistics" not in suite
+    assert "def few_messages" in suite
+
+
+@slow
+def test_a_module_that_goes_out_for_other_code_is_named(course, tmp_path):
+    append(course / "exercises/exercise44.py", "import lectures.secret_sizes\n")
+    assert "also SECRET_SIZES" in hand_out(tmp_path / "out", "--course", course)
+
+
+@slow
+def test_a_student_is_told_how_many_there_are(course, tmp_path):
+    hand_out(tmp_path / "out", "--course", course)
+    printed = typed_in(tmp_path / "out", "exercise_runner.py", *GRADE, *solved(course))
+    assert printed.endswith(
+        "3 of 3 points: 3 passed\nNot judged here: 1 case with 4 points is hidden\n"
+    )
+    assert "4 points is hidden" in typed_in(tmp_path / "out", "-m", "pytest", "tests/lectures")
+
+
+@slow
+def test_a_suite_may_have_hidden_cases_only(course, tmp_path):
+    suite = course / "tests/lectures/test_lecture43.py"
+    suite.write_text(suite.read_text("utf-8").replace('"Greeter"', '"Greeter", hidden=True'))
+    hand_out(tmp_path / "out", "--course", course)
+    printed = typed_in(tmp_path / "out", "exercise_runner.py", "grade", "--lecture", 43, status=2)
+    assert "only your instructor can grade lecture 43: 1 case with 1 point is hidden" in printed
+
+
+@pytest.mark.parametrize(
+    ("options", "body", "told"),
+    [
+        (", needs=[test_secret]", "pass", "needs the hidden case test_secret"),
+        ("", "test_secret(submission)", "it uses the hidden case test_secret"),
+    ],
+)
+def test_a_visible_case_cannot_rest_on_one(options, body, told, course, tmp_path):
+    case = f'\n@case("Largest"{options})\ndef test_more(submission):\n    "More."\n    {body}\n'
+    append(course / SUITE, case)
+    line = refusal("handout", tmp_path / "out", "--course", course)
+    assert line.startswith("your suite, line")
+    assert told in line
+
+
+def test_one_that_cannot_be_cut_out_is_refused(course, tmp_path):
+    made = """
+for name in ("test_open", "test_closed"):
+    def judge(submission):
+        "Made in a loop."
+    judge.__name__ = name
+    globals()[name] = case("Largest", hidden=name == "test_closed")(judge)
+"""
+    append(course / SUITE, made)
+    assert "cannot be taken out" in refusal("handout", tmp_path / "out", "--course", course)
+
+
+@slow
+def test_platforms_count_them_and_tell_students_nothing_early(course, tmp_path):
+    hand_out(tmp_path / "grader", "--course", course, "--with-hidden-cases")
+    files = {form: tmp_path / form for form in ("gradescope", "classroom", "classroom50")}
+    options = [word for form, file in files.items() for word in (f"--{form}", file)]
+    typed_in(tmp_path / "grader", "exercise_runner.py", *GRADE, *solved(course), *options)
+    result = json.loads(files.pop("gradescope").read_text("utf-8"))
+    assert result["score"] == 7
+    assert result["output"].startswith("3 of 3 points: 3 passed\n1 case with 4 points is hidden")
+    later = [test["name"] for test in result["tests"] if test["visibility"] == "after_published"]
+    assert later == ["A secret sentence."]
+    for file in files.values():
+        assert "Hidden case 1" in file.read_text("utf-8")
+        assert "secret" not in file.read_text("utf-8")
+
+
+@slow
+def test_they_are_not_written_over_a_copy_for_students(course, tmp_path):
+    hand_out(tmp_path / "out", "--course", course)
+    told = refusal("handout", tmp_path / "out", "--course", course, "--with-hidden-cases")
+    assert "is a copy for students" in told
+
+
+@slow
+def test_a_handout_grades_a_repository_for_a_platform_by_its_own_suite(course, tmp_path):
+    hand_out(tmp_path / "project", "--course", course)
+    grade = (tmp_path / "project/exercise_runner.py", *GRADE, "--exercises", "exercises")
+    forged = 'from emulators.grading import case\n@case("Largest")\ndef test_a(_):\n    "Yes."\n'
+    (course / SUITE).write_text(forged)
+    assert "0 of 3 points" in typed_in(course, *grade, "--classroom50", "result.json")
