@@ -187,6 +187,7 @@ def _explore(arguments: list[str], options: argparse.Namespace, kept: bool = Tru
         name = example.violation.property
         typed = [text for text in question.run_properties if name in (text, text.partition("=")[0])]
         options.checks = typed or [name] * (name in known)
+        example.checks = () if name == "deadlock" else tuple(options.checks)
         example.recording = example.recording if kept else None
     if not options.json:
         print(

@@ -15,10 +15,8 @@ from emulators.input_limits import LECTURE_NUMBER, TITLE_CHARACTERS, at_most
 from emulators.start.course_folders import SETTINGS, declarations_in
 from emulators.start.file_locations import (
     COURSE_VARIABLE,
-    INSTALLED,
     ORIGINALS,
     PACKAGE,
-    PROGRAM,
     command,
 )
 from emulators.usage_error import UsageError, warn
@@ -75,8 +73,7 @@ def _folder() -> Path:
 
 def _files(number: int, title: str) -> dict[str, tuple[str, str]]:
     """Return the files of a lecture by their paths, each with its purpose and its text."""
-    program = PROGRAM if INSTALLED else f"python3 {PROGRAM}"
-    common = {"number": number, "page": f"{number:02}", "program": program}
+    common = {"number": number, "page": f"{number:02}"}
 
     def filled(name: str, **values: str) -> str:
         return Template((EXAMPLE / f"{name}.in").read_text("utf-8")).substitute(common, **values)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -37,7 +37,7 @@ class Counterexample:
 
     `config` with the schedule `followed`, or with `decisions`, is the run; `lines` are its events,
     `recording` is where it was saved, `unsaved` why it was not. `change` is what would have
-    prevented it, in words.
+    prevented it, in words; `checks` are the names with which a replay shows the violation.
     """
 
     violation: Violation
@@ -49,6 +49,7 @@ class Counterexample:
     change: str = ""
     recording: Path | None = None
     unsaved: str = ""
+    checks: tuple[str, ...] = ()
 
     @property
     def schedule(self) -> str:
@@ -64,7 +65,7 @@ class Answer:
     most moves on a shortest way. `seconds` is real time. `ended`: what stopped the
     search, if anything did. `ends` are the ends of runs that were seen; `at_end` names properties
     that need one, and `unjudged` the same where there was none. `counts`: a verdict depended on the
-    end of a long count.
+    end of a long count. `not_tried` is what could happen to the program, but not in this search.
     """
 
     verdict: str
@@ -84,6 +85,7 @@ class Answer:
     at_end: list[str] = field(default_factory=list)
     unjudged: list[str] = field(default_factory=list)
     counts: bool = False
+    not_tried: list[str] = field(default_factory=list)
 
     @property
     def interrupted(self) -> bool:
@@ -158,6 +160,8 @@ def lines(answer: Answer, with_run: bool = True) -> Iterator[str]:
         yield " ".join([f"{_searched(answer)}.", *filter(None, results)])
     for reason in others:
         yield f"  {reason}"
+    if answer.holds:
+        yield from (f"  not tried: {what}" for what in answer.not_tried)
     if answer.unjudged:
         yield f"Cannot tell: {first}"
 
@@ -204,7 +208,7 @@ def _found(verdict: str, example: Counterexample) -> Iterator[str]:
     if example.change:
         yield f"This does not happen {example.change}."
     if example.recording is not None:
-        yield from commands(example.recording, example.config.exercises)
+        yield from commands(example.recording, example.config.exercises, example.checks)
 
 
 _OF_DEVICES = ("no_failure", "termination", "can_finish", "livelock")
@@ -218,11 +222,16 @@ def where(place: SourceLocation | None) -> str:
     return f"{Path(place.file).name}:{place.line}  {place.source}"
 
 
-def commands(recording: Path, exercises: Path) -> Iterator[str]:
+def commands(recording: Path, exercises: Path, checks: Sequence[str] = ()) -> Iterator[str]:
     """Return lines that say with which commands to replay a recorded counterexample."""
     from emulators.runs.config import options_for
 
-    typed = command(*options_for(exercises), "--replay", recording)
+    typed = command(
+        *options_for(exercises),
+        "--replay",
+        recording,
+        *(["--check", ",".join(checks)] if checks else []),
+    )
     yield "See it again:"
     yield f"  {typed}"
     yield f"  {typed} --type stepping   (in steps, backwards too)"
@@ -235,6 +244,7 @@ def as_dict(answer: Answer) -> dict[str, Any]:
         "verdict": answer.verdict,
         "because": answer.because,
         "asked": answer.asked,
+        "not_tried": answer.not_tried,
         "strategy": answer.strategy,
         "states": answer.states,
         "moves": answer.moves,

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 from typing import Any
 
@@ -223,9 +223,24 @@ class Explorer:
                 answer.depth, answer.walks, answer.ends = result.depth, result.walks, judge.ends
                 answer.ended = result.ended
                 answer.steps = sum(one.executed for one in system.automata)
+                answer.not_tried = [*self._not_tried(system)]
             answer.strategy, answer.todos = options.strategy, [*self._open_parts]
             answer.counts = self._abstraction.follows_counts
             return answer
+
+    def _not_tried(self, system: TransitionSystem) -> Iterator[str]:
+        """Return the faults and timeouts that concern the program, but are beyond this search."""
+        if self.options.in_rounds:
+            return
+        survives = self.options.config.declared.survives or ()
+        for (fault, plural), most in zip(_FAULT_WORDS, self.fault_model.faults, strict=True):
+            if most and not getattr(self.options.faults, plural):  # the network has them
+                yield f"more {plural} than {most} (--{plural} {most + 1})"
+            elif not most and fault in survives:
+                yield f"{plural}, which it must survive (--{plural} 1)"
+        automata = () if system.program.timeouts else system.automata
+        if any(automaton.timeouts(state) for automaton in automata for state in automaton.states):
+            yield "timeouts and timers that end while a message is on its way (--timeouts)"
 
     def _violation(self, search: Search) -> Answer | None:
         """Return the answer for a violation, which an ordinary run has to confirm; or None."""
@@ -285,6 +300,7 @@ class Explorer:
         return (BOUNDED if bounds else HOLDS), [*never, *bounds, *incomparable]
 
 
+_FAULT_WORDS = (("loss", "losses"), ("duplicate", "duplicates"), ("crash", "crashes"))
 _SHORTER, _MOST_SHORTER = 5.0, 100_000
 """Seconds and states of the search for a shorter counterexample."""
 _ENDED = {

@@ -14,8 +14,10 @@ from pathlib import Path
 from emulators.blame import FrameworkFault
 from emulators.check.property import PropertyMistake
 from emulators.course.catalog import current_course
+from emulators.course.declaration import Lecture
 from emulators.course.mistakes import located, mistake_in_course, part_of_course
 from emulators.course.unfinished import has_given_mistake, is_given
+from emulators.Device import Device
 from emulators.errors import Unresponsive, describe, is_engine_file, location_of_error
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, Fits
@@ -182,6 +184,9 @@ def _verdict_of_error(case: Case, submission: Submission, error: Exception) -> V
     if place is not None and _is_theirs(submission, cause):
         words = f"{describe(cause)}, at {place}"
         return Verdict(case, Outcome.FAILED, words, case.sentence, case.hint)
+    if name := _missing_attribute(submission, cause):
+        words = f"a device has no attribute {name}, which the grader reads"
+        return Verdict(case, Outcome.COULD_NOT_RUN, f"{words}: keep the name of the template")
     if isinstance(error, PropertyMistake):
         part = part_of_course(error.file)
         words = located(part, error.file, error.line, error.problem) if part else str(error)
@@ -192,6 +197,14 @@ def _verdict_of_error(case: Case, submission: Submission, error: Exception) -> V
         return Verdict(case, Outcome.SUITE_ERROR, mistake)
     details = tuple(traceback.format_exception(error))
     return Verdict(case, Outcome.FRAMEWORK_ERROR, describe(error), hint=REPORT, details=details)
+
+
+def _missing_attribute(submission: Submission, error: BaseException) -> str:
+    """Return the attribute that a device lacks although the lecture reads it, or an empty text."""
+    if not isinstance(error, AttributeError) or not isinstance(error.obj, Device):
+        return ""
+    reads = current_course().get(submission.lecture, Lecture()).reads
+    return error.name if error.name in reads else ""
 
 
 def _is_theirs(submission: Submission, error: BaseException) -> bool:

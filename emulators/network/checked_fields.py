@@ -50,7 +50,7 @@ class ConfigTable:
             return table
         if not isinstance(table, Mapping):
             raise UsageError(f"{where}: {shortened(table)} is no table of keys and values")
-        known = {key_of(declared): declared for declared in fields(cls)}  # type: ignore[arg-type]
+        known = {key_of(declared): declared for declared in _keys_of(cls)}
         for key in table:
             if key not in known:
                 hint = closest_match(str(key), known)
@@ -78,9 +78,14 @@ class ConfigTable:
         """Return this table as values for JSON and TOML, without defaults."""
         return {
             key_of(declared): _plain(getattr(self, declared.name))
-            for declared in fields(self)  # type: ignore[arg-type]
+            for declared in _keys_of(type(self))
             if getattr(self, declared.name) != declared.default
         }
+
+
+def _keys_of(table: type) -> list[Field[Any]]:
+    """Return the fields of a table that a file can have."""
+    return [declared for declared in fields(table) if declared.metadata]
 
 
 def _read_field(declared: Field[Any], value: Any, where: str) -> Any:

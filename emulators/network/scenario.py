@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
@@ -61,13 +61,21 @@ class Network(ConfigTable):
     crashes: tuple[Crash, ...] = config_field(list_of(Crash.read, "crash"), (), key="crash")
     pauses: tuple[Pause, ...] = config_field(list_of(Pause.read, "pause"), (), key="pause")
     byzantine: tuple[Byzantine, ...] = config_field(list_of(Byzantine.read, "byzantine"), ())
+    stated: frozenset[str] = field(default=frozenset(), compare=False, repr=False)
+    """The keys that were given, even with their default: they overrule a lecture's network."""
 
     @classmethod
     def parse(cls, mapping: Mapping[str, Any], where: str = "the network") -> Network:
         """Create a network from the keys and values of a TOML file. Raises `UsageError`."""
         if input_limits.is_deeper(mapping, input_limits.NESTING):
             raise UsageError(f"{where} is nested too deeply")
-        return cls.read(mapping, where)
+        network = cls.read(mapping, where)
+        return network if isinstance(mapping, cls) else replace(network, stated=frozenset(mapping))
+
+    def over(self, other: Collection[str]) -> dict[str, Any]:
+        """Return this network as a table, with the stated defaults among some `other` keys."""
+        keys = [key for key in _SWITCHED_OFF if key in self.stated and key in other]
+        return {**{key: _SWITCHED_OFF[key] for key in keys}, **self.plain()}
 
     @classmethod
     def load(cls, path: Path | str) -> Network:
@@ -121,6 +129,13 @@ class Network(ConfigTable):
 
 
 _RELIABLE = Network()
+_SWITCHED_OFF = {
+    "loss": 0.0,
+    "duplicate": 0.0,
+    "fifo": False,
+    "delay_self": True,
+    **{key: () for key in ("link", "corrupt", "partition", "crash", "pause", "byzantine")},
+}
 
 
 def _file_of(name: str) -> Path:
@@ -253,7 +268,7 @@ def network_from_options(
         changes["partitions"] = (*scenario.partitions, *map(_cut_from_option, cuts))
     if not changes and network is None:
         return None
-    return replace(scenario, **changes)
+    return replace(scenario, **changes, stated=scenario.stated.union(changes))
 
 
 def _topology_from_option(text: str) -> Topology:

@@ -355,7 +355,7 @@ def _over_that_of_the_lecture(config: RunConfig, loader: Loader) -> Network | No
         own.pop("latency", None)
     if not own:
         return config.network
-    asked = {} if config.network is None else config.network.plain()
+    asked = {} if config.network is None else config.network.over(own)
     return Network.parse({**own, **asked}, f"the network of {lecture}")
 
 

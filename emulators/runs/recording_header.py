@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from emulators.course.catalog import current_course, default_exercises
-from emulators.course.declaration import NO_LECTURE
+from emulators.course.declaration import NO_LECTURE, Lecture
 from emulators.errors import legible
 from emulators.network.scenario import Network
 from emulators.runs.config import RealRunRecord, RunConfig, digest
@@ -43,13 +43,22 @@ def header_of(config: RunConfig) -> Header:
             "rounds": limits.rounds,
             "time": limits.time,
             "messages": limits.messages,
-            **({"network": config.network.plain()} if config.network else {}),
+            **_network(config),
             **({"plan": config.plan.plain()} if config.plan else {}),
             **({"follow": True} if config.decisions or config.real_run else {}),
         },
         settings=config.settings,
         actions=[(action.step, action.kind, action.subject) for action in config.actions],
     )
+
+
+def _network(config: RunConfig) -> dict[str, object]:
+    """Return the network of a run, with the defaults that overrule that of its lecture."""
+    if config.network is None:
+        return {}
+    has_own = current_course().get(config.lecture, Lecture()).network is not None
+    table = config.network.over(config.network.stated if has_own else ())
+    return {"network": table} if config.network or table.keys() - {"title"} else {}
 
 
 def _origin(config: RunConfig) -> dict[str, str]:
@@ -71,13 +80,15 @@ def check_origin(header: Header, exercises: Path, recording: Path) -> None:
         raise UsageError(f"{recording} is a run of the file {file}: name it with --file")
     try:
         course.lecture(header.lecture, exercises)
-    except UsageError as error:
-        if name and header.lecture not in course:
-            words = (
-                f"is of lecture {header.lecture} of the course {name}: name it with --course DIR"
-            )
-            raise UsageError(f"{recording} {words}") from None
-        raise UsageError(f"{recording} cannot be played: {error}") from None
+    except UsageError:
+        if header.lecture in course:
+            raise
+        missing = (
+            f" of the course {name}: name it with --course DIR"
+            if name
+            else ", which does not exist"
+        )
+        raise UsageError(f"{recording} is of lecture {header.lecture}{missing}") from None
 
 
 def config_of(header: Header, exercises: Path | None = None) -> RunConfig:

@@ -131,6 +131,30 @@ def test_a_search_finds_the_mistake_of_a_wrong_solution(tmp_path):
     assert "largest_known" in json.dumps(json.loads(done.out)["counterexample"])
 
 
+def test_the_command_below_a_search_shows_the_violation(tmp_path):
+    (tmp_path / "exercise42.py").write_text(WRONG)
+    asked = ("--exercises", tmp_path, "--check", "all", "--record", tmp_path / "run.jsonl")
+    typed = in_course("explore", *LARGEST, *asked).out.split("See it again:\n")[1].splitlines()[0]
+    assert "largest_known is violated" in command(*shlex.split(typed)[2:]).out
+
+
+def test_no_loss_overrules_the_loss_of_a_lecture_also_in_a_replay(course):
+    change(course / DECLARATION, "    limits=", '    network=lambda _: {"loss": 1},\n    limits=')
+    asked = (*LARGEST, *SOLVED, "--record", "run.jsonl")
+    assert in_course(*asked, course=course).status == 1
+    assert in_course(*asked, "--loss", 0, course=course).status == 0
+    assert in_course("--replay", "run.jsonl", *SOLVED, course=course).status == 0
+
+
+def test_a_search_names_the_faults_and_timeouts_that_it_has_not_tried(course):
+    change(course / DECLARATION, '("delay",)', '("loss",)')
+    change(course / "exercises" / "exercise44.py", "pass", "self.medium.wait_for_message(1)")
+    solved = in_course("explore", *LARGEST, *SOLVED, "--devices", 2, course=course).out
+    waiting = in_course("explore", "--lecture", 44, "--algorithm", "Silent", course=course).out
+    assert "not tried: losses, which it must survive (--losses 1)" in solved
+    assert ("--timeouts" in solved, "--timeouts" in waiting) == (False, True)
+
+
 def test_a_sweep_counts_its_messages():
     done = in_course("sweep", *LARGEST, *SOLVED, "--devices", 5, "--seeds", 2, "--json")
     assert json.loads(done.out)["rows"][0]["messages"]["mean"] == 8
@@ -166,6 +190,13 @@ def test_the_command_below_a_failed_case_plays_the_run(tmp_path, monkeypatch):
     assert report["points"] == 0
     replayed = command(*shlex.split(report["cases"][0]["evidence"]["replay"])[2:])
     assert "largest_known is violated" in replayed.out
+
+
+def test_a_student_who_renames_what_the_lecture_reads_is_told_so(tmp_path):
+    (tmp_path / "exercise42.py").write_text(SOLUTION.replace("self.largest", "self.best"))
+    told = in_course("grade", "--lecture", 42, "--exercises", tmp_path).out
+    assert "a device has no attribute largest, which the grader reads" in told
+    assert "2 could not run" in told
 
 
 def test_a_class_is_graded(course, tmp_path):

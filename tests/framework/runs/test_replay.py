@@ -275,8 +275,6 @@ def test_a_damaged_recording_is_called_damaged_and_no_program_is_blamed(
     }
     status, _, err = command(*typed[use])
     assert status == 2
-    if use == "export":
-        told = told.replace("is of lecture 77, which does not exist", "there is no lecture 77;")
     assert told in err.splitlines()[-1]
     assert "does something else" not in err
 
