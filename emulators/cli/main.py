@@ -186,10 +186,9 @@ def _show_the_way() -> int:
     print(f"{current_course().title or 'Distributed algorithms in a simulated network'}\n")
     for what, typed in ways.items():
         print(f"  {what:<28}{typed}")
-    print("\nCommands:")
+    print(f"\nCommands (for the options of one: {command('run', '--help')}):")
     for name, described in all_commands().items():
         print(f"  {name:<9}{described.purpose}")
-    print(f"\nThe options of a command: {command('run', '--help')}")
     return 0
 
 

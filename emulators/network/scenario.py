@@ -134,7 +134,7 @@ _SWITCHED_OFF = {
     "duplicate": 0.0,
     "fifo": False,
     "delay_self": True,
-    **{key: () for key in ("link", "corrupt", "partition", "crash", "pause", "byzantine")},
+    **dict.fromkeys(("link", "corrupt", "partition", "crash", "pause", "byzantine"), ()),
 }
 
 

@@ -18,8 +18,8 @@ ROOT = Path(__file__).resolve().parents[2]
 FAILURES = Path(__file__).resolve().parent / "data" / "failures"
 PING = ("--lecture", "0", "--algorithm", "PingPong", "--seed", "1")
 COMMANDS = (
-    *("run", "grade", "explore", "sweep", "export", "keys", "join", "site", "new", "setup"),
-    *("handout", "bank", "game"),
+    *("run", "grade", "explore", "sweep", "export", "keys", "join", "handout", "site", "new"),
+    *("setup", "bank", "game"),
 )
 
 

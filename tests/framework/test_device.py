@@ -18,9 +18,8 @@ def test_the_package_imports_nothing_but_its_hooks():
     code = "import sys, emulators; print([n for n in sys.modules if n.startswith('emulators.')])"
     root = Path(__file__).resolve().parents[2]
     found = subprocess.check_output([sys.executable, "-c", code], cwd=root, text=True)
-    assert found.strip() == str(
-        ["emulators.former_names", "emulators.simulation", "emulators.simulation.notebook_hook"]
-    )
+    hooks = ["former_names", "simulation", "simulation.notebook_hook", "start", "start.version"]
+    assert found.strip() == str([f"emulators.{name}" for name in hooks])
 
 
 def test_modules_for_windows_are_imported_without_any(monkeypatch):

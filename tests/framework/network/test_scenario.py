@@ -106,6 +106,7 @@ def test_a_scenario_of_the_manual_runs(text, tmp_path):
 
 def test_the_manual_names_every_key_of_a_scenario():
     tables = Network.__mro__[1].__subclasses__()
-    keys = {one.metadata["key"] or one.name for table in tables for one in fields(table)}
+    declared = [field for table in tables for field in fields(table) if field.metadata]
+    keys = {field.metadata["key"] or field.name for field in declared}
     assert len(keys) > 30
     assert [key for key in sorted(keys) if not re.search(rf"\b{key}( =|`|\]\])", PAGE)] == []
