@@ -35,7 +35,7 @@ def test_a_folder_that_cannot_be_the_site_is_left_alone(given, told, tmp_path, m
 
 def test_without_npm_one_line_says_what_is_missing(tmp_path, monkeypatch, capsys):
     monkeypatch.setattr(shutil, "which", lambda name: None)
-    assert main(["site", str(tmp_path / "new")]) == 2
+    assert main(["site", str(tmp_path / "new"), "--lectures", "0"]) == 2
     assert "install Node.js" in capsys.readouterr().err
     assert not (tmp_path / "new").exists()
 
@@ -63,6 +63,7 @@ def test_the_site_has_every_lecture_and_lists_each_of_its_files(written, tmp_pat
     assert {"emulators/Device.py", "exercises/exercise1.py", "ex9data/books.zip"} <= set(files)
 
 
+@pytest.mark.slow
 def test_the_site_of_an_outside_course_has_its_lectures_without_hidden_cases(written, tmp_path):
     files = written("--course", own_course(tmp_path / "own", hidden=True), "--lectures", "42-44")
     course = json.loads(files["course.json"])
@@ -89,6 +90,7 @@ def test_writing_again_withdraws_pictures_and_keeps_files_of_others(written, tmp
     assert files["CNAME"] == b"mine"
 
 
+@pytest.mark.slow
 def test_a_mistake_in_the_controls_of_a_lecture_is_one_line(tmp_path):
     course = own_course(tmp_path / "own")
     (course / "lectures/lecture43_ring/site.toml").write_text("[[field]]\nlabel = 3")

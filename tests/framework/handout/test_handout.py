@@ -64,8 +64,9 @@ def test_a_lecture_alone_has_all_that_it_imports_and_nothing_of_another(lecture,
     assert [file.stem for file in out.glob("docs/lectures/[0-9]*")] == [f"{lecture:02}"]
     assert (out / "ex9data").exists() == (lecture == 9)
     assert dead_links(out) == []
-    solved = ("--exercises", ROOT / "tests/solutions", "--seeds", 1, "--json")
-    report = json.loads(typed_in(out, RUNNER, "grade", "--lecture", lecture, *solved))
+    solved = ("--exercises", ROOT / "tests/solutions", "--seeds", 1, "--json", "report.json")
+    typed_in(out, RUNNER, "grade", "--lecture", lecture, *solved)
+    report = json.loads((out / "report.json").read_text("utf-8"))
     assert set(report["counts"]) == {"passed"}
 
 
@@ -110,6 +111,7 @@ def test_a_template_that_imports_a_solution_is_refused(course, out):
 # -- the folder
 
 
+@slow
 def test_writing_again_withdraws_files_and_keeps_those_of_others(out):
     append(out / ".git/HEAD", "mine")
     hand_out(out, "--course", OWN_COURSE, "--lectures", "43-50")

@@ -11,12 +11,13 @@ import textwrap
 
 import pytest
 
+from emulators.cli.course_website import write_site
 from emulators.course.catalog import LECTURES
 from emulators.course.device_classes import find_algorithms
 from emulators.grading import Submission
 from emulators.grading.grader import Judging
 from emulators.grading.suites import lectures, suite
-from tests.framework.commands import ROOT, command
+from tests.framework.commands import ROOT
 from tests.framework.handout.courses import (
     dead_links,
     files_in,
@@ -61,20 +62,24 @@ def programs(files):
     return found
 
 
-def earned(sources, folder):
-    """Return the name, the lecture and the case wherever one of some programs gets points."""
-    suites = {lecture: suite(lecture) for lecture in lectures()}
-    for number, (name, source) in enumerate(sources):
-        file = folder / f"program{number}.py"
+def with_devices(sources, folder):
+    """Write some programs into a folder; return name and file of those that define devices."""
+    files = [(name, folder / f"program{number}.py") for number, (name, _) in enumerate(sources)]
+    for (_, file), (_, source) in zip(files, sources, strict=True):
         file.write_bytes(source)
-        for lecture, cases in suites.items() if defines_devices(file) else ():
-            if (name, lecture) in GIVEN_ELSEWHERE:
-                continue
+    return [(name, file) for name, file in files if defines_devices(file)]
+
+
+def earned(files, lecture):
+    """Return the name and the case wherever one of some files gets points in a lecture."""
+    cases = suite(lecture)
+    for name, file in files:
+        if (name, lecture) not in GIVEN_ELSEWHERE:
             asked = {case.name for case in cases if case.points}
             asked -= FOR_ANY_PROGRAM.get(lecture, set())
             for runs in ({"seeds": 1, "in_turns": True}, {"seeds": 1}, {}):  # most fail at once
                 asked = asked and passed(file, lecture, cases, asked, **runs)
-            yield from ((name, lecture, case) for case in sorted(asked))
+            yield from ((name, case) for case in sorted(asked))
 
 
 def passed(file, lecture, cases, names, **runs):
@@ -99,12 +104,21 @@ def handout(tmp_path_factory):
     return folder
 
 
-def test_nothing_in_a_handout_or_on_a_site_earns_a_point(handout, tmp_path, monkeypatch):
-    without_python(tmp_path / "python", monkeypatch)
-    assert command("site", tmp_path / "site").status == 0
-    both = (files_in(handout), files_of_site(tmp_path / "site"))
-    sources = sorted({source for files in both for source in programs(files).items()})
-    assert list(earned(sources, tmp_path)) == []
+@pytest.fixture(scope="module")
+def given(handout, tmp_path_factory):
+    """The programs of the handout and of the site that define devices."""
+    folder = tmp_path_factory.mktemp("programs")
+    with pytest.MonkeyPatch.context() as monkeypatch:
+        without_python(folder / "python", monkeypatch)
+        write_site(folder / "site")
+    both = (files_in(handout), files_of_site(folder / "site"))
+    return with_devices({source for files in both for source in programs(files).items()}, folder)
+
+
+@pytest.mark.parametrize("lecture", lectures())
+def test_nothing_in_a_handout_or_on_a_site_earns_a_point(given, lecture):
+    assert given
+    assert list(earned(given, lecture)) == []
 
 
 @pytest.mark.parametrize(("name", "lecture"), GIVEN_ELSEWHERE)
@@ -123,7 +137,9 @@ def test_the_finished_bank_would_be_found_under_any_name(handout, tmp_path):
     copy = shutil.copytree(handout, tmp_path / "copy")
     shutil.copy(finished / "exercise13.py", copy / "emulators" / "helper.py")
     added = programs(files_in(copy)).items() - programs(files_in(handout)).items()
-    assert ("emulators/helper.py", 13, "every_cut_is_consistent") in earned(added, tmp_path)
+    assert ("emulators/helper.py", "every_cut_is_consistent") in earned(
+        with_devices(added, tmp_path), 13
+    )
 
 
 def test_a_handout_has_no_answers_and_no_dead_links(handout):
