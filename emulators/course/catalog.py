@@ -308,7 +308,7 @@ def using_course(folder: Path | str, may_be_new: bool = False) -> Iterator[Cours
     try:
         yield _current
     finally:
-        for own in folders.declaration_folders()[:-1]:
+        for own in folders.homes()[:-1]:
             forget_modules_in(own)
         folders.choose_course(folder_before)
         _current = course_before

@@ -1,4 +1,4 @@
-"""Import of the folder `lectures` of a course, as a package of that name."""
+"""Import of a course's code: the packages `lectures` and `tests.lectures`, wherever it lies."""
 
 from __future__ import annotations
 
@@ -7,20 +7,24 @@ import sys
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from types import ModuleType
 
-from emulators.start.course_folders import DECLARATIONS, declaration_folders
+from emulators.start.course_folders import DECLARATIONS, SUITES, homes
+
+_FOLDERS = {"lectures": DECLARATIONS, "tests.lectures": SUITES}
 
 
 class LectureFinder:
-    """Import hook that finds `lectures` and what is in it, wherever the course lies."""
+    """Import hook that finds these packages and the modules in them, if Python does not."""
 
     def find_spec(
         self, name: str, path: object = None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
-        """Return an import spec for the package, or for a module right inside it."""
-        if name == DECLARATIONS:
+        """Return an import spec for one of the packages, or for a module right inside it."""
+        package = name.rpartition(".")[0]
+        if name in _FOLDERS or (name == "tests" and len(homes()) > 1):
             return ModuleSpec(name, None, is_package=True)
-        if name.rpartition(".")[0] == DECLARATIONS:
-            return PathFinder.find_spec(name, declaration_folders())
+        if package in _FOLDERS:
+            folders = [os.path.join(home, _FOLDERS[package]) for home in homes()]
+            return PathFinder.find_spec(name, folders)
         return None
 
 
@@ -56,10 +60,12 @@ def import_declaration(file: str) -> ModuleType:
     return module
 
 
-def forget_modules_in(folder: str) -> None:
-    """Let the next import of anything in a folder `lectures` read the files again."""
+def forget_modules_in(course: str) -> None:
+    """Let the next import of a course's code read the files again."""
+    inside = tuple(os.path.join(course, folder, "") for folder in _FOLDERS.values())
     for name, module in list(sys.modules.items()):
-        if name.startswith(f"{DECLARATIONS}.") and (module.__file__ or "").startswith(folder):
+        file = getattr(module, "__file__", None) if name.rpartition(".")[0] in _FOLDERS else None
+        if file and file.startswith(inside):
             _forget(name)
 
 

@@ -5,6 +5,7 @@ shown by a file that is.
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
@@ -209,15 +210,19 @@ class _Selection:
                     )
 
     def check_links(self) -> None:
-        """Say so if an instructor's text refers to a file that stays behind, and is no text."""
+        """Say so if an instructor's text refers to a file that stays behind, except a lecture's."""
         for name, file in self._sources.items():
             if name.endswith(".md") and not file.is_relative_to(ORIGINALS + os.sep + "docs"):
                 for path, _ in links.targets(name, self.contents[name]):
                     is_behind = path not in self.contents and self._find(path).is_file()
-                    if is_behind and not path.endswith(".md"):
+                    is_expected = path.endswith(".md") and (
+                        re.fullmatch(r"docs/lectures/\d+\.md", path)
+                        or Path(ORIGINALS, path).exists()
+                    )
+                    if is_behind and not is_expected:
                         self.warnings.append(
                             f"{name} links to {path}, which is not handed out; "
-                            "the `data` of a declaration is"
+                            "name it in `data` of the lecture's declaration"
                         )
 
 

@@ -199,6 +199,22 @@ def test_a_student_who_renames_what_the_lecture_reads_is_told_so(tmp_path):
     assert "2 could not run" in told
 
 
+def test_suites_can_share_a_file_beside_them(course):
+    (course / "tests" / "lectures" / "sizes.py").write_text("FEW = (2, 3)")
+    change(course / SUITE, "import case", "import case\nfrom tests.lectures.sizes import FEW")
+    change(course / SUITE, "(2, 3, 5, 8)", "FEW")
+    assert "3 of 3" in in_course("grade", "--lecture", 42, *SOLVED, "--seeds", 1, course=course).out
+
+
+@pytest.mark.slow
+def test_a_link_to_notes_that_stay_behind_gets_a_warning(course):
+    (course / "docs" / "notes.md").write_text("The answer is 99.")
+    change(course / "docs" / "lectures" / "42.md", "## Tasks", "[Notes](../notes.md)")
+    assert (
+        "links to docs/notes.md" in in_course("handout", "out", "--lectures", 42, course=course).err
+    )
+
+
 def test_a_class_is_graded(course, tmp_path):
     done, rows = grades(course, hand_in(tmp_path / "handed-in", right=SOLUTION, wrong=WRONG))
     assert (done.status, rows["right"]["points"], rows["wrong"]["points"]) == (0, "3", "0")

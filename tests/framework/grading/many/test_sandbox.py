@@ -178,7 +178,7 @@ builtins.any = lambda x: False"""
         assert name in record.problem
 
 
-COURSE = "import emulators.course.gossip_and_routing_properties as course\n"
+COURSE = "import lectures.lecture01_gossip.properties as course\n"
 CHANGES = {
     "a function": "course.attribute = print",
     "a method that was inherited": "course.Property.__subclasses__()[-1].violated = print",
@@ -194,7 +194,7 @@ CHANGES = {
 )
 def test_who_changes_the_properties_of_a_lecture_gets_no_grade(change):
     record = judged(entry(at_load=COURSE + CHANGES[change]))
-    assert "it changes what it is graded with: emulators." in record.problem
+    assert record.problem.startswith("it changes what it is graded with: ")
 
 
 @pytest.mark.slow
