@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from emulators.runs.run import config_of, header_of, prepared
+from emulators.runs.run import RunConfig, config_of, header_of, prepared
 from emulators.trace.recording import Header, Recorded
 from tests.framework.commands import command, refusal, write_exercise
 from tests.framework.recordings import FOLDERS, cases, main_cases, record
@@ -356,3 +356,26 @@ class Patient(Device):
             while self.medium.wait_for_message({}) or self.medium.receive():
                 pass
 """
+
+
+POLLING_KING = """
+from emulators.Device import Device
+from emulators.MessageStub import MessageStub
+
+class MyKing(Device):
+    def run(self):
+        self.medium.send(MessageStub(self.index, 0))
+        while True:
+            self.medium.receive()
+            self.medium.wait_for_next_round()
+"""
+
+
+def test_a_deadlock_that_a_release_took_from_the_name_of_a_class_replays(tmp_path):
+    (tmp_path / "exercise6.py").write_text(POLLING_KING)
+    as_released = RunConfig(6, "MyKing", seed=1, exercises=tmp_path, must_end=True)
+    with prepared(as_released, quiet=True, record=tmp_path / "run") as run:
+        run.save()
+    _, _, err = command("--replay", tmp_path / "run", "--exercises", tmp_path)
+    assert err.startswith("Stopped: all 3 devices wait")
+    assert "Replay" not in err
