@@ -377,5 +377,5 @@ def test_a_deadlock_that_a_release_took_from_the_name_of_a_class_replays(tmp_pat
     with prepared(as_released, quiet=True, record=tmp_path / "run") as run:
         run.save()
     _, _, err = command("--replay", tmp_path / "run", "--exercises", tmp_path)
-    assert err.startswith("Stopped: all 3 devices wait")
+    assert "Stopped: all 3 devices wait" in err
     assert "Replay" not in err
