@@ -178,6 +178,7 @@ SOLUTIONS = "--exercises tests/solutions --lecture 6 --algorithm"
         ([], 0, "not checked: all_secrets_known, no_secret_invented and termination (--check all)"),
     ],
 )
+@pytest.mark.slow
 def test_a_search_without_an_end_asks_a_run(tmp_path, checks, status: int, words: str) -> None:
     answers = "self.medium.send(GossipMessage(self.index, message.source, {self.index}))"
     answer = run(tmp_path, UNION, answers, "explore", "--budget", 10, *checks)
