@@ -36,11 +36,12 @@ def write_lecture(options: argparse.Namespace, title: str) -> int:
     if there := taken or [os.path.relpath(file, folder) for file in declared]:
         raise UsageError(f"new: {folder / there[0]} is there already; choose another number")
     new = {name: file for name, file in files.items() if not os.path.lexists(folder / name)}
+    replaced = LECTURES.get(number)  # in a checkout, the new one is among them afterwards
     _write(folder, {name: text for name, (_, text) in new.items()})
     confirm(options, f"Lecture {number}, {title.strip()}, is in {folder}:")
     confirm(options, *(f"  {name:<36}{purpose}" for name, (purpose, _) in new.items()))
-    if number in LECTURES:
-        confirm(options, f"It takes the place of lecture {number}, {LECTURES[number].title}.")
+    if replaced is not None:
+        confirm(options, f"It takes the place of {replaced}, {replaced.title}.")
     if number not in Course(str(folder), ORIGINALS):
         warn(f"add {number} to the lectures in {folder / SETTINGS}: until then it is left out")
     solutions = shown_path(str(folder / "tests" / "solutions"))

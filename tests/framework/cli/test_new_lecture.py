@@ -2,6 +2,7 @@
 
 import pytest
 
+from emulators.course.catalog import LECTURES
 from tests.framework.commands import command, refusal
 
 
@@ -42,3 +43,12 @@ def test_a_lecture_that_the_settings_leave_out_gets_a_warning(tmp_path):
 @pytest.mark.parametrize("title", ["", " ", "two\nlines", "x" * 201])
 def test_a_title_is_one_short_line(title, tmp_path):
     assert "title" in refusal(*new(tmp_path, title=title))
+
+
+def test_it_says_which_lecture_of_ours_it_replaces(tmp_path):
+    assert "It takes the place of lecture 1, Gossip." in command(*new(tmp_path, 1)).out
+
+
+def test_in_a_checkout_it_does_not_replace_itself(tmp_path, monkeypatch):
+    monkeypatch.setattr("emulators.cli.new_lecture.LECTURES", type(LECTURES)(str(tmp_path)))
+    assert "takes the place" not in command(*new(tmp_path)).out
