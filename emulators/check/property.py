@@ -14,8 +14,18 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar
 from emulators.check.device_copies import shown_devices
 from emulators.check.guard import SafeProperty
 from emulators.check.mistakes import PropertyMistake, given_code, is_outside
-from emulators.check.readers import attribute, carried, field, has_flag, is_a, parts, table
-from emulators.check.violation import CannotTell, Violation
+from emulators.check.readers import (
+    attribute,
+    carried,
+    field,
+    has_flag,
+    is_a,
+    parts,
+    required,
+    required_field,
+    table,
+)
+from emulators.check.violation import CannotTell, Missing, Violation
 from emulators.former_names import moved_names
 from emulators.kernel.time_units import seconds
 from emulators.trace.events import CHANGE, QUIET, Observer, RawEvent
@@ -25,6 +35,7 @@ if TYPE_CHECKING:
 
 __all__ = [
     "CannotTell",
+    "Missing",
     "Property",
     "PropertyMistake",
     "SafeProperty",
@@ -36,6 +47,8 @@ __all__ = [
     "has_flag",
     "is_a",
     "parts",
+    "required",
+    "required_field",
     "table",
     "when_quiet",
 ]
@@ -147,6 +160,14 @@ class Property(Observer):
             return "the network was never quiet"
         name, reason = self.vacuous
         return reason if name and not getattr(self, name) else ""
+
+    def looked_at(self) -> str:
+        """Return what was judged in a run that is over, as in ``10 of 10 arrived``."""
+        return ""
+
+    def exempt(self) -> Mapping[int, str]:
+        """Return the devices that were not judged, each with a reason such as ``it lies``."""
+        return {}
 
     # -- for a search
 

@@ -1,14 +1,18 @@
 """Readers of the fields of messages and the attributes of devices, for programs of other people.
 
 A name may have an underscore before it; an accessor may be an attribute, a property or a method.
-What is not there is None: a file may lack it.
+`required` and `table` raise `Missing` for what is not there. `field` and `attribute` are for what
+a program may lack, and return None.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from pathlib import Path
+from types import ModuleType
 from typing import Any
 
+from emulators.check.violation import Missing
 from emulators.trace.events import RawEnvelope, open_envelope
 
 
@@ -32,6 +36,37 @@ def attribute(owner: Any, name: str) -> Any:
     return _read(owner, f"_{name}") if found is None else found
 
 
+def required(owner: Any, name: str) -> Any:
+    """Return an attribute of a device, a message, a module or another object. Raises `Missing`."""
+    known = [known for known in (name, f"_{name}") if _has(owner, known)]
+    if not known:
+        raise Missing(_in_words(owner), name)
+    return attribute(owner, name)
+
+
+def required_field(envelope: RawEnvelope, name: str) -> Any:
+    """Return a field of a message. Raises `Missing`."""
+    fields = envelope[5]
+    for known in (name, f"_{name}"):
+        if known in fields:
+            return fields[known]
+    return required(open_envelope(envelope), name)
+
+
+def _has(owner: Any, name: str) -> bool:
+    try:
+        return hasattr(owner, name)
+    except Exception:  # a property that fails is there
+        return True
+
+
+def _in_words(owner: Any) -> str:
+    """Return what to call an object: a module or a class by its name, others by their class."""
+    if isinstance(owner, ModuleType):
+        return Path(owner.__file__ or owner.__name__).name
+    return (owner if isinstance(owner, type) else type(owner)).__name__
+
+
 def has_flag(owner: Any, words: str, value: bool = True) -> bool:
     """Return whether an attribute named by one of `words`, as ``is_down``, has this value."""
     flags = (name for name, found in vars(owner).items() if found is value)
@@ -47,9 +82,11 @@ def _read(owner: Any, name: str) -> Any:
 
 
 def table(owner: Any, name: str) -> dict[Any, Any]:
-    """Return a dictionary that is an attribute of a device, or an empty one."""
-    found = attribute(owner, name)
-    return found if isinstance(found, dict) else {}
+    """Return a dictionary that is an attribute of a device. Raises `Missing`."""
+    found = required(owner, name)
+    if not isinstance(found, dict):
+        raise Missing(_in_words(owner), name, f"dictionary {name}")
+    return found
 
 
 def parts(value: Any, depth: int = 6) -> Iterator[Any]:
