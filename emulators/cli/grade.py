@@ -236,6 +236,7 @@ _FORMS_IN_WORDS = {
 
 _MARKS = {
     Outcome.PASSED: ".",
+    Outcome.NOT_ASKED: "n",
     Outcome.FAILED: "X",
     Outcome.NOT_YET_IMPLEMENTED: "t",
     Outcome.COULD_NOT_RUN: "-",

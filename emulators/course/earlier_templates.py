@@ -5,15 +5,20 @@ from __future__ import annotations
 from collections.abc import Mapping
 from importlib import import_module
 from types import MappingProxyType
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.course.catalog import current_course
 
+if TYPE_CHECKING:
+    from emulators.course.declaration import Properties
+
+OURS, ORIGINAL = TEMPLATES = ("ours", "original")
+"""What a file may rest on: the template of this course, or that of the original course."""
 _NOTHING: Mapping[str, str] = MappingProxyType({})
 
 
 class EarlierTemplates(NamedTuple):
-    """Fingerprints of code in earlier templates of a lecture, on which students' files may rest.
+    """What is special about files on earlier templates of a lecture.
 
     In the first three, keys are ``Class`` or ``Class.method``, and values are fingerprints with
     blanks between them.
@@ -25,9 +30,13 @@ class EarlierTemplates(NamedTuple):
     """Classes that were complete."""
     mistaken: Mapping[str, str] = _NOTHING
     """Methods that were given with a mistake, of which no student is guilty."""
-    synonyms: Mapping[str, str] = _NOTHING
-    """For classes that had no published name: by a word of that name, a pattern for what students
-    wrote instead."""
+    not_asked: Mapping[str, str] = _NOTHING
+    """By the name of a case that the original course does not ask for: why not. A file on its
+    template gets the points as soon as the cases pass that this one needs."""
+    sentences: Mapping[str, str] = _NOTHING
+    """By the name of a case that demands less of such a file: the sentence that says what."""
+    properties: Properties = ()
+    """Properties that take the place of those with the same name, for such a file."""
 
 
 def earlier_templates(number: int) -> EarlierTemplates:

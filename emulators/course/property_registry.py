@@ -19,6 +19,7 @@ from emulators.check.factories import (
 )
 from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture
+from emulators.course.earlier_templates import ORIGINAL, earlier_templates
 from emulators.former_names import moved_names
 from emulators.usage_error import UsageError, closest_match
 
@@ -65,23 +66,38 @@ def own_properties(properties: Properties) -> dict[str, PropertyFactory]:
 
 
 def properties_of(
-    lecture: int | None, algorithm: str = "", file: File = None
+    lecture: int | None, algorithm: str = "", file: File = None, template: str = ""
 ) -> dict[str, PropertyFactory]:
-    """Return all properties that can be checked for an algorithm of a lecture."""
+    """Return all properties that can be checked for an algorithm of a lecture.
+
+    `template` says what the file rests on; by default the file is looked at.
+    """
     special = declared(lecture, algorithm, file).properties
     here = own_properties(_lecture(lecture).properties)
-    return {**GENERAL_PROPERTIES, **here, **own_properties(special)}
+    earlier = own_properties(_of_original(lecture, file, template))
+    return {**GENERAL_PROPERTIES, **here, **own_properties(special), **earlier}
+
+
+def _of_original(lecture: int | None, file: File, template: str) -> Properties:
+    """Return the properties that are different for a file, if it is on the original template."""
+    if lecture is None or not (properties := earlier_templates(lecture).properties):
+        return ()
+    if file is not None and not template:
+        from emulators.course.template_choice import template_of_file
+
+        template = template_of_file(lecture, file() if callable(file) else file)
+    return properties if template == ORIGINAL else ()
 
 
 def choose_properties(
-    wanted: Iterable[str], lecture: int, algorithm: str, file: File = None
+    wanted: Iterable[str], lecture: int, algorithm: str, file: File = None, template: str = ""
 ) -> list[ChosenProperty]:
     """Parse names of properties, such as ``mutual_exclusion,message_budget=18`` or ``all``.
 
     Raises `UsageError` for a name that does not exist, with what was probably meant.
     """
     names = dict.fromkeys(_names(wanted, lecture, algorithm, file))
-    known = properties_of(lecture, algorithm, file) if names else {}
+    known = properties_of(lecture, algorithm, file, template) if names else {}
     return [choose(name, known, partial(_unknown, known=known)) for name in names]
 
 

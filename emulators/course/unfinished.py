@@ -134,5 +134,8 @@ def _earlier(file: Path) -> EarlierTemplates:
     course, number = current_course(), number_of_template(file.name)
     if number is not None or file.parent == course.exercises:
         return EarlierTemplates() if number is None else earlier_templates(number)
-    kinds = zip(*(earlier_templates(lecture.number) for lecture in course.usable()), strict=True)
-    return EarlierTemplates(*(dict(ChainMap(*map(dict, tables))) for tables in kinds))
+    kinds = zip(
+        *(earlier_templates(lecture.number)[:3] for lecture in course.usable()), strict=True
+    )
+    left_open, given, mistaken = (dict(ChainMap(*map(dict, tables))) for tables in kinds)
+    return EarlierTemplates(left_open, given, mistaken)

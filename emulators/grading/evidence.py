@@ -99,7 +99,7 @@ def replay_of(recording: Path, config: RunConfig) -> str:
 def _same_run(config: RunConfig) -> str:
     """Return the command line that repeats a run, or an empty text if there is none."""
     plain = RunConfig(config.lecture, config.algorithm, config.type, config.devices, config.seed)
-    if replace(config, exercises=plain.exercises, checks=(), stands_for="") != plain:
+    if replace(config, exercises=plain.exercises, checks=(), stands_for="", template="") != plain:
         return ""
     what = ("lecture", "algorithm", "type", "devices", "seed")
     parts = [part for name in what for part in (f"--{name}", str(getattr(config, name)))]

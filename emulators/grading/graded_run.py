@@ -17,11 +17,12 @@ from typing import Any
 
 from emulators.blame import raise_if_ours
 from emulators.check.mistakes import mistakes_of
-from emulators.check.property import Property, Violation
+from emulators.check.property import CannotTell, Missing, Property, Violation
 from emulators.Device import Device
 from emulators.errors import Failure, Unresponsive
 from emulators.MessageStub import MessageStub
 from emulators.page.run_data import RunRecorder
+from emulators.runs.config import exercise_file
 from emulators.runs.run import Result, Run, RunConfig, prepared
 from emulators.stdlib.loader import TextCapture, capture_output
 from emulators.trace.events import MESSAGE_KINDS, Event, Observer, RawEvent, Trace
@@ -35,7 +36,7 @@ MOST_CPU_OF_ALL = 60.0
 """Seconds of processor time of all runs of a case, at least …"""
 CPU_OF_EACH = 3.0
 """… and so many for each of its runs."""
-_SENTENCE = "A run gets to its end, or to its limit, with a reasonable effort."
+REASONABLE_EFFORT = "A run gets to its end, or to its limit, with a reasonable effort."
 
 
 class Effort(Observer):
@@ -89,7 +90,7 @@ class Effort(Observer):
     def _give_up(self, reason: str, hint: str, event: RawEvent) -> None:
         if not self.reached:
             self.reached = True
-            self.violation = Violation("effort", _SENTENCE, reason, (event,), hint)
+            self.violation = Violation("effort", REASONABLE_EFFORT, reason, (event,), hint)
             self._stop("interrupted")  # what is not over is not judged
 
 
@@ -99,7 +100,9 @@ def too_slow(runs: int, began: float) -> Violation | None:
     if time.process_time() - began <= most:
         return None
     reason = f"the runs of this case take more than {most:.0f} s of processor time"
-    return Violation("effort", _SENTENCE, reason, hint="what takes so long in each of them?")
+    return Violation(
+        "effort", REASONABLE_EFFORT, reason, hint="what takes so long in each of them?"
+    )
 
 
 MOST_OUTPUT = 1_000_000
@@ -137,6 +140,16 @@ def identity(event: RawEvent) -> tuple[Any, ...]:
     return kind, time, device, subject[1] if kind in MESSAGE_KINDS else None
 
 
+@dataclass(frozen=True)
+class NothingToJudge:
+    """Answer of a judgement that has seen nothing right and nothing wrong."""
+
+    reason: str
+
+    def __bool__(self) -> bool:
+        return False
+
+
 @dataclass
 class GradedRun:
     """A finished run of a submission: its events, printed results and violations.
@@ -144,6 +157,9 @@ class GradedRun:
     `ended` is ``done``, ``failed`` or ``limit: …``; `output` what was printed during the run;
     `printed` what `print_result` of each device printed. `violations` are those of the properties
     that watched. `hangs`: it was stopped because it cost too much, see `effort`.
+    `exempted` has the devices that were not judged, and `unjudged` the judgements that had nothing
+    to judge, each with the reason; `judged` names the others.
+    `doubt` is why a judgement cannot tell.
     """
 
     config: RunConfig
@@ -160,6 +176,10 @@ class GradedRun:
     prints_matter: bool = False
     played: dict[str, Any] | None = None
     warnings: list[Failure] = field(default_factory=list)
+    exempted: dict[int, str] = field(default_factory=dict)
+    judged: list[str] = field(default_factory=list)
+    unjudged: dict[str, str] = field(default_factory=dict)
+    doubt: CannotTell | None = None
 
     @property
     def results(self) -> list[str]:
@@ -168,7 +188,12 @@ class GradedRun:
         return self.printed
 
     def messages(self, kind: str = "send", of: str = "") -> Iterator[tuple[Event, MessageStub]]:
-        """Return the events of one kind whose message is of a class `of`."""
+        """Return the events of one kind whose message is of a class `of`.
+
+        Raises `Missing` if the lecture reads that class, and the program has none of that name.
+        """
+        if of in self.config.declaration.reads and not _has_class(self.module, of):
+            raise Missing(exercise_file(self.config).name, of, f"class {of}")
         fits: dict[type, bool] = {}  # to ask each class once
         for event in self.trace.of(kind):
             sent: type = event.subject[4]
@@ -190,6 +215,14 @@ class GradedRun:
         """
         return Violation("", "", reason, tuple(map(tuple, events)), hint, at_end)
 
+    def exempt(self, device: int, reason: str) -> None:
+        """Note for the report that a device is not judged, and why: ``it lies``."""
+        self.exempted.setdefault(device, reason)
+
+    def nothing_to_judge(self, reason: str) -> NothingToJudge:
+        """Return the answer of a judgement for which this run shows nothing."""
+        return NothingToJudge(reason)
+
     @property
     def length(self) -> int:
         """Number of events up to the violation, to find the shortest failed run."""
@@ -206,7 +239,8 @@ class GradedRun:
         ]
 
 
-Judgement = str | Property | type[Property] | Callable[[GradedRun], "str | Violation | None"]
+Answer = str | Violation | NothingToJudge | None
+Judgement = str | Property | type[Property] | Callable[[GradedRun], Answer]
 """What a run is judged by: a property or its name as in `--check`, or a function that returns what
 is wrong, or nothing."""
 Repair = Callable[[list[Device]], None]
@@ -250,8 +284,10 @@ def graded_run(
         if repair is not None:
             repair(made.emulator.devices)
         result = made.go_as_part()
+        undecided = [fault for _, fault in result.faults if isinstance(fault, CannotTell)]
         for _, fault in result.faults:
-            raise fault
+            if fault not in undecided:
+                raise fault
         printed = _printed(result)
         raise_if_ours(result.failures)
         run = _as_graded(made, result, output.getvalue(), printed)
@@ -261,12 +297,25 @@ def graded_run(
         if effort.violation is not None:
             run.violations.append(effort.violation)
             return run
+        for judge in result.properties:
+            _note(run, judge.name, "" if judge.violation else judge.not_judged())
+            run.exempted |= judge.exempt()
         for judgement in asked:
-            if not isinstance(judgement, Property):
-                violation = _asked(judgement, run)
+            try:
+                violation = None if isinstance(judgement, Property) else _asked(judgement, run)
                 run.violations += [] if violation is None else [violation]
+            except CannotTell as doubt:
+                undecided.append(doubt)
+        run.doubt = next(iter(undecided), None)
         made.emulator.observers.clear()
     return run
+
+
+def _note(run: GradedRun, name: str, nothing_to_judge: str) -> None:
+    if nothing_to_judge:
+        run.unjudged[name] = nothing_to_judge
+    else:
+        run.judged.append(name)
 
 
 def _new(judgement: Judgement) -> Any:
@@ -278,12 +327,14 @@ def _new(judgement: Judgement) -> Any:
 
 def _asked(judgement: Any, run: GradedRun) -> Violation | None:
     answer = judgement(run)
+    name = getattr(judgement, "__name__", "")
+    _note(run, name, answer.reason if isinstance(answer, NothingToJudge) else "")
     if not answer:
         return None
     given = answer if isinstance(answer, Violation) else run.wrong(str(answer))
     sentence = " ".join((judgement.__doc__ or "").split())
     return Violation(
-        given.property or getattr(judgement, "__name__", ""),
+        given.property or name,
         given.sentence or sentence,
         given.reason,
         given.events,
@@ -317,6 +368,18 @@ def _as_graded(made: Run, result: Result, output: str, printed: list[str]) -> Gr
         output=output,
         printed=printed,
         warnings=result.emulator.warnings,
+    )
+
+
+def _has_class(module: ModuleType, name: str) -> bool:
+    """Return whether a program has a class, or a file from which it imports."""
+    values = vars(module).values()
+    bases = (base for value in values if isinstance(value, type) for base in value.__mro__)
+    methods = (member for base in bases for member in vars(base).values())
+    return (
+        name in vars(module)
+        or any(name in vars(value) for value in values if isinstance(value, ModuleType))
+        or any(name in getattr(method, "__globals__", ()) for method in methods)
     )
 
 

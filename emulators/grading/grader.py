@@ -12,16 +12,19 @@ from functools import partial
 from pathlib import Path
 
 from emulators.blame import FrameworkFault
-from emulators.check.property import PropertyMistake
+from emulators.check.property import CannotTell, PropertyMistake
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
+from emulators.course.earlier_templates import earlier_templates
 from emulators.course.mistakes import located, mistake_in_course, part_of_course
 from emulators.course.unfinished import has_given_mistake, is_given
 from emulators.Device import Device
 from emulators.errors import Unresponsive, describe, is_engine_file, location_of_error
+from emulators.grading.runs import SENTENCES_OF_ANY_RUN
+from emulators.grading.stand_ins import with_stand_ins
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, Fits
-from emulators.grading.verdict import NotPassed, Outcome, Verdict
+from emulators.grading.verdict import NotAsked, NotPassed, Outcome, Verdict
 from emulators.simulation.watchdog import OBJECTS_OF_MANY_RUNS, rare_garbage_collection
 from emulators.usage_error import UsageError
 
@@ -56,11 +59,13 @@ class Report:
     @property
     def status(self) -> int:
         """The exit status: 1 when a case failed or could not run."""
-        fine = {Outcome.PASSED, Outcome.NOT_YET_IMPLEMENTED}
+        fine = {Outcome.PASSED, Outcome.NOT_ASKED, Outcome.NOT_YET_IMPLEMENTED}
         return 0 if set(self.counts) <= fine else 1
 
 
 REPORT = "this is a fault of the framework and not of the submission: please report it"
+
+_NO_MERIT = (Outcome.FAILED, Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED)
 
 
 class Judging:
@@ -77,21 +82,40 @@ class Judging:
     ) -> None:
         self._judge = judge or judged
         self.cases = {case.name: case for case in cases}
-        self.submission = submission.with_own_names(self.cases.values())
+        self.submission = submission
         self._verdicts: dict[str, Verdict] = {}
-        for case in self.cases.values():
-            if case.fits is not None:
-                published = dict.fromkeys(one.algorithm for one in self.cases.values())
-                tried = partial(self._tried, case, case.fits)
-                self.submission = self.submission.with_best_fits(published, tried)
+        with contextlib.suppress(NotPassed):  # each case says why the file cannot be read
+            self._find_stand_ins()
+
+    def _find_stand_ins(self) -> None:
+        cases = list(self.cases.values())
+        fitting = [(case, case.fits) for case in cases if case.fits is not None]
+        trial = (lambda name, kind: 0.0) if fitting or self.submission.names else self._share
+        self.submission = with_stand_ins(self.submission, cases, trial)
+        for case, fits in fitting:
+            published = dict.fromkeys(case.algorithm for case in cases)
+            tried = partial(self._tried, case, fits)
+            self.submission = self.submission.with_best_fits(published, tried)
+
+    def _share(self, published: str, kind: str) -> float:
+        """Return the share of an algorithm's points that a class earns in a few runs."""
+        trial = replace(self.submission, found=((published, kind),), seeds=2, in_turns=True)
+        trial = replace(trial, evidence=False, out=None)
+        cases = [case for case in self.cases.values() if case.algorithm == published]
+        lost: set[str] = set()
+        for case in cases:
+            if lost.intersection(case.needs) or not self._judge(case, trial).outcome.earns:
+                lost.add(case.name)
+        earned = sum(case.points for case in cases if case.name not in lost)
+        return earned and earned / sum(case.points for case in cases)
 
     def _tried(self, case: Case, fits: Fits, name: str) -> dict[str, int]:
         """Return what `fits` says of a class. It runs student code, so it is judged as a case."""
         marks: dict[str, int] = {}
         trial = replace(case, algorithm=name, judge=lambda own: marks.update(fits(own)))
-        self._judge(
-            trial, Submission(self.submission.lecture, self.submission.folder, evidence=False)
-        )
+        lecture, folder = self.submission.lecture, self.submission.folder
+        rests_on = self.submission.rests_on
+        self._judge(trial, Submission(lecture, folder, evidence=False, rests_on=rests_on))
         return marks
 
     def verdicts(self) -> Iterator[Verdict]:
@@ -133,9 +157,9 @@ class Judging:
             need = self.verdict(self.cases[name])
             if need.outcome in (Outcome.NOT_YET_IMPLEMENTED, Outcome.COULD_NOT_RUN):
                 return Verdict(case, need.outcome, need.happened)  # the cause, not its consequence
-            if need.outcome is not Outcome.PASSED:
+            if not need.outcome.earns:
                 tried = self._judge(case, self.submission) if case.anyway else None
-                if tried and tried.outcome not in (Outcome.FAILED, Outcome.COULD_NOT_RUN):
+                if tried and tried.outcome not in _NO_MERIT:
                     return tried
                 return Verdict(
                     case, Outcome.COULD_NOT_RUN, f"“{need.case.sentence}” has to pass first"
@@ -151,39 +175,64 @@ def prepare_data(lecture: int) -> None:
 
 def judged(case: Case, submission: Submission) -> Verdict:
     """Test one case, whatever the result of the cases that it depends on."""
+    submission = submission.judged_by(case)
+    verdict = _verdict(case, submission)
+    has_runs = verdict.outcome in (Outcome.PASSED, Outcome.FAILED)
+    return replace(verdict, looked_at=str(submission.coverage)) if has_runs else verdict
+
+
+def _as_asked(case: Case, submission: Submission) -> Case:
+    """Return a case as the course of the file's template has it. Raises `NotAsked`."""
+    earlier = earlier_templates(submission.lecture)
+    if (earlier.not_asked or earlier.sentences) and submission.is_original:
+        if case.name in earlier.not_asked:
+            raise NotAsked(earlier.not_asked[case.name])
+        return replace(case, sentence=earlier.sentences.get(case.name, case.sentence))
+    return case
+
+
+def _verdict(case: Case, submission: Submission) -> Verdict:
     try:
+        case = _as_asked(case, submission)
         with rare_garbage_collection(OBJECTS_OF_MANY_RUNS):
-            case.judge(submission.judged_by(case))
+            case.judge(submission)
     except NotPassed as verdict:
-        has_run = verdict.outcome is not Outcome.COULD_NOT_RUN
         return Verdict(
             case,
             verdict.outcome,
             verdict.happened,
             verdict.expected or case.sentence,
-            verdict.hint or (case.hint if has_run else ""),
+            verdict.hint or (case.hint if _fits_hint(verdict) else ""),
             verdict.evidence,
             verdict.details,
         )
+    except CannotTell as doubt:
+        return Verdict(case, Outcome.COULD_NOT_RUN, f"{doubt}: {doubt.hint}")
     except Unresponsive as error:  # a second time, while the first one is reported
         place = location_of_error(error) if _is_theirs(submission, error) else None
         words = f"{error}" + (f", at {place}" if place else "")
-        return Verdict(case, Outcome.FAILED, words, case.sentence, case.hint)
+        return Verdict(case, Outcome.FAILED, words, case.sentence)
     except Exception as error:
         return _verdict_of_error(case, submission, error)
     return Verdict(case, Outcome.PASSED)
+
+
+def _fits_hint(verdict: NotPassed) -> bool:
+    """Return whether the hint of a case is about what happened: an exception is another matter."""
+    is_unjudged = verdict.outcome in (Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED)
+    return not is_unjudged and verdict.expected not in SENTENCES_OF_ANY_RUN
 
 
 def _verdict_of_error(case: Case, submission: Submission, error: Exception) -> Verdict:
     """Return the verdict for an exception: failed if it arose in the student's code."""
     if isinstance(error, MemoryError):
         words = "it needs more memory than there is"
-        return Verdict(case, Outcome.FAILED, words, case.sentence, case.hint)
+        return Verdict(case, Outcome.FAILED, words, case.sentence)
     cause = error.__cause__ if isinstance(error, PropertyMistake) and error.__cause__ else error
     place = location_of_error(cause)
     if place is not None and _is_theirs(submission, cause):
         words = f"{describe(cause)}, at {place}"
-        return Verdict(case, Outcome.FAILED, words, case.sentence, case.hint)
+        return Verdict(case, Outcome.FAILED, words, case.sentence)
     if name := _missing_attribute(submission, cause):
         words = f"a device has no attribute {name}, which the grader reads"
         return Verdict(case, Outcome.COULD_NOT_RUN, f"{words}: keep the name of the template")

@@ -18,14 +18,25 @@ from emulators.errors import Failure, UsageError
 from emulators.explore.answer import Counterexample, Line
 from emulators.explore.explorer import explore
 from emulators.explore.search_options import SearchOptions
+from emulators.grading.coverage import Coverage
 from emulators.grading.evidence import LINES, evidence, replay_of
-from emulators.grading.graded_run import GradedRun, Judgement, Repair, graded_run, too_slow
+from emulators.grading.graded_run import (
+    REASONABLE_EFFORT,
+    GradedRun,
+    Judgement,
+    Repair,
+    graded_run,
+    too_slow,
+)
 from emulators.grading.suites import Case
 from emulators.grading.verdict import CouldNotRun, Evidence, Failed, NotYetImplemented
 from emulators.runs.config import UnknownAlgorithm, exercise_file
 from emulators.runs.run import RunConfig
 
 _FAILS = "no_failure"
+_NO_FAILURE, _SOME_MESSAGES = "The run ends without a failure.", "The devices send messages."
+SENTENCES_OF_ANY_RUN = (_NO_FAILURE, _SOME_MESSAGES, REASONABLE_EFFORT)
+"""What is expected whatever the case is about; its hint does not explain these."""
 _DEADLOCK = "all devices wait for ever"
 _FLOOD = 10_000
 """So many messages of a run that was stopped for their number: more such runs show no more."""
@@ -48,25 +59,32 @@ class Runs:
     judged_apart: str = ""
     always: tuple[Judgement, ...] = ()
     repair: Repair | None = None
+    coverage: Coverage = field(default_factory=Coverage)
 
     def __len__(self) -> int:
         return len(self.configs)
 
-    def satisfy(self, *judgements: Judgement) -> None:
+    def satisfy(self, *judgements: Judgement, each: bool = False) -> None:
         """Do all runs, and raise `Failed` for one that fails or violates a judgement.
 
         All runs with the smallest number of devices that fails are done, and the shortest of them
         is reported. Runs in which nobody sends anything fail, unless the case is about given code.
+        If no run has anything to judge, the case could not run; with `each`, one idle judgement is
+        enough for that.
         Raises `Failed`, `NotYetImplemented` or `CouldNotRun`.
         """
         for config in self.configs[:1]:  # an unknown name is the suite's mistake
             config.chosen_properties(name for name in judgements if isinstance(name, str))
         by_size = groupby(self.configs, key=lambda config: config.devices)
         silent = self.case is not None and not self.case.given
+        judged: set[str] = set()
+        unjudged: dict[str, str] = {}
         for _, configs in by_size:
             same, failed, shortest = 0, 0, None
             for run in self._done(list(configs), judgements):
                 same += 1
+                judged.update(run.judged)
+                unjudged |= run.unjudged
                 silent = silent and not run.statistics.sent
                 if run.violations:
                     failed += 1
@@ -80,6 +98,9 @@ class Runs:
             if missing := _missing(run, [], self.case):
                 raise NotYetImplemented("; ".join(missing))
             raise self.blame(run, "nor in any other run")
+        idle = [reason for name, reason in unjudged.items() if name not in judged]
+        if idle and (each or not judged):
+            raise CouldNotRun(f"nothing to judge: {idle[0]}")
 
     def __iter__(self) -> Iterator[GradedRun]:
         """Do the runs one after another, and raise `Failed` for one that fails."""
@@ -98,7 +119,8 @@ class Runs:
         if violation is not None:
             run.violations.insert(0, violation)
         guilty = run.violations[0]
-        usual = self.case.hint if self.case and guilty.property != _FAILS else ""
+        is_of_case = self.case and guilty.sentence not in SENTENCES_OF_ANY_RUN
+        usual = self.case.hint if self.case and is_of_case else ""
         warned = [f"{one.problem} ({one.place}): {one.hint}" for one in run.warnings]
         return Failed(
             guilty.reason,
@@ -116,6 +138,7 @@ class Runs:
         for number, config in enumerate(configs, start=1):
             asked = (*judgements, *self.always)
             run = _run(config, asked, self.case, self.judged_apart, self.repair)
+            self.coverage.add(run)
             slow = too_slow(number, began)
             run.violations += [slow] if slow is not None else []
             yield run
@@ -150,6 +173,8 @@ def _run(
     missing = _missing(run, failures, case)
     if missing:
         raise NotYetImplemented("; ".join(missing))
+    if run.doubt is not None and not run.violations:
+        raise run.doubt
     return run
 
 
@@ -158,9 +183,7 @@ def _silence(run: GradedRun) -> Violation:
     hint = "the only way from one device to another is self.medium.send(message)"
     if any(one.problem.startswith(_DEADLOCK) for one in run.failures):
         hint = "all devices wait for a message before anybody has sent one: who begins?"
-    return Violation(
-        "messages", "The devices send messages.", "no device sends a message", hint=hint
-    )
+    return Violation("messages", _SOME_MESSAGES, "no device sends a message", hint=hint)
 
 
 def template_of(lecture: int, file: Path) -> Path:
@@ -241,7 +264,7 @@ def _as_violation(failure: Failure, run: GradedRun) -> Violation:
     place = f", at {failure.place}" if failure.place else ""
     return Violation(
         _FAILS,
-        "The run ends without a failure.",
+        _NO_FAILURE,
         f"{failure.headline}{place}",
         events,
         failure.hint,
@@ -259,6 +282,7 @@ class Schedules:
     recording: Path | None = None
     case: Case | None = None
     asked: dict[str, Any] = field(default_factory=dict)
+    coverage: Coverage = field(default_factory=Coverage)
 
     def satisfy(self, *checks: str) -> None:
         """Search all schedules, and raise `Failed` if one violates a property.

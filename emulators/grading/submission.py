@@ -11,17 +11,19 @@ from pathlib import Path
 from typing import Any
 
 from emulators.course.catalog import default_exercises
-from emulators.course.class_source import can_run, defines, full_name, source_of, used_classes
+from emulators.course.class_source import defines, source_of
 from emulators.course.device_classes import find_algorithms
-from emulators.course.earlier_templates import earlier_templates
+from emulators.course.earlier_templates import ORIGINAL
+from emulators.course.template_choice import template_of_file
 from emulators.course.unfinished import adds_nothing_to, is_given, is_open
 from emulators.errors import UsageError
+from emulators.grading.coverage import Coverage
 from emulators.grading.graded_run import Judgement, graded_run
 from emulators.grading.runs import Runs, Schedules, no_class, template_of
 from emulators.grading.suites import Case
 from emulators.grading.verdict import CouldNotRun, Failed, NotPassed, NotYetImplemented
 from emulators.network.scenario import Network
-from emulators.runs.config import check_options, exercise_file
+from emulators.runs.config import check_options, constant_of, exercise_file
 from emulators.runs.run import RunConfig, check
 
 BOTH = ("sync", "async")
@@ -41,6 +43,7 @@ class Submission:
     each seed is one run, of the next number of devices or network type.
     Recordings of failing runs go to the folder `out`; without one nothing is written. Without
     `evidence` a failure is told in a sentence, which takes half of the time.
+    `rests_on` names the template of the file, ``ours`` or ``original``, in place of a look at it.
     """
 
     lecture: int
@@ -55,40 +58,35 @@ class Submission:
     evidence: bool = True
     algorithm: str = ""
     case: Case | None = None
+    rests_on: str = ""
+    coverage: Coverage = field(default_factory=Coverage, compare=False, repr=False)
+
+    @property
+    def is_original(self) -> bool:
+        """Whether the file is on the template of the original course."""
+        return self._template_name == ORIGINAL
+
+    @property
+    def _template_name(self) -> str:
+        return self.rests_on or template_of_file(self.lecture, self.file)
 
     def named(self, names: dict[str, str]) -> Submission:
         """Return the submission with other class names for the published algorithms."""
         return replace(self, names=tuple(names.items()))
 
-    def with_own_names(self, cases: Iterable[Case]) -> Submission:
-        """Find classes with names of their own that stand for published algorithms.
+    def missing(self, published: Iterable[str]) -> list[str]:
+        """Return the published algorithms for which the file has no finished class."""
+        there = self.algorithms()
+        return [name for name in published if self._is_missing(name, there)]
 
-        That is asked where a published class is missing or not written: for the one other class
-        whose name fits, with the names of the classes that it extends; and for the first task of
-        the full grade also for the only class that is left.
-        """
-        try:
-            there = self.algorithms()
-        except CouldNotRun:
-            return self
-        asked = [case for case in cases if not case.given]
-        published = list(dict.fromkeys(case.algorithm for case in asked))
-        missing = [name for name in published if self._is_missing(name, there)]
-        known = (*published, *dict(self.names).values())
-        own = [one for one in self._own(there) if one not in known and self._is_work(one)]
-        left = [one for one in own if can_run(self.file, one)]
-        found = {}
-        for name in sorted(missing, key=lambda name: (-len(_words(name, {})), "Improved" in name)):
-            if alike := self._named_like(name, left):
-                found[name] = alike
-                left.remove(alike)
-        used = {part for one in there for part in used_classes(self.file, one)}
-        left = [one for one in own if one not in used and one not in found.values()]
-        first = next((case.algorithm for case in asked if not case.bonus), "")
-        if first in missing and first not in found and len(left) == 1:
-            found[first] = left.pop()
-        others = tuple(left) if set(missing) - set(found) else ()
-        return replace(self, found=tuple(found.items()), others=others)
+    def own_classes(self) -> list[str]:
+        """Return the device classes that the student has written and given names of their own."""
+        named = dict(self.names).values()
+        return [
+            name
+            for name in self._own(self.algorithms())
+            if name not in named and self._is_work(name)
+        ]
 
     def with_best_fits(
         self, published: Iterable[str], tried: Callable[[str], dict[str, int]]
@@ -114,15 +112,6 @@ class Submission:
         own = (*self.others, *dict(self.found).values())
         others = tuple(one for one in own if one not in found.values())
         return replace(self, found=tuple(found.items()), others=others)
-
-    def _named_like(self, name: str, left: list[str]) -> str:
-        """Return the only class whose name fits a published one, or an empty text."""
-        full = {one: full_name(self.file, one).replace("Ring", " ring").lower() for one in left}
-        words = _words(name, earlier_templates(self.lecture).synonyms)
-        fitting = [one for one in left if all(re.search(word, full[one]) for word in words)]
-        is_improved = "Improved" in name
-        alike = [one for one in fitting if bool(_IMPROVED.search(one.lower())) == is_improved]
-        return next((some[0] for some in (alike, fitting) if len(some) == 1), "")
 
     def or_improved(self, given: str, *proof: Judgement, **options: Any) -> Submission:
         """Return the submission with another of its classes in place of a missing one.
@@ -169,9 +158,9 @@ class Submission:
         return self.file.read_text(encoding="utf-8", errors="replace")
 
     def constant(self, name: str, usual: int) -> int:
-        """Return the number that the exercise file gives to a name, or else the `usual` one."""
-        found = re.search(rf"^\s*{name}\s*=\s*(\d+)", self.text, re.MULTILINE)
-        return int(found[1]) if found else usual
+        """Return the whole number that a constant of the program has, or else the `usual` one."""
+        value = constant_of(RunConfig(self.lecture, "", exercises=self.folder), name)
+        return value if isinstance(value, int) else usual
 
     def needs_devices(self, usual: int, few: int) -> bool:
         """Return whether the class names a device that is among `usual` but not among `few`."""
@@ -206,7 +195,7 @@ class Submission:
 
     def judged_by(self, case: Case) -> Submission:
         """Return a copy of the submission for one case."""
-        return replace(self, case=case, algorithm=case.algorithm)
+        return replace(self, case=case, algorithm=case.algorithm, coverage=Coverage())
 
     def runs(
         self,
@@ -232,6 +221,7 @@ class Submission:
         be loaded.
         """
         name = self.name_of(algorithm or self.algorithm)
+        template = self._template_name
         configs = [
             RunConfig(
                 self.lecture,
@@ -243,6 +233,7 @@ class Submission:
                 network=_network(network, size, seed),
                 decisions=tuple(decisions(size, seed)) if decisions else (),
                 stands_for=self._stands_for(algorithm),
+                template=template,
                 **options,
             )
             for size, seed, kind in self._matrix(sorted(devices), seeds, types)
@@ -252,7 +243,8 @@ class Submission:
         for config in {(config.type, config.devices): config for config in configs}.values():
             check_options(config)
         self._check(configs[0])
-        return Runs(configs, self._recording(), self.case, self.evidence, judged_apart)
+        recording, coverage = self._recording(), self.coverage
+        return Runs(configs, recording, self.case, self.evidence, judged_apart, coverage=coverage)
 
     def schedules(
         self,
@@ -275,11 +267,13 @@ class Submission:
         config = RunConfig(
             self.lecture, name, type, devices, 1, self.folder, settings=dict(settings or {})
         )
-        config = replace(config, stands_for=self._stands_for(algorithm))
+        config = replace(
+            config, stands_for=self._stands_for(algorithm), template=self._template_name
+        )
         check_options(config)
         self._check(config)
         asked |= {"states": states, "moves": moves, "strategy": "auto" if moves else "bfs"}
-        return Schedules(config, self._recording(), self.case, asked)
+        return Schedules(config, self._recording(), self.case, asked, self.coverage)
 
     def _stands_for(self, algorithm: str) -> str:
         """Return the published name of a class that the student has called differently."""
@@ -368,15 +362,3 @@ def _network(given: Hostile | None, devices: int, seed: int) -> Network | None:
     if given is None:
         return None
     return Network.parse(given(devices, seed) if callable(given) else given, "a case of the suite")
-
-
-_IMPROVED = re.compile(
-    "improv|better|best|optim|effic|few|fast|quick|smart|minim|less|forbedre|bedre|besser|[2-9]$"
-)
-"""How students call a class that does the same with less."""
-
-
-def _words(name: str, synonyms: Mapping[str, str]) -> list[str]:
-    """Return the words that a class name must contain to stand for a published algorithm."""
-    words = re.findall("[A-Z]+(?![a-z])|[A-Z]?[a-z]+", name)
-    return [synonyms.get(word, word) for word in map(str.lower, words) if word != "improved"]

@@ -31,6 +31,7 @@ class Outcome(Enum):
     """
 
     PASSED = "passed"
+    NOT_ASKED = "not asked"
     FAILED = "failed"
     NOT_YET_IMPLEMENTED = "not yet implemented"
     COULD_NOT_RUN = "could not run"
@@ -39,6 +40,11 @@ class Outcome(Enum):
 
     def __str__(self) -> str:
         return self.value
+
+    @property
+    def earns(self) -> bool:
+        """Whether it gives the points of the case."""
+        return self in (Outcome.PASSED, Outcome.NOT_ASKED)
 
 
 @dataclass(frozen=True)
@@ -68,6 +74,7 @@ class Verdict:
     `happened` are sentences; `hint` says what to try.
 
     `happened` is also the reason of whatever is not passed and not failed. `seconds` are real ones.
+    `looked_at` says which runs were made, and who or what was not judged in them.
     """
 
     case: Case
@@ -78,16 +85,17 @@ class Verdict:
     evidence: Evidence | None = None
     details: tuple[str, ...] = field(default=(), repr=False)
     seconds: float = field(default=0.0, compare=False)
+    looked_at: str = ""
 
     def __post_init__(self) -> None:
-        for name in ("happened", "expected", "hint"):
+        for name in ("happened", "expected", "hint", "looked_at"):
             object.__setattr__(self, name, _shown(getattr(self, name)))
         object.__setattr__(self, "details", tuple(map(legible, self.details)))
 
     @property
     def points(self) -> float:
         """The points for this case."""
-        return self.case.points if self.outcome is Outcome.PASSED else 0
+        return self.case.points if self.outcome.earns else 0
 
 
 class NotPassed(Exception):
@@ -125,3 +133,9 @@ class CouldNotRun(NotPassed):
     """Raised when a case cannot be tested, for example because the file does not load."""
 
     outcome = Outcome.COULD_NOT_RUN
+
+
+class NotAsked(NotPassed):
+    """Raised when the course of a file's template does not ask for what the case tests."""
+
+    outcome = Outcome.NOT_ASKED

@@ -81,6 +81,7 @@ class RunConfig:
     `plan`, a run of type stepping is untimed; `decisions` are taken before any is drawn from the
     seed. With `must_end`, devices that all wait are a deadlock whatever the algorithm promises.
     A class that `stands_for` a published one has the promises and properties of that one.
+    `template` is what the file rests on, ``ours`` or ``original``; by default it is looked at.
     """
 
     lecture: int
@@ -107,6 +108,7 @@ class RunConfig:
     second_release: bool = False
     must_end: bool = False
     stands_for: str = ""
+    template: str = ""
 
     @property
     def declaration(self) -> Lecture:
@@ -129,11 +131,11 @@ class RunConfig:
 
     def known_properties(self) -> dict[str, PropertyFactory]:
         """Return all properties that can be checked for the algorithm, by their names."""
-        return properties_of(*self._subject)
+        return properties_of(*self._subject, self.template)
 
     def chosen_properties(self, names: Iterable[str]) -> list[ChosenProperty]:
         """Return the properties that some names of ``--check`` mean. Raises `UsageError`."""
-        return choose_properties(names, *self._subject)
+        return choose_properties(names, *self._subject, self.template)
 
     @property
     def _subject(self) -> tuple[int, str, Callable[[], Path]]:
@@ -444,6 +446,19 @@ def usual_devices(config: RunConfig) -> int:
             return next(fits, usual)
     except (Exception, SystemExit):  # said when it is loaded for the run
         return usual
+
+
+def constant_of(config: RunConfig, name: str) -> object:
+    """Return the value of a constant of the exercise or of one of its classes, or None."""
+    try:
+        with capture_output(), active(config.scheduler(Seeded(0))), watchdog.Watchdog(_Loading()):
+            path = exercise_file(config)
+            loader = Loader(path.parent)
+            modules = [loader.load(path.stem), *loader.modules()]
+            owners = (owner for module in modules for owner in _owners(module, name))
+            return next((vars(owner)[name] for owner in owners), None)
+    except (Exception, SystemExit, Unresponsive):  # said when it is loaded for a run
+        return None
 
 
 _MOST_USUAL = 200

@@ -20,9 +20,4 @@ EARLIER = EarlierTemplates(
         "Maekawa.__init__": "0a7426f0",
         "Bully.run": "92a20441 c9953947",
     },
-    synonyms={
-        "ring": "(?<![aeo])ring|circ|cycl",  # not in "gathering" or "sharing"
-        "token": "token|ring",
-        "heartbeat": "beat|alive|fault|fail|toler|crash|robust|resilien|surviv",
-    },
 )

@@ -15,7 +15,4 @@ EARLIER = EarlierTemplates(
     mistaken={
         "SingleByzantine.run_commander": "617afb4f",
     },
-    synonyms={
-        "byzantine": "byz|evil|liar|lying|traitor",
-    },
 )

@@ -6,7 +6,4 @@ EARLIER = EarlierTemplates(
     left_open={
         "GfsChunkserver.handle_ingoing": "ab0b52c8",
     },
-    synonyms={
-        "failover": "fail|fault|toler|crash|robust|beat",
-    },
 )

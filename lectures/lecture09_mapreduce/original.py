@@ -7,7 +7,4 @@ EARLIER = EarlierTemplates(
         "MapReduceMaster.handle_ingoing": "e5b081bf e56324ff e91f527f",
         "MapReduceWorker.handle_ingoing": "294608ed",
     },
-    synonyms={
-        "backup": "backup|stragg|slow|specul",
-    },
 )

@@ -6,8 +6,4 @@ EARLIER = EarlierTemplates(
     left_open={
         "BlockchainMiner.handle_ingoing": "36784c18 c2758f98",
     },
-    synonyms={
-        "attacked": "attack|majority",
-        "signed": "sign|secur",
-    },
 )

@@ -6,7 +6,4 @@ EARLIER = EarlierTemplates(
     left_open={
         "AodvNode.handle_ingoing": "fb0e3e4b",
     },
-    synonyms={
-        "repairing": "repair|offline|fail|crash|robust|recover|resilien|surviv",
-    },
 )

@@ -11,14 +11,15 @@ CALLED = {
 }
 
 
-def pasted(file: str, calls: bool = False) -> str:
+def pasted(file: str, calls: bool = False, solution: str = "") -> str:
     """The source: the template, then the solution without its imports from the template.
 
     With `calls` the pasted part is of the generation that writes ``self.index()``.
+    `solution` is a text to paste in place of the reference solution.
     """
     template = (EXERCISES / f"{file}.py").read_text(encoding="utf-8")
-    solution = ast.parse((SOLUTIONS / f"{file}.py").read_text(encoding="utf-8"))
-    below = _Below().visit(solution)
+    solution = solution or (SOLUTIONS / f"{file}.py").read_text(encoding="utf-8")
+    below = _Below().visit(ast.parse(solution))
     if calls:
         below = _Calls().visit(below)
     return f"{template}\n\n{ast.unparse(ast.fix_missing_locations(below))}\n"

@@ -24,6 +24,7 @@ import msgspec
 
 from emulators.course.catalog import Course, current_course
 from emulators.course.declaration import Lecture
+from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.property_registry import properties_of
 from emulators.grading.batch import sandbox as silent
 from emulators.grading.batch import tamper_detection as integrity
@@ -115,8 +116,8 @@ def _load_all() -> None:
             with contextlib.suppress(Exception):  # said if a case needs it
                 import_module(name)
         for algorithm in ("", *lecture.algorithms):
-            with contextlib.suppress(UsageError):
-                properties_of(lecture.number, algorithm)  # gives names to those without one
+            with contextlib.suppress(UsageError):  # gives names to those without one
+                properties_of(lecture.number, algorithm, template=ORIGINAL)
 
 
 def _modules_of(course: Course, lecture: Lecture) -> list[str]:

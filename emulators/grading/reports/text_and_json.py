@@ -83,6 +83,7 @@ def total(report: Report) -> str:
 
 _MARKS = {
     Outcome.PASSED: ("passed", "green"),
+    Outcome.NOT_ASKED: ("not asked", "yellow"),
     Outcome.FAILED: ("FAILED", "red"),
     Outcome.NOT_YET_IMPLEMENTED: ("to do", "yellow"),
     Outcome.COULD_NOT_RUN: ("not run", "yellow"),
@@ -90,6 +91,7 @@ _MARKS = {
     Outcome.SUITE_ERROR: ("ERROR", "red"),
 }
 _HEADINGS = {
+    Outcome.NOT_ASKED: "Not asked by the original course: the points are given, nothing was tested",
     Outcome.NOT_YET_IMPLEMENTED: "To do: not yet implemented",
     Outcome.COULD_NOT_RUN: "Could not run",
     Outcome.FAILED: "Failed",
@@ -101,11 +103,14 @@ _SENTENCE = " " * 19
 
 
 def line(verdict: Verdict, stream: TextIO) -> str:
-    """Return the line of one case: its result, its points and its sentence."""
+    """Return the line of one case: its result, its points, its sentence, what was looked at."""
     word, color = _MARKS[verdict.outcome]
     words = verdict.case.sentence + " (hidden)" * verdict.case.hidden
     sentence = "\n".join(wrapped(words, _SENTENCE, _SENTENCE)).lstrip()
-    return f"  {colored(f'{word:<8}', color, stream)}{points_of(verdict):>7}  {sentence}"
+    points = points_of(verdict).rjust(15 - len(word))
+    looked_at = wrapped(f"({verdict.looked_at})", _SENTENCE, _SENTENCE) if verdict.looked_at else []
+    first = f"  {colored(word, color, stream)}{points}  {sentence}"
+    return "\n".join([first, *(looked_at if verdict.outcome is Outcome.PASSED else [])])
 
 
 def rest(report: Report, stream: TextIO) -> Iterator[str]:
@@ -182,6 +187,7 @@ def as_case(verdict: Verdict) -> dict[str, Any]:
         "expected": verdict.expected,
         "happened": verdict.happened,
         "hint": verdict.hint,
+        "looked_at": verdict.looked_at,
         "evidence": _evidence(verdict.evidence),
         "details": list(verdict.details),
     }

@@ -1,0 +1,109 @@
+"""The one place that decides which template a file rests on: ours, or the original course's.
+
+Each class of a template has traits: the names that it defines, and the shapes of its statements
+without any name. A trait that a file has kept speaks for that template, and one that it has lost
+speaks a third as much against it. So no single name decides, nor a comment, nor what was added. A
+file that resembles neither template is judged by our rules.
+"""
+
+from __future__ import annotations
+
+import ast
+import json
+import zlib
+from collections import defaultdict
+from collections.abc import Iterator, Mapping
+from functools import lru_cache
+from pathlib import Path
+
+from emulators.course.catalog import current_course
+from emulators.course.class_source import syntax_tree
+from emulators.course.earlier_templates import ORIGINAL, OURS
+
+Traits = Mapping[str, set[str]]
+"""Hashed traits by the name of their class; those outside of classes are under the empty name."""
+TRAITS = "original.json"
+"""The file beside a declaration that has the traits of each edition of the original template."""
+_LEAST_NODES = 6
+"""A shorter statement could be anybody's."""
+
+
+def has_original(lecture: int) -> bool:
+    """Return whether the original course had a template for a lecture."""
+    return _traits_file(lecture) is not None
+
+
+def template_of_file(lecture: int, file: Path) -> str:
+    """Return `ORIGINAL` for a file on the template of the original course, or else `OURS`."""
+    known = _traits_file(lecture)
+    if known is None:
+        return OURS
+    try:
+        texts = [path.read_bytes() for path in (file, current_course().template(lecture), known)]
+        ours, original = resemblances(*texts)
+    except (OSError, SyntaxError, ValueError, RecursionError):
+        return OURS
+    return ORIGINAL if original > max(ours, 0) else OURS
+
+
+def _traits_file(lecture: int) -> Path | None:
+    course = current_course()
+    folder = course.declaration(lecture) if lecture in course else None
+    return folder / TRAITS if folder is not None and (folder / TRAITS).is_file() else None
+
+
+@lru_cache(maxsize=16)
+def resemblances(file: bytes, template: bytes, editions: bytes) -> tuple[int, int]:
+    """Return how much a file resembles our template, and the nearest edition of the original."""
+    tree, ours = syntax_tree(file), traits(syntax_tree(template))
+    imported = {node.name for node in ast.walk(tree) if isinstance(node, ast.alias)}
+    bases = (base for node in tree.body for base in getattr(node, "bases", ()))
+    imported |= {base.attr for base in bases if isinstance(base, ast.Attribute)}
+    kept = {**traits(tree), **{name: ours[name] for name in imported & ours.keys()}}
+    kept[""] = kept[""] | set(map(_hashed, imported))
+    originals = (
+        {name: set(hashes.split()) for name, hashes in edition.items()}
+        for edition in json.loads(editions)
+    )
+    return _resemblance(kept, ours), max(_resemblance(kept, original) for original in originals)
+
+
+def _resemblance(file: Traits, template: Traits) -> int:
+    """Count the traits that were kept and lost. A class that is gone says nothing."""
+    pairs = [(template[name], file[name]) for name in template if name in file]
+    return sum(3 * len(given & kept) - len(given - kept) for given, kept in pairs)
+
+
+def traits(tree: ast.Module) -> Traits:
+    """Return the traits of a file."""
+    found: dict[str, set[str]] = defaultdict(set, {"": set()})
+    for statement in tree.body:
+        texts = (text for node in ast.walk(statement) for text in _traits_of(node))
+        owner = statement.name if isinstance(statement, ast.ClassDef) else ""
+        found[owner] |= set(map(_hashed, texts))
+    return dict(found)
+
+
+def _hashed(trait: str) -> str:
+    return f"{zlib.crc32(trait.encode()) & 0xFFFF:04x}"
+
+
+def _traits_of(node: ast.AST) -> Iterator[str]:
+    match node:
+        case ast.FunctionDef(name=name) | ast.Attribute(attr=name, ctx=ast.Store()):
+            yield name.strip("_")
+        case ast.Name(id=name, ctx=ast.Store()) if name.isupper():
+            yield name
+        case ast.Expr(ast.Call(ast.Name("todo"))):  # it is meant to go
+            pass
+        case ast.stmt() if len(kinds := [*_shape(node)]) >= _LEAST_NODES:
+            yield " ".join(kinds)
+
+
+def _shape(node: ast.AST) -> Iterator[str]:
+    """Return the kinds of the nodes of a statement, without the statements inside it."""
+    if not (isinstance(node, ast.Call) and not node.args and not node.keywords):
+        yield type(node).__name__  # self.index() is self.index
+    for part in () if isinstance(node, ast.JoinedStr) else ast.iter_child_nodes(node):
+        if not isinstance(part, (ast.stmt, ast.expr_context)):
+            yield from _shape(part)

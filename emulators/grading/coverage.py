@@ -1,0 +1,67 @@
+"""Coverage of a case: what was looked at, and what was not."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from typing import TYPE_CHECKING
+
+from emulators.errors import devices
+
+if TYPE_CHECKING:
+    from emulators.grading.graded_run import GradedRun
+
+_MOST_REASONS = 3
+
+
+class Coverage:
+    """The runs and searches of one case, with the devices and judgements that were left out."""
+
+    def __init__(self) -> None:
+        self._runs = 0
+        self._sizes: set[int] = set()
+        self._types: dict[str, None] = {}
+        self._exempt: dict[str, set[int]] = defaultdict(set)
+        self._judged: set[str] = set()
+        self._unjudged: dict[str, str] = {}
+        self._notes: dict[str, None] = {}
+
+    def add(self, run: GradedRun) -> None:
+        """Count a run."""
+        self._runs += 1
+        self._sizes.add(run.config.devices)
+        self._types[run.config.type] = None
+        for device, reason in run.exempted.items():
+            self._exempt[reason].add(device)
+        for name, reason in run.unjudged.items():
+            self._unjudged.setdefault(name, reason)
+        self._judged.update(run.judged)
+
+    def note(self, words: str) -> None:
+        """Add a remark, such as how far a search got."""
+        self._notes[words] = None
+
+    def __str__(self) -> str:
+        reasons = [*self._exempt.items()]
+        exempt = [f"{devices(who)} ({reason})" for reason, who in reasons[:_MOST_REASONS]]
+        exempt += ["and others"] * (len(reasons) > _MOST_REASONS)
+        idle = (
+            f"{name} ({why})" for name, why in self._unjudged.items() if name not in self._judged
+        )
+        parts = (
+            self._runs_in_words(),
+            *self._notes,
+            _after("not judged: ", ", ".join(exempt)),
+            _after("nothing to judge: ", ", ".join(idle)),
+        )
+        return "; ".join(filter(None, parts))
+
+    def _runs_in_words(self) -> str:
+        if not self._runs:
+            return ""
+        sizes = " to ".join(map(str, sorted({min(self._sizes), max(self._sizes)})))
+        runs = f"{self._runs} run{'s' * (self._runs > 1)}"
+        return f"{runs}, {' and '.join(self._types)}, {sizes} devices"
+
+
+def _after(heading: str, words: str) -> str:
+    return heading + words if words else ""

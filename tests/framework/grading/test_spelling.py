@@ -1,0 +1,51 @@
+"""Spelling changes no grade: what a suite reads is declared, and marked in the template."""
+
+import random
+import re
+
+import pytest
+
+from emulators.course.catalog import LECTURES
+from emulators.grading.mutants import mutants
+from emulators.grading.suites import lectures, suite
+from tests.exercises.pasting import pasted
+from tests.framework.grading.respelling import respelled
+from tests.framework.grading.suites import judging, told
+
+each_lecture = pytest.mark.parametrize("lecture", lectures())
+
+
+def drawn_mutants(lecture, number=3):
+    return random.Random(lecture).sample(list(mutants(lecture)), number)
+
+
+@pytest.mark.slow
+@each_lecture
+def test_a_solution_keeps_all_points_however_it_is_spelled(lecture, tmp_path):
+    file = LECTURES[lecture].file
+    (tmp_path / f"{file}.py").write_text(respelled(pasted(file), lecture, lecture), "utf-8")
+    verdicts = judging(lecture, tmp_path, seeds=2, in_turns=True).verdicts()
+    wrong = [verdict for verdict in verdicts if str(verdict.outcome) != "passed"]
+    assert wrong == [], told(wrong)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "mutant", [mutant for lecture in lectures() for mutant in drawn_mutants(lecture)], ids=str
+)
+def test_a_mutant_fails_however_it_is_spelled(mutant, tmp_path):
+    file = mutant.write(tmp_path) / f"{LECTURES[mutant.lecture].file}.py"
+    text = file.read_text("utf-8")
+    whole = pasted(file.stem, solution=text) if mutant.edited == "solution" else text
+    file.write_text(respelled(whole, mutant.lecture, mutant.seed), "utf-8")
+    missed = mutant.missed(suite(mutant.lecture), tmp_path, mutant.seed)
+    passed = [verdict for verdict in missed if str(verdict.outcome) != "failed"]
+    assert passed == [], told(passed)
+
+
+@each_lecture
+def test_the_template_marks_what_the_grader_reads(lecture):
+    lines = LECTURES.template(lecture).read_text("utf-8").splitlines()
+    marked = " ".join(line for line in lines if "grader reads" in line)
+    reads = LECTURES[lecture].reads
+    assert [name for name in reads if not re.search(rf"\b_?{name}\b", marked)] == []
