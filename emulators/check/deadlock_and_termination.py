@@ -36,6 +36,7 @@ class Deadlock(Property):
         self.in_flight = 0
         self._asked: dict[int, RawEvent] = {}
         self._last = 0
+        self._seen = ""
 
     def on_ask(self, event: RawEvent) -> None:
         """Note that a device waits for the critical section."""
@@ -78,6 +79,7 @@ class Deadlock(Property):
     def end(self, run: Simulation) -> None:
         """Report a deadlock if devices still wait and no message is in transit."""
         quiet = (run.scheduler.now - self._last) // ROUND
+        self._seen = _how_far(run, bool(self._asked))
         if self.waiting and not self.inside and self.in_flight <= 0 and quiet >= QUIET:
             self._report(quiet)
         elif run.deadlocked or run.standstill:
@@ -85,6 +87,14 @@ class Deadlock(Property):
                 f"{devices(run.standing)} {wait(run.standing)} for ever, and nothing can come",
                 hint="look at who should have sent or released what the others wait for",
             )
+
+    def not_judged(self) -> str:
+        """Return that there was nothing to wait for, in a run in which nothing happened."""
+        return "" if self._seen else _IDLE
+
+    def looked_at(self) -> str:
+        """Return how far the run was followed: a deadlock may lie behind its limit."""
+        return self._seen
 
     def _report(self, quiet: int) -> None:
         waiting = sorted(self.waiting)
@@ -94,6 +104,18 @@ class Deadlock(Property):
             *(self._asked[device] for device in waiting),
             hint="find a circle: whose answer does each of them wait for?",
         )
+
+
+_LIMITS = ("rounds", "time", "messages")
+_FOR_WHICH = "For which message did it wait?"
+_IDLE = "no device sent a message or asked for anything"
+
+
+def _how_far(run: Simulation, has_asked: bool) -> str:
+    """Return in words up to where the devices went on; nothing if they did nothing."""
+    if not (has_asked or getattr(run, "sent", True)):  # the end of a search counts no messages
+        return ""
+    return "up to the limit of the run" if run.standing else "up to the end of the run"
 
 
 class Termination(Property):
@@ -106,6 +128,7 @@ class Termination(Property):
         super().__init__()
         self.crashed: set[int] = set()
         self.failed: set[int] = set()
+        self._is_silent = False
 
     def on_fail(self, event: RawEvent) -> None:
         """Note that a device ended by a failure."""
@@ -122,15 +145,31 @@ class Termination(Property):
 
     def end(self, run: Simulation) -> None:
         """Report the devices that have not ended."""
+        self._is_silent = not getattr(run, "sent", True)
         if self.failed:
             self.violated(f"{devices(self.failed)} failed", hint="see the report of the failure")
         lasting = [device for device in run.standing if device not in self.crashed]
         if lasting:
             stood = run.standing[lasting[0]]
+            is_cut = getattr(run, "stopped_by", "") in _LIMITS and not run.standstill
+            question = "Does it need longer, or never end?" if is_cut else _FOR_WHICH
             self.violated(
                 f"{devices(lasting)} had not ended when the run was over",
-                hint=f"device {lasting[0]} stood at {stood}. For which message did it wait?",
+                hint=f"device {lasting[0]} stood at {stood}. {question}",
             )
+
+    def not_judged(self) -> str:
+        """Return that nobody is left to end, if all have crashed."""
+        return "every device has crashed" if len(self.crashed) == self.number_of_devices else ""
+
+    def looked_at(self) -> str:
+        """Return how many devices have ended."""
+        living = self.number_of_devices - len(self.crashed)
+        return f"{living} of {living} devices ended{', none sent a message' * self._is_silent}"
+
+    def exempt(self) -> dict[int, str]:
+        """Return the crashed devices."""
+        return dict.fromkeys(self.crashed, "it has crashed")
 
 
 class MessageBudget(Property):
@@ -150,6 +189,10 @@ class MessageBudget(Property):
         """Compute the allowed number of messages for this number of devices."""
         super().begin(number_of_devices)
         self.allowed = self._most if isinstance(self._most, int) else self._most(number_of_devices)
+
+    def looked_at(self) -> str:
+        """Return how much of the budget was used."""
+        return f"{self.sent:,} of at most {self.allowed:,} messages"
 
     def on_send(self, event: RawEvent) -> None:
         """Count a message, and report a violation above the limit."""

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from types import CodeType, FrameType
 from typing import Any
 
-from emulators.check.property import CannotTell, Property, PropertyMistake, Violation
+from emulators.check.judgement import HOLDS, Judgement, exempt_in_words
+from emulators.check.violation import Violation
 from emulators.errors import (
     SourceLocation,
-    describe,
     devices,
     is_framework_file,
     is_library_file,
@@ -20,7 +20,7 @@ from emulators.errors import (
     wait,
 )
 from emulators.kernel.time_units import seconds
-from emulators.trace.console_and_log_files import DEVICE_EVENTS
+from emulators.trace.console_and_log_files import DEVICE_EVENTS, from_liar, marked
 from emulators.trace.events import MESSAGE_KINDS, Observer, RawEvent, open_envelope
 
 __all__ = [
@@ -46,13 +46,17 @@ _VERBS = {
 }
 
 
-def describe_event(event: RawEvent) -> str:
-    """Return an event in words without its time, such as ``device 1 sends Vote 1 -> 2: 5``."""
+def describe_event(event: RawEvent, liars: Collection[int] = ()) -> str:
+    """Return an event in words without its time, such as ``device 1 sends Vote 1 -> 2: 5``.
+
+    The `liars` are marked where they act, and where their messages arrive.
+    """
     kind, _, device, subject = event
     verb = _VERBS.get(kind, kind)
-    who = "the run" if device is None else f"device {device}"
+    who = "the run" if device is None else f"device {marked(device, liars)}"
     if kind in MESSAGE_KINDS:
-        return f"{who} {verb} {describe_message(subject)}"
+        origin = "" if device == subject[2] else from_liar(subject, liars)
+        return f"{who} {verb} {describe_message(subject)}{origin}"
     if kind == "call":
         name, value = subject
         return f"{who} calls {name}({safe_str(repr(value))})"
@@ -115,11 +119,11 @@ class SourceLocations(Observer):
         code, number = line
         return SourceLocation(shown_path(code.co_filename), number, code.co_name)
 
-    def line(self, event: RawEvent) -> str:
+    def line(self, event: RawEvent, liars: Collection[int] = ()) -> str:
         """Return an event as one line of text: time, device, what happens, line of code."""
         place = self.place(event)
         where = f"  ({place.file}, line {place.line})" if place else ""
-        return f"{self.when(event)}: {describe_event(event)}{where}"
+        return f"{self.when(event)}: {describe_event(event, liars)}{where}"
 
 
 def _key(event: RawEvent) -> Any:
@@ -129,66 +133,52 @@ def _key(event: RawEvent) -> Any:
     return kind, time, device, repr(subject) if kind in ("call", "log") else None
 
 
-Faults = Iterable[tuple[str, Exception]]
-"""What properties have raised, with their names."""
-
-
 def report_lines(
-    properties: Iterable[Property], witness: SourceLocations, faults: Faults = ()
+    judgements: Iterable[Judgement], witness: SourceLocations, liars: Collection[int] = ()
 ) -> Iterator[str]:
     """Return for each property a line that says whether it holds, and details if not."""
-    broken = dict(faults)
-    for one in properties:
-        if one.violation is not None:
-            yield from violation_lines(one.violation, witness)
-        elif isinstance(unknown := broken.get(one.name), CannotTell):
-            yield f"{one.name}: cannot tell: {unknown}"
-            yield f"  try: {unknown.hint}"
-        elif isinstance(unknown, PropertyMistake):
-            yield f"{one.name} not judged: it has a mistake"
-        elif one.name in broken:
-            yield f"{one.name} could not be judged: {describe(broken[one.name])}"
-            yield "  this is a mistake of the property, not of the program: please report it"
-        elif reason := one.not_judged():
-            yield f"{one.name} not judged: {reason}"
+    for judgement in judgements:
+        if judgement.violation is not None:
+            yield from violation_lines(judgement.violation, witness, liars)
+        elif judgement.outcome == HOLDS and judgement.name != "deadlock":
+            yield f"{judgement}: {judgement.sentence}"
         else:
-            yield "no deadlock" if one.name == "deadlock" else f"{one.name} holds: {one.sentence}"
+            yield str(judgement)
+            if judgement.hint:
+                yield f"  try: {judgement.hint}"
+        if judgement.exempt:
+            yield f"  {exempt_in_words(judgement)}"
 
 
-def violation_lines(violation: Violation, witness: SourceLocations) -> Iterator[str]:
+def violation_lines(
+    violation: Violation, witness: SourceLocations, liars: Collection[int] = ()
+) -> Iterator[str]:
     """Return a violation as lines of text: the reason, the events and the hint."""
     deadlock = violation.property == "deadlock"
     yield "deadlock:" if deadlock else f"{violation.property} is violated: {violation.sentence}"
     yield f"  {violation.reason}"
     for event in violation.events:
-        yield f"    {witness.line(event)}"
+        yield f"    {witness.line(event, liars)}"
     if violation.hint:
         yield f"  try: {violation.hint}"
 
 
-def verdict_as_dict(one: Property, witness: SourceLocations, faults: Faults = ()) -> dict[str, Any]:
-    """Return the result of a property as a dictionary for JSON."""
-    found = one.violation
-    broken = dict(faults)
-    return {
-        "name": one.name,
-        "sentence": one.sentence,
-        "holds": None if found is None and one.name in broken else found is None,
-        "judged": one.name not in broken and not (found is None and one.not_judged()),
-        "reason": found.reason if found else str(broken.get(one.name, "")),
-        "hint": found.hint if found else "",
-        "events": [_event(event, witness) for event in found.events] if found else [],
-    }
+def verdict_as_dict(
+    judgement: Judgement, witness: SourceLocations, liars: Collection[int] = ()
+) -> dict[str, Any]:
+    """Return the result of a property, with the events of its violation, as a dictionary."""
+    events = judgement.violation.events if judgement.violation else ()
+    return {**judgement.as_dict(), "events": [_event(event, witness, liars) for event in events]}
 
 
-def _event(event: Any, witness: SourceLocations) -> dict[str, Any]:
+def _event(event: Any, witness: SourceLocations, liars: Collection[int]) -> dict[str, Any]:
     place = witness.place(event)
     return {
         "kind": event[0],
         "time": event[1],
         "when": witness.when(event),
         "device": event[2],
-        "text": describe_event(event),
+        "text": describe_event(event, liars),
         "file": place.file if place else None,
         "line": place.line if place else None,
     }

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Iterable, Mapping
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import replace
+from functools import partial
+from time import perf_counter
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
@@ -14,10 +17,12 @@ from emulators.check.device_copies import (
     shown_devices,
     translation_into,
 )
+from emulators.check.judgement import HOLDS, NOT_JUDGED, NOTHING, UNDECIDED, VIOLATED, Judgement
 from emulators.check.mistakes import RAISED, PropertyMistake, blamed, is_outside, mistake_in
+from emulators.check.time_limit import OutOfTime, time_limit
 from emulators.check.violation import CannotTell
 from emulators.EmulatorStub import set_active_emulator
-from emulators.errors import Unresponsive
+from emulators.errors import Unresponsive, UsageError, describe, listed
 from emulators.kernel.scheduler import set_active_scheduler
 from emulators.simulation.watchdog import Watchdog
 from emulators.trace.events import CALL, CHANGE, KINDS, QUIET, Event, Observer, RawEvent
@@ -39,11 +44,17 @@ def follows_devices(judge: Property) -> bool:
     return bool(handlers(judge, CHANGE) or handlers(judge, QUIET))
 
 
+def has_end(judge: Property) -> bool:
+    """Return whether a property has an `end` of its own."""
+    return getattr(judge.end, "__qualname__", "") != "Property.end"
+
+
 class _RunWithCopies:
     """A run that is over, whose `devices` are those of `Property.devices`."""
 
     def __init__(self, run: object) -> None:
         self._run = run
+        self.was_read = False
 
     @property
     def devices(self) -> list[Any]:
@@ -51,6 +62,7 @@ class _RunWithCopies:
         return [*shown_devices().values()]
 
     def __getattr__(self, name: str) -> Any:
+        self.was_read = True
         return getattr(self._run, name)
 
 
@@ -100,12 +112,22 @@ class SafeProperty(Observer):
     What it raises is kept as its `fault`: in the middle of a run it would look as if the device had
     raised it. After that, and after a final violation, it is told no more. With `raises`, the end
     of the run raises the fault. `modules` have the classes that the property knows, if the devices
-    have their own.
+    have their own. One with `patience` is judged unasked: after so many real seconds it cannot
+    tell, and it never keeps a run from beginning.
     """
 
     def __init__(
-        self, judge: Property, modules: Iterable[ModuleType] = (), raises: bool = False
+        self,
+        judge: Property,
+        modules: Iterable[ModuleType] = (),
+        raises: bool = False,
+        patience: float | None = None,
     ) -> None:
+        self.patience = patience
+        self._spent = 0.0
+        self._told: Counter[str] = Counter()
+        self._is_over = self._end_has_looked = False
+        self._judgement: Judgement | None = None
         self.judge = judge
         self.name = judge.name
         self.fault: Exception | None = None
@@ -117,9 +139,28 @@ class SafeProperty(Observer):
         self._handlers = {kind: handlers(judge, kind) for kind in (*KINDS, CALL, CHANGE, QUIET)}
         if self._handlers[QUIET]:
             judge.awaits_quiet = True
+        hear = self._follow if follows else self._tell
         for kind in (*KINDS, CALL):
             if follows or self._handlers[kind]:
-                setattr(self, f"on_{kind}", self._follow if follows else self._tell)
+                setattr(self, f"on_{kind}", self._timed(hear))
+
+    def _timed(self, work: Callable[[Any], None]) -> Callable[[Any], None]:
+        """Return a function that does some work as long as the patience lasts."""
+        patience = self.patience
+        if patience is None:
+            return work
+
+        def timed(argument: object) -> None:
+            began = perf_counter()
+            work(argument)
+            self._spent += perf_counter() - began
+            if self._spent > patience and self._is_listening:
+                self.fault = self._too_slow()
+
+        return timed
+
+    def _too_slow(self) -> CannotTell:
+        return CannotTell("the run is too large to be judged unasked", f"--check {self.name}")
 
     @property
     def violation(self) -> Any:
@@ -137,7 +178,7 @@ class SafeProperty(Observer):
         follows, listens = bool(self._handlers[CHANGE]), bool(self._handlers[QUIET])
         watcher = self._watcher = RunWatcher(run, self._tell, follows, listens)
         if watcher.follows:
-            run.scheduler.after_step.append(lambda item: self._watch(watcher.after_step, item))
+            run.scheduler.after_step.append(self._timed(partial(self._watch, watcher.after_step)))
         return self
 
     def _devices(self) -> Mapping[int, Any]:
@@ -166,6 +207,7 @@ class SafeProperty(Observer):
                 if self._is_outside:
                     if kind == QUIET:
                         judge.awaits_quiet = False
+                    self._told[kind] += 1
                     ask(judge, method, self._devices(), self._named(event))
                 else:
                     method(event)
@@ -193,16 +235,21 @@ class SafeProperty(Observer):
     def begin(self, number_of_devices: int) -> None:
         """Prepare the property for a run. Raises `PropertyMistake`."""
         self.judge.number_of_devices = number_of_devices
-        with without_endless_loop(self.judge.sealed):
-            ask(self.judge, self.judge.begin, {}, number_of_devices)
+        try:
+            with without_endless_loop(self.judge.sealed):
+                ask(self.judge, self.judge.begin, {}, number_of_devices)
+        except Exception as error:
+            if self.patience is None and not isinstance(error, CannotTell):
+                raise
+            self.fault = error
 
     def end(self, run: Simulation) -> None:
         """Let the property check the end of the run."""
         judge, before = self.judge, self.judge.violation
+        self._is_over = True
         try:
             if self._is_listening:
-                with without_endless_loop(judge.sealed and judge.is_of_the_end()):
-                    ask(judge, judge.end, self._devices(), as_seen_by(judge, run))
+                self._ask_end(run)
                 found = judge.violation
                 if before is None and found is not None:
                     failed = any(
@@ -215,9 +262,114 @@ class SafeProperty(Observer):
         if self._raises and self.fault is not None:
             raise self.fault
 
+    def _ask_end(self, run: Simulation) -> None:
+        judge, seen = self.judge, as_seen_by(self.judge, run)
+        if not has_end(judge):
+            return
+        devices = _NotedDevices(self._devices())
+        if self.patience is None:
+            with without_endless_loop(judge.sealed and judge.is_of_the_end()):
+                ask(judge, judge.end, devices, seen)
+        else:
+            try:
+                with time_limit(self.patience):
+                    ask(judge, judge.end, devices, seen)
+            except OutOfTime:
+                raise self._too_slow() from None
+        self._end_has_looked = devices.was_read or getattr(seen, "was_read", True)
+
+    # -- afterwards
+
+    def judgement(self) -> Judgement:
+        """Return what the property has found so far. What it raises for that is its `fault`."""
+        if self._judgement is not None and self.fault is None:
+            return self._judgement
+        judge, violation, exempt = self.judge, self.judge.violation, {}
+        outcome, detail = NOT_JUDGED, "the run is not over"
+        try:
+            if self.fault is None and self._is_over:
+                exempt = dict(sorted(ask(judge, judge.exempt, self._devices()).items()))
+                if violation is None:
+                    outcome, detail = self._without_violation()
+        except Exception as error:
+            self.fault = error
+        made = partial(Judgement, judge.name, judge.sentence, exempt=exempt)
+        if violation is not None:
+            return made(VIOLATED, violation.reason, violation.hint, violation)
+        if isinstance(self.fault, CannotTell):
+            return made(UNDECIDED, str(self.fault), self.fault.hint)
+        if isinstance(self.fault, UsageError):
+            is_raised = self.patience is None and isinstance(self.fault, PropertyMistake)
+            return made(NOT_JUDGED, "it has a mistake" if is_raised else str(self.fault))
+        if self.fault is not None:
+            return made(NOT_JUDGED, f"the property itself fails: {describe(self.fault)}", _REPORT)
+        self._judgement = made(outcome, detail) if self._is_over else None
+        return made(outcome, detail)
+
+    def _without_violation(self) -> tuple[str, str]:
+        """Return `HOLDS` and of what, or `NOTHING` and why."""
+        judge, devices = self.judge, self._devices()
+        if reason := ask(judge, judge.not_judged, devices):
+            return NOTHING, str(reason)
+        looked_at = str(ask(judge, judge.looked_at, devices) or "")
+        if looked_at or not self._is_outside:
+            return HOLDS, looked_at
+        told = [_counted(kind, self._told[kind]) for kind in own_kinds(judge) if self._told[kind]]
+        if told or self._end_has_looked:
+            return HOLDS, listed([*told, *(["the end of the run"] * self._end_has_looked)])
+        return NOTHING, never_told(judge)
+
+
+_REPORT = "this is a mistake of the property, not of the program: please report it"
+_MOMENTS = {CHANGE: "state", QUIET: "quiet moment", "round": "round", CALL: "call"}
+
+
+def _counted(kind: str, number: int) -> str:
+    noun = _MOMENTS.get(kind, f"{kind} event")
+    return f"{number:,} {noun}{'' if number == 1 else 's'}{' of devices' * (kind == CHANGE)}"
+
+
+def own_kinds(judge: Property) -> list[str]:
+    """Return the kinds of events for which a property has a method of its own."""
+    return [
+        kind
+        for kind in (*KINDS, CALL, CHANGE, QUIET)
+        if any(getattr(method, "__qualname__", "") != _OF_ALL for method in handlers(judge, kind))
+    ]
+
+
+_OF_ALL = "Property.on_round"
+
+
+def never_told(judge: Property) -> str:
+    """Return in words that none of the events has happened that a property waits for."""
+    kinds = own_kinds(judge)
+    if not kinds:
+        return "it has looked at nothing"
+    return f"there was no {'event' if len(kinds) > 3 else ' or '.join(kinds) + ' event'}"
+
+
+class _NotedDevices(Mapping[int, Any]):
+    """Devices that note whether somebody has looked at them."""
+
+    def __init__(self, devices: Mapping[int, Any]) -> None:
+        self._devices, self.was_read = devices, False
+
+    def __iter__(self) -> Iterator[int]:
+        self.was_read = True
+        return iter(self._devices)
+
+    def __len__(self) -> int:
+        self.was_read = True
+        return len(self._devices)
+
+    def __getitem__(self, index: int) -> Any:
+        self.was_read = True
+        return self._devices[index]
+
 
 def raise_mistake(guards: Iterable[SafeProperty]) -> None:
-    """Raise the first `PropertyMistake` of the properties of a run, if there is one."""
+    """Raise the first `PropertyMistake` of the properties that a run was asked to check."""
     for guard in guards:
-        if isinstance(guard.fault, PropertyMistake):
+        if isinstance(guard.fault, PropertyMistake) and guard.patience is None:
             raise guard.fault

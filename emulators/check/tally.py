@@ -6,13 +6,15 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from emulators.check.guard import SafeProperty
+from emulators.check.judgement import HOLDS, VIOLATED, exempt_in_words
 
 
 @dataclass
 class Tally:
     """Numbers of runs by the verdict of a property; `undecided` are those where it cannot tell.
 
-    `first_violation` and `first_doubt` name a run, and give its reason.
+    `first_violation` and `first_doubt` name a run, and give its reason; `first_held` names
+    one, and what was looked at in it.
     """
 
     name: str
@@ -22,6 +24,7 @@ class Tally:
     undecided: int = 0
     first_violation: str = ""
     first_doubt: str = ""
+    first_held: str = ""
 
     @property
     def is_bad(self) -> bool:
@@ -30,15 +33,18 @@ class Tally:
 
     def count(self, guard: SafeProperty, run: str) -> None:
         """Add the verdict of a finished run, which the options `run` repeat."""
-        if guard.violation is not None:
+        judgement = guard.judgement()
+        if judgement.outcome == VIOLATED:
             self.violated += 1
-            self.first_violation = self.first_violation or f"{run}: {guard.violation.reason}"
-        elif doubt := guard.fault or guard.judge.not_judged():
+            self.first_violation = self.first_violation or f"{run}: {judgement.detail}"
+        elif judgement.outcome != HOLDS:
             self.undecided += guard.fault is not None
             self.not_judged += guard.fault is None
-            self.first_doubt = self.first_doubt or f"{run}: {doubt}"
+            self.first_doubt = self.first_doubt or f"{run}: {judgement.detail}"
         else:
             self.held += 1
+            looked_at = "; ".join(filter(None, [judgement.detail, exempt_in_words(judgement)]))
+            self.first_held = self.first_held or (looked_at and f"{run}: {looked_at}")
 
     def __str__(self) -> str:
         if self.violated:
@@ -60,4 +66,5 @@ def tally_lines(tallies: Sequence[Tally]) -> Iterator[str]:
         first = next(tally.first_doubt for tally in tallies if tally.first_doubt)
         yield f"{name} is not judged in {unknown} of {runs} runs, first with {first}"
     if not violated and not unknown:
-        yield f"{name} is violated in none of {runs} runs"
+        example = f" (with {tallies[0].first_held})" if tallies[0].first_held else ""
+        yield f"{name} is violated in none of {runs} runs{example}"

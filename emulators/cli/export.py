@@ -8,6 +8,7 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
+from emulators.cli.last_line import held_back
 from emulators.cli.option_types import path
 from emulators.cli.parser import Parser, add_program, confirm, simple_parser
 from emulators.files import temporary_folder
@@ -19,7 +20,7 @@ def main(arguments: list[str]) -> int:
     """Export a run; return 1 if the program does something else than the recording."""
     options = _parser().read(arguments)
     check_path(options.to, *FORMATS, ".png")
-    data, divergence = recorded_data(options.recording, options.exercises)
+    data, divergence = recorded_data(options.recording, options.exercises, (*options.checks,))
     try:
         if options.to.suffix.lower() == ".png":
             from emulators.start.bootstrap import ensure
@@ -44,6 +45,11 @@ def main(arguments: list[str]) -> int:
 def with_page(options: argparse.Namespace, page: Path, command: Callable[[], int]) -> int:
     """Call `command`, write the run that it records as an HTML page; return the exit status."""
     check_path(page, ".html")
+    with held_back():
+        return _with_page(options, page, command)
+
+
+def _with_page(options: argparse.Namespace, page: Path, command: Callable[[], int]) -> int:
     with temporary_folder() as folder:
         recording = options.record = options.record or folder / "run.jsonl"
         before = _identity(recording)
@@ -78,5 +84,13 @@ def _parser() -> Parser:
     )
     parser.add_argument("recording", type=path, metavar="RECORDING", help="made with --record FILE")
     parser.add_argument("--to", type=path, required=True, metavar="FILE", help="as in run.html")
+    parser.add_argument(
+        "--check",
+        dest="checks",
+        action="append",
+        default=[],
+        metavar="NAME",
+        help="judge the page by a property, or by none (default: what the algorithm promises)",
+    )
     add_program(parser)
     return parser

@@ -26,6 +26,7 @@ from emulators.kernel.decisions import ReplayDiverged, draw_seed
 from emulators.runs.config import REAL
 from emulators.runs.recording_reader import check_damage, read_recording
 from emulators.runs.run import RunConfig, check, prepared
+from emulators.runs.unasked import with_promises
 from emulators.stdlib.loader import capture_output
 from emulators.trace.console_and_log_files import Console, LogFiles, colored, colored_device
 from emulators.trace.events import Observer, RawEvent
@@ -65,6 +66,7 @@ def _run_in_its_way(options: argparse.Namespace) -> int:
         config = config_from(options, recorded)
         if options.check_determinism:
             return _check_determinism(config)
+        config = with_promises(config)
         prepare_data(config)
         try:
             if config.type in REAL and recorded is None:

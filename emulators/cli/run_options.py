@@ -83,8 +83,8 @@ def _add_program(parser: Parser, group: Options) -> None:
         action="append",
         default=[],
         metavar="NAME",
-        help="judge by a property, as in mutual_exclusion,fifo; all: those of the algorithm; "
-        "list shows them; FILE.py:NAME: one of your own",
+        help="fail if a property is violated, as in mutual_exclusion,fifo; all: those promised; "
+        "none: no verdict; list shows them; FILE.py:NAME: one of your own",
     )
     add(
         "--set",

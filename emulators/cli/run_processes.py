@@ -11,7 +11,7 @@ from dataclasses import replace
 from emulators.cli.run_summary import announce, print_all, print_json, status
 from emulators.cli.signal_handlers import ENDINGS, handling
 from emulators.processes.rendezvous import Hosts
-from emulators.runs.config import RunConfig
+from emulators.runs.config import NO_CHECKS, UNASKED, RunConfig
 from emulators.runs.run_in_processes import LocalDevice, prepared
 from emulators.start.file_locations import command
 from emulators.usage_error import UsageError
@@ -52,7 +52,7 @@ def _here(options: argparse.Namespace, config: RunConfig) -> tuple[RunConfig, Lo
         return config, None
     if config.type != "zeromq" or options.hosts is None or options.index is None:
         raise UsageError("--hosts FILE and --index I belong together, with --type zeromq")
-    if config.checks:
+    if config.checks not in ((UNASKED,), (NO_CHECKS,)):
         raise UsageError(
             "--check judges runs that are all on one machine: record this one with --record, join "
             f"the parts with {command()} join, and judge the replay"

@@ -11,12 +11,14 @@ from typing import TYPE_CHECKING, Any, TextIO
 from emulators.check.describe_violations import report_lines, verdict_as_dict
 from emulators.check.guard import raise_mistake
 from emulators.cli.folded_output import FoldedOutput
+from emulators.cli.last_line import print_last
 from emulators.cli.parser import write_json
 from emulators.course.declaration import NO_LECTURE
-from emulators.course.unfinished import UNTOUCHED, open_parts
 from emulators.errors import devices, group_reports
-from emulators.runs.config import REAL, exercise_file
+from emulators.runs.config import REAL
+from emulators.runs.results import print_results
 from emulators.runs.run import Result, RunConfig
+from emulators.runs.verdict import Verdict, untouched_parts, verdict_of
 from emulators.simulation.deadlock import explain_standstill
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import TextCapture
@@ -27,38 +29,41 @@ if TYPE_CHECKING:
 
 
 def print_all(result: Result, options: argparse.Namespace) -> None:
-    """Print the results, statistics and failures of a run, and at last how it ended."""
+    """Print the results, statistics and failures of a run, and at last its verdict."""
     if isinstance(sys.stdout, FoldedOutput):
         sys.stdout.end()
     print(colored("Results", "bold", sys.stdout))
     results = []
     if options.json_file is None:
-        result.emulator.print_result()
+        print_results(result.emulator)
     else:
         results = _results(result)
         sys.stdout.writelines(f"{line}\n" for line in results)
     print(colored("Statistics", "bold", sys.stdout))
     result.emulator.print_statistics()
-    print_properties(result)
+    verdict = verdict_of(result)
+    _print_properties(result, verdict)
     sys.stdout.flush()
     _print_reports(result)
-    for line in _verdict(result):
-        print(colored(line, "bold", sys.stdout), flush=True)
+    if result.ended.startswith("limit") and result.config.type not in REAL:
+        for line in _why_without_end(result.emulator):
+            print(line, flush=True)
     repeatable = not options.replay and not result.config.actions and result.config.type not in REAL
-    if repeatable and (result.failures or result.violations):
+    if repeatable and (result.failures or (result.violations and not result.config.is_unasked)):
         print(f"Repeat this run with --seed {result.seed}", file=sys.stderr)
+    print_last(str(verdict), verdict.tone)
     if options.json_file is not None:
         write_json(options, as_dict(result, results))
 
 
-def print_properties(result: Result) -> None:
-    """Print for each chosen property whether it holds, and how it was violated."""
-    if not result.properties:
-        return
-    print(colored("Properties", "bold", sys.stdout))
-    if result.ended == "interrupted":
-        print("\tThe run was interrupted: what is to hold in the end was not judged")
-    for line in report_lines(result.properties, result.witness, result.faults):
+def _print_properties(result: Result, verdict: Verdict) -> None:
+    """Print what each property has found; unasked, only what the last line has no room for."""
+    shown = verdict.judgements
+    if result.config.is_unasked:
+        shown = [judgement for judgement in shown if judgement.violation or judgement.hint]
+    if shown:
+        print(colored("Properties", "bold", sys.stdout))
+    for line in report_lines(shown, result.witness, result.emulator.liars):
         print(f"\t{line}")
 
 
@@ -71,9 +76,8 @@ def announce(config: RunConfig, recorded: Recorded | None) -> None:
     else:
         again = "" if config.type in REAL else f" (repeat this run with --seed {config.seed})"
         print(f"Seed {config.seed}{again}", flush=True)
-    for text in open_parts(exercise_file(config), config.algorithm):
-        if UNTOUCHED in text:
-            print(colored(f"Not implemented yet: {text}", "yellow", sys.stdout), flush=True)
+    for text in untouched_parts(config):
+        print(colored(f"Not implemented yet: {text}", "yellow", sys.stdout), flush=True)
 
 
 _KINDS = {
@@ -81,40 +85,6 @@ _KINDS = {
     "process": "each in a process of its own",
     "zeromq": "each in a process of its own, with ZeroMQ",
 }
-_MORE = {
-    "rounds": "--max-rounds",
-    "virtual": "--max-time",
-    "seconds": "--max-time",
-    "messages": "--max-messages",
-}
-
-
-def _verdict(result: Result) -> Iterator[str]:
-    """Return in words how a run has ended. Where it has failed, its reports say that."""
-    emulator = result.emulator
-    if result.ended == "interrupted":
-        yield "Interrupted: these are the results so far"
-    elif result.ended.startswith("limit"):
-        number, _, unit = result.ended.removeprefix("limit: ").partition(" ")
-        must_end = "termination" in result.config.promises
-        stopped = "Not finished: stopped" if must_end else "Stopped"
-        shown = f"{int(number):,}" if number.isdecimal() else number
-        yield f"{stopped} after {shown} {unit} ({_MORE[unit.split()[0]]} sets another limit)"
-        if result.config.type not in REAL:
-            yield from _why_without_end(emulator)
-    elif result.failures:
-        failed = {one.device for one in result.failures if one.fatal and one.device is not None}
-        if emulator.stopped_by == "fault":
-            yield "Stopped by a fault of the framework: nothing is known about your program"
-        elif failed and emulator.stopped_by in ("time", "failure"):
-            have = "has" if len(failed) == 1 else "have"
-            yield f"Stopped: {devices(failed)} {have} failed, and the others did not end"
-    elif not (result.violations or result.departure or result.todos):
-        yield "Finished"
-    if result.violations:
-        yield f"Violated: {', '.join(one.property for one in result.violations)}"
-    if result.todos and result.ended != "interrupted":
-        yield f"Not implemented yet: {'; '.join(result.todos)}"
 
 
 def _why_without_end(emulator: Simulation) -> Iterator[str]:
@@ -151,11 +121,15 @@ def _print_reports(result: Result) -> None:
 
 
 def status(result: Result) -> int:
-    """Return the exit status for the result of a run. Raises `PropertyMistake`."""
+    """Return the exit status of a run: only properties that were asked for count.
+
+    Raises `PropertyMistake`.
+    """
     raise_mistake(result.emulator.properties)
     if result.ended == "interrupted":
         return 130
-    return 1 if result.failures or result.departure or result.violations or result.faults else 0
+    is_refuted = (result.violations or result.faults) and not result.config.is_unasked
+    return 1 if result.failures or result.departure or is_refuted else 0
 
 
 def print_json(result: Result, stdout: TextIO) -> None:
@@ -176,7 +150,7 @@ def _results(result: Result) -> list[str]:
 
 def as_dict(result: Result, results: list[str]) -> dict[str, Any]:
     """Return the result of a run as a dictionary for JSON."""
-    config = result.config
+    config, verdict, liars = result.config, verdict_of(result), result.emulator.liars
     return {
         "lecture": None if config.lecture == NO_LECTURE else config.lecture,
         "algorithm": config.algorithm,
@@ -199,7 +173,9 @@ def as_dict(result: Result, results: list[str]) -> dict[str, Any]:
             for failure in result.failures
         ],
         "properties": [
-            verdict_as_dict(one, result.witness, result.faults) for one in result.properties
+            verdict_as_dict(judgement, result.witness, liars) for judgement in verdict.judgements
         ],
+        "byzantine": sorted(liars),
+        "verdict": verdict.as_dict(),
         "departure": result.departure,
     }

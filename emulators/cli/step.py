@@ -15,6 +15,7 @@ from emulators.cli.step_in_terminal import run_in_terminal
 from emulators.kernel.decisions import draw_seed
 from emulators.runs.recording_reader import read_recording
 from emulators.runs.run import RunConfig, check
+from emulators.runs.unasked import with_promises
 
 
 def is_stepped(options: argparse.Namespace) -> bool:
@@ -28,7 +29,7 @@ def run_stepped(options: argparse.Namespace) -> int:
         status = _run_in_window(options)
         if status is not None:
             return status
-    return run_in_terminal(options, lambda: _config(options))
+    return run_in_terminal(options, lambda: with_promises(_config(options)))
 
 
 def _config(options: argparse.Namespace) -> RunConfig:

@@ -21,6 +21,7 @@ from emulators.runs.breakpoints import parse_condition
 from emulators.runs.run import RunConfig, save_recording
 from emulators.runs.stepper import Stepper
 from emulators.simulation.stepping_emulator import LINK, PendingMessage
+from emulators.trace.console_and_log_files import from_liar, marked
 from emulators.usage_error import closest_match
 
 _CONTEXT = 2
@@ -115,6 +116,7 @@ class Walk:
         what = OVER if stepper.ended else stepper.emulator.when()
         if last is not None and not stepper.ended:
             what += f": {last.kind.capitalize()} {safe_str(last.message)}"
+            what += from_liar(last.subject, stepper.emulator.liars)
         print(f"{how} {at}, {what}{why}" if stepper.position else f"{how} {at}{why}")
 
     # -- messages in transit
@@ -132,7 +134,8 @@ class Walk:
             return
         print(f"Messages in transit{whose}: {len(waiting)}")
         for one in waiting[:_MOST_SHOWN]:
-            print(f"{one.serial:6}  {safe_str(one.envelope.open())}  ({self._fate(one)})")
+            origin = from_liar(one.envelope, self.stepper.emulator.liars)
+            print(f"{one.serial:6}  {safe_str(one.envelope.open())}{origin}  ({self._fate(one)})")
         if len(waiting) > _MOST_SHOWN:
             print(f"        and {len(waiting) - _MOST_SHOWN} more")
 
@@ -183,12 +186,13 @@ class Walk:
         self._check_device(device)
         stepper = self.stepper
         place = None if stepper.emulator.ports[device].ended else stepper.place(device)
+        who = f"Device {marked(device, stepper.emulator.liars)}"
         if stepper.emulator.ports[device].ended:
-            print(f"Device {device} has ended")
+            print(f"{who} has ended")
         elif place is None:
-            print(f"Device {device} has not begun")
+            print(f"{who} has not begun")
         else:
-            print(f"Device {device} stands at {place}")
+            print(f"{who} stands at {place}")
             for line in source_in_context(place):
                 print(line)
         for name, value in stepper.state(device).items():

@@ -59,6 +59,10 @@ REAL = ("process", "zeromq")
 """Types of networks whose devices are real processes."""
 EXERCISES = PROJECT / "exercises"
 """The folder of the project's exercise files; `default_exercises` has that of the course."""
+NO_CHECKS = "none"
+"""As the only one of `RunConfig.checks`: a run is not judged, not even by a command."""
+UNASKED = "(promises)"
+"""As the only one of `RunConfig.checks`: a run is judged by its promises, though nobody asked."""
 RELEASES = ("first_release", "second_release")
 """Options for recordings that need the rules of an earlier release; `EmulatorStub` has those."""
 
@@ -129,13 +133,23 @@ class RunConfig:
         """The names of the properties that the algorithm must satisfy."""
         return self.declared.promises or ()
 
+    @property
+    def is_unasked(self) -> bool:
+        """Whether the run is judged by its promises only because nothing else was said."""
+        return self.checks == (UNASKED,)
+
     def known_properties(self) -> dict[str, PropertyFactory]:
         """Return all properties that can be checked for the algorithm, by their names."""
         return properties_of(*self._subject, self.template)
 
     def chosen_properties(self, names: Iterable[str]) -> list[ChosenProperty]:
         """Return the properties that some names of ``--check`` mean. Raises `UsageError`."""
-        return choose_properties(names, *self._subject, self.template)
+        wanted = [name for name in names if name != UNASKED]
+        if any(NO_CHECKS in map(str.strip, text.split(",")) for text in wanted):
+            if {*wanted} != {NO_CHECKS}:
+                raise UsageError(f"--check {NO_CHECKS} cannot be combined with a property")
+            return []
+        return choose_properties(wanted, *self._subject, self.template)
 
     @property
     def _subject(self) -> tuple[int, str, Callable[[], Path]]:

@@ -14,6 +14,7 @@ from emulators.kernel.decisions import draw_seed
 from emulators.kernel.scheduler import Scheduler, active
 from emulators.network.scenario import byzantine_devices
 from emulators.runs.config import RunConfig, load, network_of
+from emulators.runs.unasked import PATIENCE, FirstSourceLocations, promised_properties
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import Loader, Program
 from emulators.trace.console_and_log_files import Console
@@ -84,12 +85,20 @@ def _judges(
     """Return the properties to check in a run, and the observer for lines of code if it is
     needed.
     """
-    chosen = config.chosen_properties(config.checks)
-    judges = [*given, *make_properties(chosen, loader.modules())]
+    is_unasked, modules = config.is_unasked, loader.modules()
+    if is_unasked:
+        chosen = [*promised_properties(config, modules)]
+    else:
+        chosen = make_properties(config.chosen_properties(config.checks), modules)
+    judges = [*given, *chosen]
     exempt_byzantine(judges, byzantine_devices(config.network, config.devices))
     report_method_calls(loader.modules(), judges)
     known = []
     if config.real_run is not None:  # each device has modules of its own
         kind.prepare(lambda modules: report_method_calls(modules, judges))
         known = loader.modules()
-    return [SafeProperty(judge, known) for judge in judges], [SourceLocations()] if chosen else []
+    guards = [
+        SafeProperty(judge, known, patience=PATIENCE if is_unasked else None) for judge in judges
+    ]
+    witness = FirstSourceLocations if is_unasked else SourceLocations
+    return guards, [witness()] if chosen else []

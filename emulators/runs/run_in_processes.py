@@ -14,11 +14,11 @@ from types import ModuleType
 from typing import Any, BinaryIO
 
 from emulators import input_limits
-from emulators.check.property import Property
+from emulators.check.property import SafeProperty
 from emulators.Device import Device
 from emulators.errors import Failure, UsageError
 from emulators.files import Replacement, temporary_folder
-from emulators.kernel.decisions import Seeded, draw_seed
+from emulators.kernel.decisions import ReplayDiverged, Seeded, draw_seed
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import ticks
 from emulators.network.latency import Latency
@@ -28,18 +28,20 @@ from emulators.processes.history import GlobalHistory, HistoryPart, Journal, wri
 from emulators.processes.rendezvous import Hosts
 from emulators.processes.separate_memory import derive_seed
 from emulators.processes.supervisor import Supervisor, check_scenario_for_processes, plan_crashes
-from emulators.runs.config import RealRunRecord, RunConfig, check, digest
+from emulators.runs.config import NO_CHECKS, RealRunRecord, RunConfig, check, digest
 from emulators.runs.loaded_run import LoadedRun
 from emulators.runs.prepared_run import open_for_writing
 from emulators.runs.run import Result, config_of, header_of
 from emulators.runs.run import prepared as simulated
 from emulators.runs.stepper import without_output
+from emulators.runs.unasked import undecided
 from emulators.simulation.event_timing import LATENCY
 from emulators.start.virtualenv import pip_install
 from emulators.trace.console_and_log_files import LogFiles, wants_color
 from emulators.trace.recording import Recorded, why_missing, write_recording
 from emulators.trace.statistics import Statistics
 
+_NOT_REPEATED = "the simulator could not repeat this run"
 _SUMS = ("undeliverable", "lost", "duplicated", "bytes")
 
 
@@ -100,7 +102,8 @@ class LocalDevice:
 class RealRun:
     """A run in real processes: starts it, and has its results afterwards.
 
-    To whoever prints a result it looks as the emulator of a simulated run does.
+    To whoever prints a result it looks as the emulator of a simulated run does. A recording that
+    is not kept is only there to judge the run unasked.
     """
 
     def __init__(
@@ -110,16 +113,19 @@ class RealRun:
         quiet: bool,
         record: Replacement | None,
         logs: LogFiles | None,
+        is_kept: bool = True,
     ) -> None:
+        self._is_kept = is_kept or logs is not None
         self.config = config
         self._here = here
         self._record = record
         self._logs = logs
         self.seed = config.seed or 0
         self.limits = config.limits
-        self.properties: list[Property] = []
+        self.properties: list[SafeProperty] = []
         self.warnings: list[Failure] = []
         self.standstill = False
+        self.liars: set[int] = set()
         self.observers: list[object] = []
         self.devices: list[Device] = []
         self.statistics = RealRunStatistics(config.devices, alone=here is not None)
@@ -222,12 +228,19 @@ class RealRun:
         ended = self._ended(interrupted)
         unwritten = self._written(ended.partition(":")[0])
         unwritten = unwritten or (self._logs.fault if self._logs else "")
-        if unwritten:
+        if unwritten and not self._is_kept:
+            self._give_up(f"the run could not be recorded: {unwritten}")
+        elif unwritten:
             problem = f"it could not be recorded to its end: {unwritten}"
             when = f"after {self.supervisor.elapsed:.1f} seconds"
             self.failures.append(Failure(None, when, problem))
-        elif self.config.checks and not interrupted:
-            self._judge()
+        elif _is_judged(self.config, self._here) and not interrupted:
+            try:
+                self._judge()
+            except (UsageError, ReplayDiverged) as error:
+                if not self.config.is_unasked:
+                    raise
+                self._give_up(f"{_NOT_REPEATED}: {error}")
         emulator: Any = self  # as far as a result is concerned
         return Result(self.config, emulator, ModuleType("exercise"), ended)
 
@@ -276,12 +289,18 @@ class RealRun:
                 result = made.go()
         self.properties = result.emulator.properties
         self.observers = [*result.emulator.observers]
-        if result.departure:
+        if result.departure and self.config.is_unasked:
+            self._give_up(_NOT_REPEATED)
+        elif result.departure:
             for guard in result.emulator.properties:
-                guard.give_up("the simulator could not repeat this run", "--type async")
+                guard.give_up(_NOT_REPEATED, "--type async")
             self.supervisor.notes.append(
                 f"Judged is a run that is not the same: {result.departure}"
             )
+
+    def _give_up(self, reason: str) -> None:
+        """Note that no promise can be judged."""
+        self.properties = [undecided(name, reason, "--type async") for name in self.config.promises]
 
     def _count(self) -> None:
         supervisor = self.supervisor
@@ -337,21 +356,29 @@ def prepared(
     if config.type == "zeromq":
         _need_zeromq()
     config = replace(config, seed=_seed(here) if config.seed is None else config.seed)
-    if config.checks:  # a property that cannot be made is told before the run
+    is_judged = _is_judged(config, here)
+    if is_judged and not config.is_unasked:  # a property that cannot be made is told before the run
         with without_output():
             LoadedRun(replace(config, type="async"), Scheduler(Seeded(0)))
     with contextlib.ExitStack() as stack:
         stack.enter_context(_broken_pipes_raise())
-        file = None
-        if record is None and config.checks:
+        file, is_kept = None, record is not None or not config.is_unasked
+        if record is None and is_judged:
             record = stack.enter_context(temporary_folder()) / "run.jsonl"
         if record is not None:
             file = stack.enter_context(open_for_writing(record))
-        made = RealRun(config, here, quiet, file, None if log is None else LogFiles(log))
+        made = RealRun(config, here, quiet, file, None if log is None else LogFiles(log), is_kept)
         stack.callback(made.supervisor.close)
         made.supervisor.start()
         announce(config)
         yield made
+
+
+def _is_judged(config: RunConfig, here: LocalDevice | None) -> bool:
+    """Return whether there are properties to check; unasked, only with all devices here."""
+    if config.is_unasked:
+        return here is None and bool(config.promises)
+    return config.checks not in ((), (NO_CHECKS,))
 
 
 @contextlib.contextmanager

@@ -126,11 +126,13 @@ class Simulation(EmulatorStub):
             self.observe(observer)
         attached = [judge.attach_to(self) for judge in self.properties]
         self._judges = Judges(attached, self.observers, number_of_devices)
-        self.observe(console or Console(messages=not quiet, reports=reports))
+        console = console or Console(messages=not quiet, reports=reports)
+        self.observe(console)
 
         self.scheduler.attach(carrier)
         self.lifecycle = DeviceLifecycle(self, kind, number_of_devices)
         self.fault_injector = FaultInjector(self, network, number_of_devices) if network else None
+        console.liars = self.liars
         self.graph: Graph | None = self.fault_injector.graph if self.fault_injector else None
         self.serializer: Serializer | None = None
         self.timing = timing(self)
@@ -200,6 +202,12 @@ class Simulation(EmulatorStub):
     def ids(self) -> list[int]:
         """The indices of all devices."""
         return list(self._ids)
+
+    @property
+    def liars(self) -> set[int]:
+        """The devices that the scenario makes byzantine."""
+        injector = self.fault_injector
+        return set() if injector is None else {*injector.liars, *injector.places}
 
     def device_at(self, index: int) -> Device | None:
         """Return the device with an index, or None if there is none yet."""

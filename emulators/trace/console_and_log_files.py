@@ -4,15 +4,16 @@ from __future__ import annotations
 
 import os
 import sys
+from collections.abc import Collection
 from pathlib import Path
 from typing import TextIO
 
 from emulators.errors import safe_str
 from emulators.kernel.time_units import seconds
-from emulators.trace.events import Observer, RawEvent, open_envelope
+from emulators.trace.events import Observer, RawEnvelope, RawEvent, open_envelope
 from emulators.usage_error import UsageError
 
-_COLORS = {"red": "31", "yellow": "33", "bold": "1", "dim": "2"}
+_COLORS = {"red": "31", "green": "32", "yellow": "33", "bold": "1", "dim": "2"}
 _OF_DEVICES = (32, 166, 29, 168, 244, 136, 30, 131)
 """Colors of the devices: the hues of window and page, legible in a light and a dark terminal."""
 
@@ -52,13 +53,29 @@ def groups_as_text(groups: list[list[int]]) -> str:
     return " | ".join(" ".join(map(str, group)) for group in groups)
 
 
+LIAR = "(byzantine)"
+"""The mark of a device that the scenario lets lie."""
+
+
+def marked(device: int, liars: Collection[int]) -> str:
+    """Return the index of a device, with a mark if it lies."""
+    return f"{device} {LIAR}" if device in liars else str(device)
+
+
+def from_liar(envelope: RawEnvelope, liars: Collection[int]) -> str:
+    """Return the mark to put behind a message if its sender lies, or else an empty text."""
+    return f" (device {envelope[2]} is byzantine)" if envelope[2] in liars else ""
+
+
 class Console(Observer):
     """Prints the events of a run to the terminal while it runs.
 
     Without `messages` only log lines, missing parts and failures are printed, without `logs` no log
     lines. Without `reports` a failure of a device is one line, for programs that print the reports
-    at the end.
+    at the end. The `liars` are marked.
     """
+
+    liars: Collection[int] = ()
 
     def __init__(self, messages: bool = True, reports: bool = True, logs: bool = True) -> None:
         self._reports = reports
@@ -74,18 +91,21 @@ class Console(Observer):
             self.on_swap = self._on_swap
             self.on_cut = self._on_cut
 
+    def _who(self, device: int) -> str:
+        return f"Device {marked(device, self.liars)}"
+
     def _on_message(self, event: RawEvent) -> None:
         kind, _, device, envelope = event
         reason = getattr(envelope, "reason", "")
-        why = f" ({reason})" if reason else ""
-        _say(device, f"{kind.capitalize()} {safe_str(open_envelope(envelope))}{why}")
+        text, why = safe_str(open_envelope(envelope)), f" ({reason})" if reason else ""
+        _say(device, f"{kind.capitalize()} {text}{why}{from_liar(envelope, self.liars)}")
 
     def _on_device(self, event: RawEvent) -> None:
         kind, _, device, how = event
-        _say(device, f"Device {device} {f'is {how}' if how else DEVICE_EVENTS[kind]}")
+        _say(device, f"{self._who(device)} {f'is {how}' if how else DEVICE_EVENTS[kind]}")
 
     def _on_cut(self, event: RawEvent) -> None:
-        _say(event[2], f"Device {event[2]} records its state for snapshot {event[3]}")
+        _say(event[2], f"{self._who(event[2])} records its state for snapshot {event[3]}")
 
     def _on_round(self, event: RawEvent) -> None:
         print(colored(f"## ROUND {event[3]} ##", "bold", sys.stdout))
@@ -99,7 +119,7 @@ class Console(Observer):
 
     def _on_log(self, event: RawEvent) -> None:
         name = getattr(event[3], "name", "")
-        _say(event[2], f"Device {event[2]}{f' [{name}]' if name else ''}: {event[3]}")
+        _say(event[2], f"{self._who(event[2])}{f' [{name}]' if name else ''}: {event[3]}")
 
     def on_todo(self, event: RawEvent) -> None:
         """Print which part of an exercise is not implemented yet."""

@@ -34,9 +34,10 @@ def test_a_violation_says_why_and_where_and_how_to_see_it_again(greedy, monkeypa
         "\t    round 1: device 0 enters the critical section  (demo.py, line 8)",
         "\t    round 1: device 1 enters the critical section  (demo.py, line 8)",
         "\t  try: see what allowed device 1 to enter before device 0 had left",
-        "\tno deadlock",
-        "Violated: mutual_exclusion",
+        "\tdeadlock: not judged: a device has failed",
+        out.splitlines()[-1],
     ]
+    assert out.endswith("; violated: mutual_exclusion\n")
     assert err.endswith("Repeat this run with --seed 1\n")
 
     out = command(*greedy, "--json", "--check", "mutual_exclusion,deadlock").out
@@ -45,7 +46,7 @@ def test_a_violation_says_why_and_where_and_how_to_see_it_again(greedy, monkeypa
     assert [(one["kind"], one["when"], one["line"]) for one in first["events"]] == [
         ("enter", "round 1", 8)
     ] * 2
-    assert (second["name"], second["holds"], second["reason"]) == ("deadlock", True, "")
+    assert (second["name"], second["holds"], second["judged"]) == ("deadlock", None, False)
 
 
 def test_all_means_what_the_algorithm_promises():

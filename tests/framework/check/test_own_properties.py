@@ -235,7 +235,7 @@ def test_a_loss_can_make_the_network_quiet(ask):
 
 def test_a_network_that_is_never_quiet_is_not_judged(ask):
     assert (
-        "not judged: the network was never quiet"
+        "nothing to judge: the network was never quiet"
         in ask("run --max-rounds 5", "Restless", "safety.py:led").out
     )
     status, out, _ = ask("explore --strategy bfs", "Restless", "safety.py:led")

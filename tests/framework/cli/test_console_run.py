@@ -92,7 +92,7 @@ def test_a_sync_run_is_printed_in_the_published_shape():
         "\tSimulated time 0.200 s (took … s)\n"
         "\t  Device 0: sent 1, received 1\n"
         "\t  Device 1: sent 1, received 1\n"
-        "Finished\n"
+        "Finished: termination holds (2 of 2 devices ended)\n"
     )
 
 
@@ -169,7 +169,7 @@ def test_a_run_stopped_by_a_limit_is_done_and_says_how_to_raise_it(
 ):
     status, out, err = command(*endless, algorithm, *options.split())
     assert (status, err) == (0, "")
-    assert out.endswith(f"\nNot finished: stopped after {limit} sets another limit)\n")
+    assert out.splitlines()[-1].startswith(f"Not finished: stopped after {limit} sets another")
     assert ALL_RECEIVED in out
 
 

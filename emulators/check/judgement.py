@@ -1,0 +1,70 @@
+"""Judgement of one property: whether it holds, of what, and whom it has left out."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from emulators.check.violation import Violation
+from emulators.errors import devices
+
+HOLDS = "holds"
+VIOLATED = "violated"
+NOTHING = "nothing to judge"
+UNDECIDED = "cannot tell"
+NOT_JUDGED = "not judged"
+"""The run is unfinished, or the property itself has a mistake."""
+
+GOOD, BAD, OPEN = "good", "bad", "open"
+"""The tones of a verdict: green, red, and yellow for all that is neither right nor wrong."""
+
+
+@dataclass(frozen=True)
+class Judgement:
+    """What a property has found. `detail` is what it looked at if it holds, and else the reason."""
+
+    name: str
+    sentence: str
+    outcome: str
+    detail: str = ""
+    hint: str = ""
+    violation: Violation | None = None
+    exempt: Mapping[int, str] = field(default_factory=dict)
+
+    @property
+    def tone(self) -> str:
+        """`GOOD`, `BAD` or `OPEN`."""
+        return {HOLDS: GOOD, VIOLATED: BAD}.get(self.outcome, OPEN)
+
+    def __str__(self) -> str:
+        if self.outcome == VIOLATED:
+            return f"{self.name} is violated"
+        if self.outcome != HOLDS:
+            return f"{self.name}: {self.outcome}: {self.detail}"
+        holds = "no deadlock" if self.name == "deadlock" else f"{self.name} holds"
+        return f"{holds} ({self.detail})" if self.detail else holds
+
+    def as_dict(self) -> dict[str, Any]:
+        """Return the judgement as a dictionary for JSON."""
+        return {
+            "name": self.name,
+            "sentence": self.sentence,
+            "outcome": self.outcome,
+            "holds": {HOLDS: True, VIOLATED: False}.get(self.outcome),
+            "judged": self.tone != OPEN,
+            "looked_at": self.detail if self.outcome == HOLDS else "",
+            "exempt": [{"device": index, "reason": why} for index, why in self.exempt.items()],
+            "reason": "" if self.outcome == HOLDS else self.detail,
+            "hint": self.hint,
+        }
+
+
+def exempt_in_words(*judgements: Judgement) -> str:
+    """Return the devices that some properties have left out, with the reasons; or an empty text."""
+    by_reason: dict[str, set[int]] = {}
+    for judgement in judgements:
+        for index, reason in judgement.exempt.items():
+            by_reason.setdefault(reason, set()).add(index)
+    named = ", ".join(f"{devices(indices)} ({reason})" for reason, indices in by_reason.items())
+    return f"exempt: {named}" if named else ""

@@ -1,0 +1,65 @@
+"""Judging that nobody has asked for: it neither changes a run, nor keeps it from running."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterator
+from dataclasses import replace
+from types import ModuleType
+
+from emulators.check.describe_violations import SourceLocations
+from emulators.check.factories import make_properties
+from emulators.check.property import CannotTell, Property, SafeProperty
+from emulators.runs.config import UNASKED, RunConfig
+from emulators.trace.events import RawEvent
+
+PATIENCE = 3.0
+"""Real seconds that a promise may add to a run, and once more to its end."""
+_MOST_PLACES = 100_000
+"""Events whose lines of code are kept. A report names the first violation."""
+
+
+def with_promises(config: RunConfig) -> RunConfig:
+    """Return a configuration that is judged by its promises, unless it names what to check."""
+    return replace(config, checks=config.checks or (UNASKED,))
+
+
+def promised_properties(config: RunConfig, modules: list[ModuleType]) -> Iterator[Property]:
+    """Create the properties that an algorithm promises, and a stand-in for each that fails."""
+    for name in config.promises:
+        try:
+            yield from make_properties(config.chosen_properties([name]), modules)
+        except Exception as error:
+            yield _Unmade(name, error)
+
+
+def undecided(name: str, reason: str, hint: str) -> SafeProperty:
+    """Return what stands for a promise that cannot be judged at all."""
+    error = CannotTell(reason, hint)
+    guard = SafeProperty(_Unmade(name, error), patience=PATIENCE)
+    guard.fault = error
+    return guard
+
+
+class _Unmade(Property):
+    """Stands for a property that could not be made, and raises the reason when its run begins."""
+
+    def __init__(self, name: str, error: Exception) -> None:
+        super().__init__()
+        self.name, self._error = name, error
+
+    def begin(self, number_of_devices: int) -> None:
+        """Raise why there is no such property."""
+        raise self._error
+
+
+class FirstSourceLocations(SourceLocations):
+    """Observer that notes the lines of code of a run's first events, and never fails."""
+
+    _left = _MOST_PLACES
+
+    def _remember(self, event: RawEvent) -> None:
+        if self._left:
+            self._left -= 1
+            with contextlib.suppress(Exception):  # of the `__repr__` of a student's value
+                super()._remember(event)

@@ -1,0 +1,60 @@
+"""What a run has done to an algorithm that the algorithm is not declared to survive."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+
+from emulators.course.declaration import NO_LECTURE
+from emulators.errors import listed
+from emulators.network.scenario import Network
+from emulators.runs.config import RunConfig
+from emulators.simulation.untimed import ScheduleOptions
+from emulators.trace.statistics import Statistics
+
+_FAULT_WORDS = {
+    "loss": "lost messages",
+    "duplicate": "duplicates",
+    "delay": "delays",
+    "partition": "partitions",
+    "crash": "crashes",
+    "restart": "restarts",
+    "byzantine": "liars",
+}
+
+
+def unpromised(config: RunConfig, statistics: Statistics, liars: Collection[int]) -> str:
+    """Return in words under which conditions of a run nothing is promised, or an empty text."""
+    if config.lecture == NO_LECTURE:
+        return ""
+    declared, actions = config.declared, {action.kind for action in config.actions}
+    happened = {*_faults(config, actions, statistics), *(["byzantine"] if liars else [])}
+    happened -= {*(declared.survives or ())}
+    words = [plural for fault, plural in _FAULT_WORDS.items() if fault in happened]
+    parts = [f"is not meant to survive {listed(words)}"] if words else []
+    in_rounds = config.type == "sync" or (config.type == "stepping" and config.synchronous)
+    if declared.in_rounds and (not in_rounds or "swap" in actions):
+        parts.append("is meant for rounds only (--type sync)")
+    return f"{config.algorithm} {', and '.join(parts)}" if parts else ""
+
+
+def _faults(config: RunConfig, actions: set[str], counted: Statistics) -> Iterator[str]:
+    """Return the faults that were asked for, and have happened.
+
+    Those of a lecture's own network are what its algorithms are made for.
+    """
+    network, plan = config.network or Network(), config.plan or ScheduleOptions()
+    links = network.links
+    loses = network.loss or plan.losses or "drop" in actions or any(link.loss for link in links)
+    doubles = network.duplicate or plan.duplicates or "duplicate" in actions
+    crashes = network.crashes or plan.crashes or "crash" in actions
+    is_slow = network.latency or "delay" in actions or any(link.latency for link in links)
+    found = {
+        "loss": counted.lost and loses,
+        "duplicate": counted.duplicated and (doubles or any(link.duplicate for link in links)),
+        "delay": counted.rounds and (is_slow or network.pauses),
+        "partition": "cut" in actions or (counted.partitions and network.partitions),
+        "crash": counted.crashes and crashes,
+        "restart": counted.restarts and crashes,
+        "byzantine": counted.corrupted,
+    }
+    return (fault for fault, has_happened in found.items() if has_happened)

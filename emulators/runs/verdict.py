@@ -1,0 +1,180 @@
+"""Verdict of a run: how it ended, and what its properties have found, in one sentence.
+
+The terminal, JSON, the window, the page and the site only show it.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+from emulators.check.judgement import (
+    BAD,
+    GOOD,
+    NOT_JUDGED,
+    OPEN,
+    Judgement,
+    exempt_in_words,
+)
+from emulators.course.unfinished import UNTOUCHED, open_parts
+from emulators.errors import DEADLOCK, UsageError, devices, listed, wait
+from emulators.runs.config import NO_CHECKS, REAL, RunConfig, exercise_file
+from emulators.runs.unpromised import unpromised
+
+if TYPE_CHECKING:
+    from emulators.runs.prepared_run import Result
+
+_OPTIONS_OF_LIMITS = {
+    "rounds": "--max-rounds",
+    "virtual": "--max-time",
+    "seconds": "--max-time",
+    "messages": "--max-messages",
+}
+
+
+@dataclass(frozen=True)
+class Verdict:
+    """The verdict of a run: a `headline`, and `notes` on what it rests on.
+
+    Its `tone` is `GOOD` only if something was judged and all holds.
+    """
+
+    tone: str
+    headline: str
+    notes: Sequence[str] = ()
+    judgements: Sequence[Judgement] = ()
+
+    def __str__(self) -> str:
+        if not self.notes:
+            return self.headline
+        separator = "; " if self.tone == BAD or ": " in self.headline else ": "
+        return f"{self.headline}{separator}{'; '.join(self.notes)}"
+
+    def as_dict(self) -> dict[str, Any]:
+        """Return the verdict, without its judgements, as a dictionary for JSON."""
+        return {"tone": self.tone, "text": str(self)}
+
+
+def verdict_of(result: Result) -> Verdict:
+    """Return the verdict of a run that is over.
+
+    What comes first is the cause of the rest: a missing part, a failure, a violation.
+    """
+    config, todos = result.config, _todos(result)
+    judgements = judgements_of(result, todos)
+    violated = _violated(judgements)
+    names = listed(judgement.name for judgement in violated)
+    also = [f"violated: {names}"] if violated else []
+    if result.ended == "interrupted":
+        headline = "Interrupted: these are the results so far"
+        return Verdict(BAD if violated else OPEN, headline, also, judgements)
+    if result.departure:
+        return Verdict(BAD, "The replay departs from its recording", also, judgements)
+    if todos:
+        failed = [_failure(result).lower()[:1] + _failure(result)[1:]] if result.failures else []
+        headline = f"Not implemented yet: {'; '.join(todos)}"
+        return Verdict(BAD if failed else OPEN, headline, failed, judgements)
+    beyond = [*filter(None, [unpromised(config, result.statistics, result.emulator.liars)])]
+    if result.failures:
+        return Verdict(BAD, _failure(result), [*also, *beyond], judgements)
+    ending, exempt = _ending(result), [*filter(None, [exempt_in_words(*judgements)])]
+    if violated:
+        first, *others = violated
+        word = "and" if ending.startswith("Not") else "but"
+        also = [f"also violated: {listed(other.name for other in others)}"] if others else []
+        headline = f"{ending}, {word} {' '.join(first.detail.split())}"
+        return Verdict(BAD, headline, [*also, *exempt, *beyond], judgements)
+    if not judgements:
+        return Verdict(OPEN, ending, [f"nothing was checked ({_why_unchecked(config)})"])
+    ordered = sorted(judgements, key=lambda judgement: judgement.tone != GOOD)
+    is_good = ordered[-1].tone == GOOD and not (ending.startswith("Not") or _is_cut(result))
+    return Verdict(GOOD if is_good else OPEN, ending, [*map(str, ordered), *exempt], judgements)
+
+
+def judgements_of(result: Result, todos: Sequence[str]) -> list[Judgement]:
+    """Return what each property says of a run so far, in which some parts are left to do.
+
+    Nothing holds of a run that lacks a part or has failed. Unless somebody has asked, neither is
+    it blamed for what follows from that.
+    """
+    emulator, is_unasked = result.emulator, result.config.is_unasked
+    is_cut = _is_cut(result)
+    has_failed = any(failure.fatal and failure.device is not None for failure in result.failures)
+    reason = "the program is not implemented yet" if todos else ""
+    reason = reason or ("a device has failed" if has_failed else "")
+
+    def fair(judgement: Judgement) -> Judgement:
+        violation, why = judgement.violation, reason if judgement.tone == GOOD else ""
+        if violation and is_unasked and (todos or violation.at_end):
+            why = reason or ("the recording ends before the run does" if is_cut else "")
+        return Judgement(judgement.name, judgement.sentence, NOT_JUDGED, why) if why else judgement
+
+    return [fair(guard.judgement()) for guard in emulator.properties]
+
+
+def _is_cut(result: Result) -> bool:
+    """Return whether a run ends only because its recording, of a search or of steps, does."""
+    return result.emulator.stopped_by == "moves" or not getattr(result.emulator, "ended", True)
+
+
+def _violated(judgements: Sequence[Judgement]) -> list[Judgement]:
+    """Return the violated ones: first what happened in the run, then what its end lacks."""
+    found = [judgement for judgement in judgements if judgement.violation]
+    return sorted(found, key=lambda found: bool(found.violation and found.violation.at_end))
+
+
+def _todos(result: Result) -> list[str]:
+    """Return the parts that a run has found missing, or else those still as in a template."""
+    return result.todos or untouched_parts(result.config)
+
+
+def untouched_parts(config: RunConfig) -> list[str]:
+    """Return in words which parts of an algorithm are as a template without `todo` has them."""
+    with contextlib.suppress(UsageError):  # a class of a notebook has no file
+        parts = open_parts(exercise_file(config), config.algorithm)
+        return [text for text in parts if UNTOUCHED in text]
+    return []
+
+
+def _ending(result: Result) -> str:
+    """Return in words how a run without a failure has ended."""
+    if _is_cut(result):
+        return "Stopped where the recording ends"
+    if not result.ended.startswith("limit"):
+        return "Finished"
+    number, _, unit = result.ended.removeprefix("limit: ").partition(" ")
+    config = result.config
+    must_end = config.must_end or "termination" in config.promises
+    stopped = "Not finished: stopped" if must_end else "Stopped"
+    shown = f"{int(number):,}" if number.isdecimal() else number
+    option = _OPTIONS_OF_LIMITS[unit.split()[0]]
+    return f"{stopped} after {shown} {unit} ({option} sets another limit)"
+
+
+def _failure(result: Result) -> str:
+    """Return in words what has made a run fail."""
+    emulator, first = result.emulator, result.failures[0]
+    failed = {
+        failure.device
+        for failure in result.failures
+        if failure.fatal and failure.device is not None
+    }
+    if emulator.stopped_by == "fault":
+        return "Stopped by a fault of the framework: nothing is known about your program"
+    if failed and emulator.stopped_by in ("time", "failure"):
+        have = "has" if len(failed) == 1 else "have"
+        return f"Stopped: {devices(failed)} {have} failed, and the others did not end"
+    if first.problem == DEADLOCK and result.config.type not in REAL and emulator.standing:
+        return f"Deadlock: {devices(emulator.standing)} {wait(emulator.standing)} for ever"
+    where = "" if first.device is None else f" at device {first.device}"
+    return f"Failed{where}: {' '.join(first.problem.split())}"
+
+
+def _why_unchecked(config: RunConfig) -> str:
+    if config.checks == (NO_CHECKS,):
+        return f"--check {NO_CHECKS}"
+    if not config.promises:
+        return f"{config.algorithm} promises nothing"
+    return "the other devices run elsewhere" if config.is_unasked else "no property was asked for"
