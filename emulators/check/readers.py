@@ -40,7 +40,7 @@ def required(owner: Any, name: str) -> Any:
     """Return an attribute of a device, a message, a module or another object. Raises `Missing`."""
     known = [known for known in (name, f"_{name}") if _has(owner, known)]
     if not known:
-        raise Missing(_in_words(owner), name)
+        raise missing_in(owner, name)
     return attribute(owner, name)
 
 
@@ -51,6 +51,11 @@ def required_field(envelope: RawEnvelope, name: str) -> Any:
         if known in fields:
             return fields[known]
     return required(open_envelope(envelope), name)
+
+
+def missing_in(owner: Any, name: str) -> Missing:
+    """Return the exception for an attribute that an object lacks."""
+    return Missing(_in_words(owner), name, f"attribute {name}")
 
 
 def _has(owner: Any, name: str) -> bool:

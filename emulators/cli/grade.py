@@ -27,6 +27,8 @@ from emulators.cli.parser import (
 from emulators.cli.progress_bar import progress_bar
 from emulators.cli.stuck_run import last_words, say
 from emulators.course.catalog import LECTURES, current_course, default_exercises, using_course
+from emulators.course.earlier_templates import ORIGINAL, OURS, TEMPLATES
+from emulators.course.template_choice import has_original
 from emulators.errors import UsageError
 from emulators.files import temporary_folder
 from emulators.grading.batch import isolated_process as box
@@ -115,7 +117,11 @@ def grade(options: argparse.Namespace) -> Report:
     """Test a submission, and print the verdict of each case at once."""
     cases, lecture = suite(options.lecture), current_course()[options.lecture]
     submission = Submission(
-        options.lecture, options.exercises, seeds=options.seeds, out=options.record
+        options.lecture,
+        options.exercises,
+        seeds=options.seeds,
+        out=options.record,
+        rests_on=options.template,
     )
     try:
         file = submission.file
@@ -126,13 +132,22 @@ def grade(options: argparse.Namespace) -> Report:
     confirm(options, f"Grading lecture {options.lecture}, {lecture.title}: {file}")
     prepare_data(options.lecture)
     judging = Judging(cases, submission)
+    _say_template(options, judging.template)
     if words := judging.submission.remark:
         print(words)
     verdicts = []
     for verdict in judging.verdicts():
         verdicts.append(verdict)
         confirm(options, terminal.line(verdict, sys.stdout))
-    return Report(submission, tuple(verdicts))
+    return Report(submission, tuple(verdicts), judging.template)
+
+
+def _say_template(options: argparse.Namespace, template: str) -> None:
+    """Print which template the file is judged by; with --quiet only if that is not ours."""
+    other = OURS if template == ORIGINAL else ORIGINAL
+    if template == ORIGINAL or (template and not options.quiet):
+        advice = "" if options.template else f" (if not: --template {other})"
+        print(f"{terminal.about_template(template)}{advice}")
 
 
 def asked(options: argparse.Namespace, cases: list[Case], file_has: list[str]) -> dict[str, str]:
@@ -149,7 +164,14 @@ def grade_apart(options: argparse.Namespace) -> Report:
     entry = read(options.exercises, current_course().template(options.lecture).name)
     names = asked(options, cases, [])
     limits = Limits(options.cpu, options.budget, options.memory)
-    job = Job(options.lecture, entry, options.seeds, limits, names=tuple(names.items()))
+    job = Job(
+        options.lecture,
+        entry,
+        options.seeds,
+        limits,
+        names=tuple(names.items()),
+        rests_on=options.template,
+    )
     prepare([entry])
     record = judge(job)
     if record.trouble:  # a file would be taken for a grade
@@ -181,6 +203,13 @@ def parser() -> Parser:
         "published one, as in Published=Mine",
     )
     add_program(own)
+    own.add_argument(
+        "--template",
+        choices=TEMPLATES,
+        default="",
+        help="the template that the files rest on: this course's, or the original course's "
+        "(default: decided for each file)",
+    )
     own.add_argument("--seeds", type=number_of_seeds, metavar="N", help="runs of each test")
     recordings = "folder for the recordings of failed runs (default: grading)"
     add_record(own, recordings, "DIR", default=Path("grading"))
@@ -327,7 +356,9 @@ def grade_many(options: argparse.Namespace) -> int:
     results = options.results or gradebook.with_suffix(".results")
     limits = Limits(options.cpu, options.budget, options.memory)
     cases = suite(options.lecture)
-    graded = Class(options.lecture, options.submissions, results, options.seeds, limits)
+    graded = Class(
+        options.lecture, options.submissions, results, options.seeds, limits, options.template
+    )
     jobs = graded.jobs()
     count = min(options.jobs or len(jobs), cores(), len(jobs))  # more would only wait in turn
     _announce(options, [job.entry for job in jobs], count)
@@ -372,6 +403,9 @@ def _announce(options: argparse.Namespace, entries: list[Entry], count: int) -> 
 
 def _check_options(options: argparse.Namespace) -> None:
     """Raise `UsageError` for options that exclude each other; warn of those without an effect."""
+    if options.template == ORIGINAL and not has_original(options.lecture):
+        current_course().lecture(options.lecture)
+        raise UsageError(f"--template original: lecture {options.lecture} has only one template")
     alone = ("algorithm", *FORMS, "json_file")
     many = ("gradebook", "results", "jobs", "cluster")
     wrong = [

@@ -23,6 +23,33 @@ def classes_in(file: Path) -> dict[str, ast.ClassDef]:
     return {node.name: node for node in body if isinstance(node, ast.ClassDef)}
 
 
+@lru_cache(maxsize=16)
+def classes_without_unused(source: bytes, known: frozenset[str]) -> dict[str, ast.ClassDef]:
+    """Return the classes of a file without the methods and attributes that nothing reads.
+
+    The `known` names may be read from outside.
+    """
+    tree = ast.parse(source)
+    attributes = (node for node in ast.walk(tree) if isinstance(node, ast.Attribute))
+    read = known | {node.attr for node in attributes if isinstance(node.ctx, ast.Load)}
+    read |= {node.id for node in ast.walk(tree) if isinstance(node, ast.Name)}
+
+    def is_unused(statement: ast.stmt) -> bool:
+        match statement:
+            case ast.FunctionDef(name=name):
+                return name not in read and not name.startswith("__")
+            case ast.Assign(targets=targets, value=ast.Constant()):
+                return all(isinstance(to, ast.Attribute) and to.attr not in read for to in targets)
+        return False
+
+    classes = {node.name: node for node in tree.body if isinstance(node, ast.ClassDef)}
+    parts = [part for made in classes.values() for part in ast.walk(made)]
+    for part in parts:
+        if isinstance(part, (ast.ClassDef, ast.FunctionDef, ast.If, ast.For, ast.While)):
+            part.body = [statement for statement in part.body if not is_unused(statement)]
+    return classes
+
+
 def functions_in(classes: dict[str, ast.ClassDef]) -> dict[str, Function]:
     """Return the methods of some classes, each by ``Class.method``."""
     return {

@@ -101,7 +101,7 @@ class Lecture(NamedTuple):
     properties: Properties = ()
     """Its own properties. One with the name of a general property takes its place."""
     reads: tuple[str, ...] = ()
-    """The attributes of devices that its suite and its properties may read."""
+    """The attributes, methods, constants and message classes that suite and properties read."""
     picture: Picture = Picture()
     network: Callable[[Constant], dict[str, Any]] | None = None
     """Returns what is special in its network, as a scenario does. The command line comes first."""

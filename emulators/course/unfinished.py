@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 import ast
+import re
 from collections import ChainMap
+from collections.abc import Container
 from pathlib import Path
 
 from emulators.course.catalog import current_course
 from emulators.course.class_source import (
+    Function,
     classes_in,
+    classes_without_unused,
     defines,
     functions_in,
     methods_of,
@@ -17,16 +21,20 @@ from emulators.course.class_source import (
 )
 from emulators.course.earlier_templates import EarlierTemplates, earlier_templates
 from emulators.course.fingerprints import does_nothing, fingerprint, shape
+from emulators.Device import WorkerDevice
 from emulators.start.course_folders import number_of_template
 
 UNTOUCHED = "still as in the template"
 
 
-def open_parts(file: Path, algorithm: str, template: Path | None = None) -> list[str]:
+def open_parts(
+    file: Path, algorithm: str, template: Path | None = None, reached: Container[int] | None = None
+) -> list[str]:
     """Return in words which methods of a class, or of a class it uses, are not implemented yet.
 
     That is what is empty here, and marked with `todo` in the template; an empty `run`; and what is
-    as an earlier template has it. Nothing for a file that does not parse.
+    as an earlier template has it. Nothing for a file that does not parse. With `reached`, only the
+    methods that begin in these lines.
     """
     try:
         wanted = {} if template is None else functions_in(classes_in(template))
@@ -35,9 +43,14 @@ def open_parts(file: Path, algorithm: str, template: Path | None = None) -> list
             f"{name} is {state} ({file.name}, line {made.lineno})"
             for name, made in used_parts(classes_in(file), algorithm)
             if (state := _state(name, made, marked, _earlier(template or file)))
+            and (reached is None or "." not in name or _first_line(made) in reached)
         ]
     except (OSError, SyntaxError, ValueError):
         return []
+
+
+def _first_line(function: Function) -> int:
+    return min(node.lineno for node in (function, *function.decorator_list))
 
 
 def is_open(file: Path, algorithm: str) -> bool:
@@ -57,13 +70,21 @@ def is_open(file: Path, algorithm: str) -> bool:
 def is_given(file: Path, name: str, template: Path | None = None) -> bool:
     """Return whether a class, and the given ones that it uses, are as the student got them."""
     try:
-        made = classes_in(file)
+        versions = classes_in(file), _used(file, template)
         ours = {} if template is None else classes_in(template)
     except (OSError, SyntaxError, ValueError):
         return False
     earlier = _earlier(template or file)
     used = {name, *(one for one in used_classes(file, name) if one in earlier.given)}
-    return name in made and all(_is_as_given(made[one], ours.get(one), earlier) for one in used)
+    return name in versions[0] and all(
+        any(_is_as_given(made[part], ours.get(part), earlier) for made in versions) for part in used
+    )
+
+
+def _used(file: Path, template: Path | None) -> dict[str, ast.ClassDef]:
+    """Return the classes of a file without what the student has added and never uses."""
+    given = re.findall(r"\w+", template.read_text("utf-8")) if template else ()
+    return classes_without_unused(file.read_bytes(), frozenset((*dir(WorkerDevice), *given)))
 
 
 def has_given_mistake(file: Path, name: str) -> bool:
@@ -91,7 +112,7 @@ def adds_nothing_to(file: Path, name: str, template: Path) -> str:
     It extends that class without any change, or is a copy of it.
     """
     try:
-        made = classes_in(file).get(name)
+        made = _used(file, template).get(name)
         given = classes_in(template)
     except (OSError, SyntaxError, ValueError):
         return ""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
 from emulators.errors import devices
@@ -20,7 +21,7 @@ class Coverage:
         self._runs = 0
         self._sizes: set[int] = set()
         self._types: dict[str, None] = {}
-        self._exempt: dict[str, set[int]] = defaultdict(set)
+        self._exempt: dict[tuple[int, str], None] = {}
         self._judged: set[str] = set()
         self._unjudged: dict[str, str] = {}
         self._notes: dict[str, None] = {}
@@ -30,8 +31,7 @@ class Coverage:
         self._runs += 1
         self._sizes.add(run.config.devices)
         self._types[run.config.type] = None
-        for device, reason in run.exempted.items():
-            self._exempt[reason].add(device)
+        self._exempt |= dict.fromkeys(run.exempted.items())
         for name, reason in run.unjudged.items():
             self._unjudged.setdefault(name, reason)
         self._judged.update(run.judged)
@@ -41,16 +41,13 @@ class Coverage:
         self._notes[words] = None
 
     def __str__(self) -> str:
-        reasons = [*self._exempt.items()]
-        exempt = [f"{devices(who)} ({reason})" for reason, who in reasons[:_MOST_REASONS]]
-        exempt += ["and others"] * (len(reasons) > _MOST_REASONS)
         idle = (
             f"{name} ({why})" for name, why in self._unjudged.items() if name not in self._judged
         )
         parts = (
             self._runs_in_words(),
             *self._notes,
-            _after("not judged: ", ", ".join(exempt)),
+            _after("not judged: ", in_words(self._exempt)),
             _after("nothing to judge: ", ", ".join(idle)),
         )
         return "; ".join(filter(None, parts))
@@ -61,6 +58,15 @@ class Coverage:
         sizes = " to ".join(map(str, sorted({min(self._sizes), max(self._sizes)})))
         runs = f"{self._runs} run{'s' * (self._runs > 1)}"
         return f"{runs}, {' and '.join(self._types)}, {sizes} devices"
+
+
+def in_words(exempt: Iterable[tuple[int, str]]) -> str:
+    """Return devices that are not judged, those with the same reason together."""
+    by_reason = defaultdict(set)
+    for device, reason in exempt:
+        by_reason[reason].add(device)
+    told = [f"{devices(who)} ({reason})" for reason, who in by_reason.items()]
+    return ", ".join(told[:_MOST_REASONS] + ["and others"] * (len(told) > _MOST_REASONS))
 
 
 def _after(heading: str, words: str) -> str:

@@ -9,13 +9,14 @@ from typing import Any
 
 from emulators.check.describe_violations import SourceLocations, describe_event
 from emulators.errors import UsageError, shown_path
+from emulators.grading.coverage import in_words
 from emulators.grading.graded_run import GradedRun, graded_run, identity
 from emulators.grading.verdict import Evidence
 from emulators.page.run_data import RunRecorder, shown
 from emulators.runs.config import options_for
 from emulators.runs.run import RunConfig
 from emulators.start.file_locations import command
-from emulators.trace.events import Event
+from emulators.trace.events import MESSAGE_KINDS, Event
 from emulators.trace.recording import Recorded
 
 LINES = 12
@@ -47,6 +48,7 @@ def evidence(run: GradedRun, context: str, recording: Path | None) -> Evidence:
         replay=replay,
         window=f"{replay} --gui" if replay else "",
         played=played,
+        exempt=in_words(run.exempted.items()),
     )
 
 
@@ -122,10 +124,10 @@ def excerpt(run: GradedRun, witness: SourceLocations) -> list[str]:
     events = [event for event in list(run.trace)[: run.length] if _matters(event, run)]
     shown = events[-LINES:]
     before = [event for event in events[:-LINES] if identity(event) in guilty][-LINES:]
-    lines = [_line(event, guilty, witness) for event in before]
+    lines = [_line(event, guilty, witness, run.liars) for event in before]
     if len(events) > len(shown) + len(before):
         lines.append("  …")
-    return lines + [_line(event, guilty, witness) for event in shown]
+    return lines + [_line(event, guilty, witness, run.liars) for event in shown]
 
 
 def _matters(event: Event, run: GradedRun) -> bool:
@@ -135,12 +137,14 @@ def _matters(event: Event, run: GradedRun) -> bool:
     return event.kind not in _HIDDEN
 
 
-def _line(event: Event, guilty: set[Any], witness: SourceLocations) -> str:
+def _line(event: Event, guilty: set[Any], witness: SourceLocations, liars: set[int]) -> str:
     mark = ">" if identity(event) in guilty else " "
     what = _what(event)
     place = witness.place(event)
     where = f"  (line {place.line})" if place and event.kind in _OF_CODE else ""
-    return f"{mark} {witness.when(event):>9}  {what}{where}"
+    author = event.subject[2] if event.kind in MESSAGE_KINDS else event.device
+    liar = f"  [{'a liar' if author == event.device else 'from a liar'}]" if author in liars else ""
+    return f"{mark} {witness.when(event):>9}  {what}{liar}{where}"
 
 
 def _what(event: Event) -> str:

@@ -159,7 +159,7 @@ class GradedRun:
     that watched. `hangs`: it was stopped because it cost too much, see `effort`.
     `exempted` has the devices that were not judged, and `unjudged` the judgements that had nothing
     to judge, each with the reason; `judged` names the others.
-    `doubt` is why a judgement cannot tell.
+    `doubt` is why a judgement cannot tell. `liars` are the devices that the scenario lets lie.
     """
 
     config: RunConfig
@@ -180,6 +180,7 @@ class GradedRun:
     judged: list[str] = field(default_factory=list)
     unjudged: dict[str, str] = field(default_factory=dict)
     doubt: CannotTell | None = None
+    liars: set[int] = field(default_factory=set)
 
     @property
     def results(self) -> list[str]:
@@ -357,6 +358,7 @@ def _printed(result: Result) -> list[str]:
 
 def _as_graded(made: Run, result: Result, output: str, printed: list[str]) -> GradedRun:
     assert made.trace is not None
+    injector = result.emulator.fault_injector
     return GradedRun(
         config=made.config,
         ended=result.ended,
@@ -368,6 +370,7 @@ def _as_graded(made: Run, result: Result, output: str, printed: list[str]) -> Gr
         output=output,
         printed=printed,
         warnings=result.emulator.warnings,
+        liars=set() if injector is None else set(injector.liars),
     )
 
 

@@ -12,13 +12,14 @@ from functools import partial
 from pathlib import Path
 
 from emulators.blame import FrameworkFault
-from emulators.check.property import CannotTell, PropertyMistake
+from emulators.check.property import CannotTell, Missing, PropertyMistake
+from emulators.check.readers import missing_in
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
 from emulators.course.earlier_templates import earlier_templates
 from emulators.course.mistakes import located, mistake_in_course, part_of_course
+from emulators.course.template_choice import has_original
 from emulators.course.unfinished import has_given_mistake, is_given
-from emulators.Device import Device
 from emulators.errors import Unresponsive, describe, is_engine_file, location_of_error
 from emulators.grading.runs import SENTENCES_OF_ANY_RUN
 from emulators.grading.stand_ins import with_stand_ins
@@ -31,10 +32,14 @@ from emulators.usage_error import UsageError
 
 @dataclass(frozen=True)
 class Report:
-    """Report on one submission: the verdicts of all cases, in the order of the suite."""
+    """Report on one submission: the verdicts of all cases, in the order of the suite.
+
+    `template` is the one that the file was taken to rest on, where the lecture has two.
+    """
 
     submission: Submission
     verdicts: tuple[Verdict, ...]
+    template: str = ""
 
     @property
     def points(self) -> float:
@@ -86,6 +91,14 @@ class Judging:
         self._verdicts: dict[str, Verdict] = {}
         with contextlib.suppress(NotPassed):  # each case says why the file cannot be read
             self._find_stand_ins()
+
+    @property
+    def template(self) -> str:
+        """The name of the template that the file rests on; empty if the lecture has only ours."""
+        try:
+            return self.submission.template_name if has_original(self.submission.lecture) else ""
+        except NotPassed:
+            return ""
 
     def _find_stand_ins(self) -> None:
         cases = list(self.cases.values())
@@ -207,7 +220,7 @@ def _verdict(case: Case, submission: Submission) -> Verdict:
             verdict.details,
         )
     except CannotTell as doubt:
-        return Verdict(case, Outcome.COULD_NOT_RUN, f"{doubt}: {doubt.hint}")
+        return _could_not_tell(case, doubt)
     except Unresponsive as error:  # a second time, while the first one is reported
         place = location_of_error(error) if _is_theirs(submission, error) else None
         words = f"{error}" + (f", at {place}" if place else "")
@@ -233,9 +246,8 @@ def _verdict_of_error(case: Case, submission: Submission, error: Exception) -> V
     if place is not None and _is_theirs(submission, cause):
         words = f"{describe(cause)}, at {place}"
         return Verdict(case, Outcome.FAILED, words, case.sentence)
-    if name := _missing_attribute(submission, cause):
-        words = f"a device has no attribute {name}, which the grader reads"
-        return Verdict(case, Outcome.COULD_NOT_RUN, f"{words}: keep the name of the template")
+    if missing := _missing_attribute(submission, cause):
+        return _could_not_tell(case, missing)
     if isinstance(error, PropertyMistake):
         part = part_of_course(error.file)
         words = located(part, error.file, error.line, error.problem) if part else str(error)
@@ -248,12 +260,16 @@ def _verdict_of_error(case: Case, submission: Submission, error: Exception) -> V
     return Verdict(case, Outcome.FRAMEWORK_ERROR, describe(error), hint=REPORT, details=details)
 
 
-def _missing_attribute(submission: Submission, error: BaseException) -> str:
-    """Return the attribute that a device lacks although the lecture reads it, or an empty text."""
-    if not isinstance(error, AttributeError) or not isinstance(error.obj, Device):
-        return ""
+def _could_not_tell(case: Case, doubt: CannotTell) -> Verdict:
+    return Verdict(case, Outcome.COULD_NOT_RUN, f"{doubt}: {doubt.hint}")
+
+
+def _missing_attribute(submission: Submission, error: BaseException) -> Missing | None:
+    """Return what the program lacks, if an exception arose from a name that the lecture reads."""
+    if not isinstance(error, AttributeError) or error.obj is None or not error.name:
+        return None
     reads = current_course().get(submission.lecture, Lecture()).reads
-    return error.name if error.name in reads else ""
+    return missing_in(error.obj, error.name) if error.name.lstrip("_") in reads else None
 
 
 def _is_theirs(submission: Submission, error: BaseException) -> bool:

@@ -14,6 +14,7 @@ from typing import Any
 import pytest
 
 from emulators.course.catalog import current_course, using_course
+from emulators.course.earlier_templates import TEMPLATES
 from emulators.errors import UsageError
 from emulators.grading.grader import Judging, prepare_data
 from emulators.grading.reports.text_and_json import text_of
@@ -30,6 +31,7 @@ _OPTIONS: dict[str, dict[str, Any]] = {
         "metavar": "NAME",
         "help": "as for exercise_runner.py grade",
     },
+    "--template": {"choices": TEMPLATES, "help": "as for exercise_runner.py grade"},
     "--grading-seeds": {"metavar": "N", "type": int, "help": "how many runs of each test"},
     "--grading-out": {"metavar": "DIR", "help": "folder for the recordings of what failed"},
 }
@@ -122,6 +124,7 @@ def _new_judging(config: pytest.Config, lecture: int) -> Judging:
         Path(_option(config, "--exercises") or current_course().exercises),
         seeds=_option(config, "--grading-seeds"),
         out=Path(out) if out else None,
+        rests_on=_option(config, "--template") or "",
     )
     names: dict[str, str] = {}
     try:
@@ -138,7 +141,7 @@ def _end_test(verdict: Verdict) -> None:
     """End the test as passed, failed or skipped, according to a verdict."""
     if verdict.outcome is Outcome.PASSED:
         return
-    if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED:
+    if verdict.outcome in (Outcome.NOT_YET_IMPLEMENTED, Outcome.NOT_ASKED):
         pytest.skip(f"{verdict.outcome}: {verdict.happened}")
     text = text_of(verdict)
     pytest.fail(f"{verdict.outcome}\n{text}", pytrace=False)

@@ -6,7 +6,7 @@ import contextlib
 import gc
 import time
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import groupby
 from pathlib import Path
 from typing import Any
@@ -15,7 +15,7 @@ from emulators.check.property import PropertyMistake, Violation
 from emulators.course.catalog import current_course
 from emulators.course.unfinished import UNTOUCHED, open_parts
 from emulators.errors import Failure, UsageError
-from emulators.explore.answer import Counterexample, Line
+from emulators.explore.answer import HOLDS, Answer, Counterexample, Line
 from emulators.explore.explorer import explore
 from emulators.explore.search_options import SearchOptions
 from emulators.grading.coverage import Coverage
@@ -28,6 +28,7 @@ from emulators.grading.graded_run import (
     graded_run,
     too_slow,
 )
+from emulators.grading.reached_code import reached_lines
 from emulators.grading.suites import Case
 from emulators.grading.verdict import CouldNotRun, Evidence, Failed, NotYetImplemented
 from emulators.runs.config import UnknownAlgorithm, exercise_file
@@ -95,7 +96,7 @@ class Runs:
                 raise self.blame(shortest, f"{failed} of {same} such runs fail", why)
         if silent:
             run.violations.append(_silence(run))
-            if missing := _missing(run, [], self.case):
+            if missing := _missing(run, [], self.case, self.repair):
                 raise NotYetImplemented("; ".join(missing))
             raise self.blame(run, "nor in any other run")
         idle = [reason for name, reason in unjudged.items() if name not in judged]
@@ -121,11 +122,14 @@ class Runs:
         guilty = run.violations[0]
         is_of_case = self.case and guilty.sentence not in SENTENCES_OF_ANY_RUN
         usual = self.case.hint if self.case and is_of_case else ""
-        warned = [f"{one.problem} ({one.place}): {one.hint}" for one in run.warnings]
+        warned = [
+            f"the run also warned: {warning.problem} ({warning.place}): {warning.hint}"
+            for warning in run.warnings[:1]
+        ]
         return Failed(
             guilty.reason,
             guilty.sentence,
-            next(iter(warned), guilty.hint or usual),
+            "; ".join(filter(None, [guilty.hint or ("" if warned else usual), *warned])),
             evidence(run, context, self.recording) if self.shown and not self.repair else None,
         )
 
@@ -170,7 +174,7 @@ def _run(
         about = [one for one in failures if _is_in(one, case.parts)]
     run.violations += [_as_violation(failure, run) for failure in about]
     run.violations.sort(key=_moment)
-    missing = _missing(run, failures, case)
+    missing = _missing(run, failures, case, repair)
     if missing:
         raise NotYetImplemented("; ".join(missing))
     if run.doubt is not None and not run.violations:
@@ -204,8 +208,13 @@ def no_class(file: Path, name: str, others: Sequence[str] = ()) -> str:
     )
 
 
-def _missing(run: GradedRun, failures: list[Failure], case: Case | None) -> list[str]:
-    """Return the parts of the exercise that are not implemented yet, if the case needs them."""
+def _missing(
+    run: GradedRun, failures: list[Failure], case: Case | None, repair: Repair | None
+) -> list[str]:
+    """Return the parts of the exercise that are not implemented yet, if the case needs them.
+
+    An empty method explains a failure only if the run has called it.
+    """
     parts = case.parts if case else ()
     todos = [
         text
@@ -221,12 +230,17 @@ def _missing(run: GradedRun, failures: list[Failure], case: Case | None) -> list
     if todos or raised or given or not run.violations:
         return todos or list(raised)
     path = exercise_file(run.config)
-    found = open_parts(path, run.config.algorithm, template_of(run.config.lecture, path))
-    return [
-        text
-        for text in found
-        if not parts or UNTOUCHED in text or any(part in text.partition(" ")[0] for part in parts)
-    ]
+    template = template_of(run.config.lecture, path)
+
+    def needed(reached: set[int] | None = None) -> list[str]:
+        return [
+            text
+            for text in open_parts(path, run.config.algorithm, template, reached)
+            if not parts or UNTOUCHED in text or any(part in text.split()[0] for part in parts)
+        ]
+
+    found = needed()
+    return found if found and needed(reached_lines(run.config, repair)) else []
 
 
 def _is_in(failure: Failure, parts: Sequence[str]) -> bool:
@@ -303,8 +317,22 @@ class Schedules:
         example = answer.counterexample
         if example is not None:
             violation = example.violation
-            hint = violation.hint or (self.case.hint if self.case else "")
-            raise Failed(violation.reason, violation.sentence, hint, _evidence(example))
+            if violation.property == _FAILS:
+                violation = replace(violation, sentence=_NO_FAILURE)
+            raise Failed(violation.reason, violation.sentence, violation.hint, _evidence(example))
+        self.coverage.note(_how_far(answer, self.config))
+
+
+def _how_far(answer: Answer, config: RunConfig) -> str:
+    """Return what a search that has found nothing wrong has seen."""
+    schedules = f"schedules of {config.devices} devices"
+    if not answer.holds:
+        return f"a search of the {schedules} could not tell"
+    return (
+        f"all {schedules}"
+        if answer.verdict == HOLDS
+        else f"some {schedules} ({answer.states:,} states)"
+    )
 
 
 def _evidence(example: Counterexample) -> Evidence:

@@ -64,10 +64,11 @@ class Submission:
     @property
     def is_original(self) -> bool:
         """Whether the file is on the template of the original course."""
-        return self._template_name == ORIGINAL
+        return self.template_name == ORIGINAL
 
     @property
-    def _template_name(self) -> str:
+    def template_name(self) -> str:
+        """What the file is judged as resting on: ``ours`` or ``original``."""
         return self.rests_on or template_of_file(self.lecture, self.file)
 
     def named(self, names: dict[str, str]) -> Submission:
@@ -221,7 +222,7 @@ class Submission:
         be loaded.
         """
         name = self.name_of(algorithm or self.algorithm)
-        template = self._template_name
+        template = self.template_name
         configs = [
             RunConfig(
                 self.lecture,
@@ -268,7 +269,7 @@ class Submission:
             self.lecture, name, type, devices, 1, self.folder, settings=dict(settings or {})
         )
         config = replace(
-            config, stands_for=self._stands_for(algorithm), template=self._template_name
+            config, stands_for=self._stands_for(algorithm), template=self.template_name
         )
         check_options(config)
         self._check(config)

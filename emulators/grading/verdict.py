@@ -54,7 +54,8 @@ class Evidence:
     `run` names it: type, devices, seed, and how many of how many runs failed. `lines` are the
     events that lead to it, the guilty ones marked. `recording` was written for `replay`, the
     command that runs it again; `window` is the command that opens it in the window. `played` has
-    what the page of a run needs to play its last events.
+    what the page of a run needs to play its last events. `exempt` names the devices that were not
+    judged, with the reasons.
     """
 
     run: str
@@ -63,6 +64,7 @@ class Evidence:
     replay: str = ""
     window: str = ""
     played: dict[str, Any] | None = field(default=None, repr=False)
+    exempt: str = ""
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "lines", tuple(map(_shown, self.lines)))

@@ -12,6 +12,7 @@ from functools import cached_property
 from pathlib import Path
 
 from emulators.course.catalog import current_course
+from emulators.course.earlier_templates import ORIGINAL
 from emulators.errors import UsageError, legible
 from emulators.files import write_whole
 from emulators.grading.batch.isolated_process import Job, judged
@@ -36,13 +37,21 @@ class Class:
     results: Path
     seeds: int | None = None
     limits: Limits = field(default_factory=Limits)
+    rests_on: str = ""
 
     def jobs(self) -> list[Job]:
         """Return one grading job for each submission. Raises `UsageError` if there is none."""
         file = current_course().template(self.lecture).name
         hidden = (str(self.submissions.resolve()), str(self.results.resolve()))
         return [
-            Job(self.lecture, read(path, file), self.seeds, self.limits, hidden)
+            Job(
+                self.lecture,
+                read(path, file),
+                self.seeds,
+                self.limits,
+                hidden,
+                rests_on=self.rests_on,
+            )
             for path in entries(self.submissions)
         ]
 
@@ -53,6 +62,7 @@ class Class:
             self._digest_of_judges,
             self.seeds,
             asdict(self.limits),
+            self.rests_on,
         )
         return hashlib.sha256(repr(parts).encode()).hexdigest()[:16]
 
@@ -133,12 +143,15 @@ class Class:
 
 # -- the table
 
+_IN_THE_NOTE = (Outcome.SUITE_ERROR, Outcome.NOT_ASKED)
+"""Outcomes without a column of their own."""
+
 
 def table(reports: Iterable[tuple[Record, Report]], cases: list[Case]) -> str:
     """Return the gradebook as CSV text."""
     text = io.StringIO()
     writer = csv.writer(text, lineterminator="\n")
-    outcomes = [outcome for outcome in Outcome if outcome is not Outcome.SUITE_ERROR]  # no grade
+    outcomes = [outcome for outcome in Outcome if outcome not in _IN_THE_NOTE]
     writer.writerow(
         ["submission", "points", "of", "bonus", *outcomes, "note", *(case.name for case in cases)]
     )
@@ -160,7 +173,14 @@ def note(record: Record) -> str:
         return f"not graded: {record.trouble}"
     cause = record.problem or _cause(record)
     tried = [f"not allowed: {one}" for one in record.offences[:5] if one not in cause]
-    return "; ".join(filter(None, [cause, record.remark, *tried]))
+    return "; ".join(filter(None, [cause, record.remark, _template(record), *tried]))
+
+
+def _template(record: Record) -> str:
+    """Return that a file was judged by the original course's tasks, or an empty text."""
+    unasked = sum(verdict["outcome"] == str(Outcome.NOT_ASKED) for verdict in record.verdicts)
+    cases = f", which does not ask for {unasked} case{'s' * (unasked > 1)}" if unasked else ""
+    return f"on the template of the original course{cases}" if record.template == ORIGINAL else ""
 
 
 def _cause(record: Record) -> str:

@@ -60,8 +60,8 @@ _at_work: set[object] = set()
 class Job:
     """Order to grade one submission, with all its files, so that another machine can do it.
 
-    `names` are those that it uses for published classes, as in a `Submission`. `course` is the
-    folder of the course, if that is not the framework's; the other machine must have it there.
+    `names` and `rests_on` are as in a `Submission`. `course` is the folder
+    of the course, if that is not the framework's; the other machine must have it there.
     """
 
     lecture: int
@@ -72,6 +72,7 @@ class Job:
     wall: str = ""
     names: tuple[tuple[str, str], ...] = ()
     course: str = field(default_factory=lambda: "".join(current_course().homes[:-1]))
+    rests_on: str = ""
 
 
 def judge(job: Job) -> Record:
@@ -155,6 +156,7 @@ def _run(job: Job, course: Course, own: Path, wall: str, secret: str) -> _Ended:
         "out": str(own / "recordings"),
         "seeds": job.seeds,
         "names": job.names,
+        "rests_on": job.rests_on,
         "limits": asdict(job.limits),
     }
     with (own / "errors.txt").open("wb") as errors:
@@ -373,6 +375,10 @@ def _remark(record: Record, value: str) -> None:
     record.remark = "; ".join(filter(None, [record.remark, legible(value)]))
 
 
+def _template(record: Record, value: str) -> None:
+    record.template = value
+
+
 def _done(record: Record, value: None) -> None:
     record.done = True
 
@@ -387,6 +393,7 @@ _TAKE: dict[str, Callable[[Record, Any], None]] = {
     "offences": _offences,
     "tampered": _tampered,
     "remark": _remark,
+    "template": _template,
     "done": _done,
 }
 

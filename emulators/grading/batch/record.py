@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
@@ -27,7 +27,7 @@ class Record:
     `problem` says why cases are missing, `remark` what an instructor should know all the same,
     `offences` what it tried that is not allowed, `wall` what was around its process. `recordings`
     are texts by the names of their files. `trouble` says what the machine did or the grader: such a
-    record is no grade.
+    record is no grade. `template` is as in a `Report`.
     """
 
     name: str
@@ -41,6 +41,7 @@ class Record:
     offences: list[str] = field(default_factory=list)
     done: bool = False
     recordings: dict[str, str] = field(default_factory=dict)
+    template: str = ""
 
     def save(self, path: Path, key: str) -> None:
         """Write the result to a file, with the `key` for which it is valid."""
@@ -55,7 +56,7 @@ class Record:
         verdicts = (self._verdict(case, known.get(case.name), recordings) for case in cases)
         left_out = {case.name for case in cases if case.given} - set(known)
         kept = [one for one in verdicts if self.problem or one.case.name not in left_out]
-        return Report(Submission(self.lecture, Path(self.name)), tuple(kept))
+        return Report(Submission(self.lecture, Path(self.name)), tuple(kept), self.template)
 
     def _verdict(self, case: Case, known: Any, recordings: Path | None) -> Verdict:
         if known is None:
@@ -63,7 +64,7 @@ class Record:
             return Verdict(case, Outcome.COULD_NOT_RUN, reason)
         outcome = Outcome(known["outcome"])
         return Verdict(
-            case,
+            replace(case, sentence=str(known.get("sentence", case.sentence))),
             outcome,
             str(known["happened"]),
             str(known["expected"]),
@@ -71,6 +72,7 @@ class Record:
             _evidence(known, recordings),
             tuple(map(str, known["details"])),
             float(known["seconds"]),
+            str(known.get("looked_at", "")),
         )
 
 
@@ -97,6 +99,7 @@ def _evidence(known: dict[str, Any], recordings: Path | None) -> Evidence | None
         recording,
         *_commands(recording),
         played=known.get("played"),
+        exempt=str(given.get("exempt", "")),
     )
 
 

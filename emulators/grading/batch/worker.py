@@ -60,7 +60,8 @@ def main() -> int:
 
     folder = Path(job["folder"])
     cases = suite(job["lecture"])
-    submission = Submission(job["lecture"], folder, seeds=job["seeds"], out=Path(job["out"]))
+    options = {"seeds": job["seeds"], "out": Path(job["out"]), "rests_on": job["rests_on"]}
+    submission = Submission(job["lecture"], folder, **options)
     submission = submission.named(dict(job["names"]))
     _load_all()
     confinement = Confinement(folder, Path(job["scratch"]))
@@ -76,6 +77,7 @@ def main() -> int:
     told = 0
     judging = Judging(cases, submission, _in_a_thread)
     tell("remark", judging.submission.remark)
+    tell("template", judging.template)
     for verdict in judging.verdicts():
         touched = guard.changed(before)
         if touched:

@@ -36,6 +36,7 @@ from xml.etree import ElementTree as ET
 from emulators.grading.grader import Report
 from emulators.grading.reports import html_page as page
 from emulators.grading.reports.text_and_json import (
+    about_template,
     as_json,
     not_judged,
     points_of,
@@ -75,8 +76,15 @@ def _gradescope_output(report: Report) -> str:
     lines = (
         summary(replace(report, verdicts=visible)) if visible or not hidden.cases else "",
         f"{hidden} until the grades are published" if hidden.cases else not_judged(report),
+        about_template(report.template),
     )
     return "\n".join(filter(None, lines))
+
+
+def _title(verdict: Verdict) -> str:
+    """Return the name of a case for a platform that knows only passed and failed."""
+    is_unasked = verdict.outcome is Outcome.NOT_ASKED
+    return f"{'Not asked, and not tested: ' * is_unasked}{verdict.case.sentence}"
 
 
 def _gradescope_test(verdict: Verdict) -> dict[str, Any]:
@@ -84,8 +92,8 @@ def _gradescope_test(verdict: Verdict) -> dict[str, Any]:
     test = {
         "score": verdict.points,
         "max_score": 0 if case.bonus else case.points,
-        "status": "passed" if verdict.outcome is Outcome.PASSED else "failed",
-        "name": case.sentence,
+        "status": "passed" if verdict.outcome.earns else "failed",
+        "name": _title(verdict),
         "output": f"{verdict.outcome} ({points_of(verdict)})\n{text_of(verdict)}".rstrip(),
         "tags": [case.algorithm],
         "visibility": "after_published" if case.hidden else "visible",
@@ -102,6 +110,7 @@ _JUNIT_TAGS = {
     Outcome.FRAMEWORK_ERROR: "error",
     Outcome.SUITE_ERROR: "error",
     Outcome.NOT_YET_IMPLEMENTED: "skipped",
+    Outcome.NOT_ASKED: "skipped",
 }
 
 
@@ -162,6 +171,7 @@ def _masked(report: Report) -> Iterator[Verdict]:
 
 _CLASSROOM_STATUS = {
     Outcome.PASSED: "pass",
+    Outcome.NOT_ASKED: "pass",
     Outcome.FRAMEWORK_ERROR: "error",
     Outcome.SUITE_ERROR: "error",
 }
@@ -186,7 +196,7 @@ def classroom_values(report: Report) -> dict[str, Any]:
 
 def _classroom_test(verdict: Verdict) -> dict[str, Any]:
     return {
-        "name": verdict.case.sentence,
+        "name": _title(verdict),
         "status": _CLASSROOM_STATUS.get(verdict.outcome, "fail"),
         "score": verdict.points,
         "message": text_of(verdict),
@@ -232,8 +242,8 @@ def _exact(points: float) -> Fraction:
 
 def _classroom50_test(verdict: Verdict, factor: int) -> dict[str, Any]:
     return {
-        "test-name": verdict.case.sentence,
-        "passed": verdict.outcome is Outcome.PASSED,
+        "test-name": _title(verdict),
+        "passed": verdict.outcome.earns,
         "score": int(_exact(verdict.points) * factor),
         "max-score": int(_exact(verdict.case.points) * factor),
         "message": text_of(verdict),

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from emulators.course.catalog import current_course
 from emulators.grading.grader import Report
-from emulators.grading.reports.text_and_json import not_judged, points_of, total
+from emulators.grading.reports.text_and_json import about_template, not_judged, points_of, total
 from emulators.grading.verdict import Evidence, Outcome, Verdict
 from emulators.page.html_page import PLAYER, in_html
 
@@ -33,7 +33,7 @@ def _page(report: Report) -> Iterator[str]:
     yield _bar(report)
     counts = ", ".join(f"{report.counts[one]} {one}" for one in Outcome if report.counts[one])
     yield f"<p><strong>{escape(total(report))}</strong> · {escape(counts)}</p>"
-    if words := not_judged(report):
+    for words in filter(None, (about_template(report.template), not_judged(report))):
         yield f"<p>{escape(words)}</p>"
     yield "</header>"
     causes: set[str] = set()
@@ -85,9 +85,11 @@ def _class(outcome: Outcome) -> str:
 
 
 def _case(verdict: Verdict, is_open: bool) -> Iterator[str]:
+    is_told = verdict.outcome is Outcome.PASSED and verdict.looked_at
+    looked_at = f"<small>{escape(verdict.looked_at)}</small>" if is_told else ""
     head = (
         f'<span class="state">{escape(str(verdict.outcome))}</span>'
-        f'<span class="sentence">{escape(verdict.case.sentence)}</span>'
+        f'<span class="sentence">{escape(verdict.case.sentence)}{looked_at}</span>'
         f'<span class="points">{escape(points_of(verdict))}</span>'
     )
     state = f"case {_class(verdict.outcome)}"
@@ -111,6 +113,7 @@ def _about(verdict: Verdict) -> Iterator[str]:
         "happened": verdict.happened,
         "look at": verdict.hint,
         "in": in_run,
+        "exempt": verdict.evidence.exempt if verdict.evidence else "",
     }
     yield "<dl>"
     for name, words in parts.items():

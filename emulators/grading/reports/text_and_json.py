@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator
 from typing import Any, TextIO
 
 from emulators.course.catalog import current_course
+from emulators.course.earlier_templates import ORIGINAL, OURS
 from emulators.grading.grader import Report
 from emulators.grading.suites import left_out_of
 from emulators.grading.verdict import Evidence, Outcome, Verdict
@@ -28,6 +29,8 @@ def details(verdict: Verdict) -> Iterator[str]:
     evidence = verdict.evidence
     if evidence is not None:
         yield from wrapped(evidence.run, "    in:        ", _INDENT)
+        if evidence.exempt:
+            yield from wrapped(evidence.exempt, "    exempt:    ", _INDENT)
         yield from (f"      {text}" for text in evidence.lines)
         if evidence.replay:
             yield f"    again:     {evidence.replay}"
@@ -36,8 +39,8 @@ def details(verdict: Verdict) -> Iterator[str]:
 
 
 def text_of(verdict: Verdict) -> str:
-    """Return the explanation of a verdict as one text; empty if the case passed."""
-    return "" if verdict.outcome is Outcome.PASSED else "\n".join(details(verdict))
+    """Return the explanation of a verdict as one text; for a pass, what was looked at."""
+    return verdict.looked_at if verdict.outcome is Outcome.PASSED else "\n".join(details(verdict))
 
 
 def wrapped(text: str, first: str, others: str) -> list[str]:
@@ -64,6 +67,17 @@ def summary(report: Report) -> str:
     """Return the sum of points and the number of cases in one line."""
     counts = [f"{report.counts[one]} {one}" for one in Outcome if report.counts[one]]
     return f"{total(report)}: {', '.join(counts)}"
+
+
+_TEMPLATES = {
+    OURS: "Judged as a file on the template of this course",
+    ORIGINAL: "Judged as a file on the template of the original course, by that course's tasks",
+}
+
+
+def about_template(template: str) -> str:
+    """Return the sentence that says which template a file was taken to rest on, if any."""
+    return _TEMPLATES.get(template, "")
 
 
 def not_judged(report: Report) -> str:
@@ -161,6 +175,7 @@ def as_dict(report: Report) -> dict[str, Any]:
         "version": VERSION,
         "lecture": lecture,
         "title": current_course()[lecture].title,
+        **({"template": report.template} if report.template else {}),
         "points": report.points,
         "most": report.most,
         "most_bonus": report.most_bonus,
@@ -198,6 +213,7 @@ def _evidence(evidence: Evidence | None) -> dict[str, Any] | None:
         return None
     return {
         "run": evidence.run,
+        **({"exempt": evidence.exempt} if evidence.exempt else {}),
         "events": list(evidence.lines),
         "recording": None if evidence.recording is None else evidence.recording.as_posix(),
         "replay": evidence.replay,

@@ -3,9 +3,8 @@
 import pytest
 
 from emulators.course.unfinished import adds_nothing_to, is_given, open_parts
-from emulators.grading import Submission
-from emulators.grading.suites import suite
 from emulators.runs.run import EXERCISES
+from tests.framework.grading.submitting import GREETER, handed_in, verdicts
 from tests.framework.grading.suites import Outcome, judging
 
 TEMPLATE = """
@@ -69,49 +68,39 @@ class RipCommunication(Device):
     [
         (1, "-Gossip GossipEverybody", {"Gossip": "GossipEverybody"}, ()),
         (1, "Everybody", {"Gossip": "Everybody"}, ()),
-        (1, "Gossip Better", {}, ("Better",)),
-        (
-            1,
-            "Gossip GossipCircle BetterGossip",
-            {"RingGossip": "GossipCircle", "ImprovedGossip": "BetterGossip"},
-            (),
-        ),
-        (1, "-Gossip MyGossip YourGossip", {}, ("MyGossip", "YourGossip")),
-        (1, "-Gossip MyGossip Gossip2", {"Gossip": "MyGossip", "ImprovedGossip": "Gossip2"}, ()),
-        (
-            1,
-            "Gossip GossipRing BestGossipRing",
-            {"RingGossip": "GossipRing", "ImprovedRingGossip": "BestGossipRing"},
-            (),
-        ),
-        (4, "RicartAgrawala2", {}, ("RicartAgrawala2",)),
-        (
-            4,
-            "RobustRing AsyncRing",
-            {"HeartbeatTokenRing": "RobustRing", "AsyncTokenRing": "AsyncRing"},
-            (),
-        ),
+        (1, "Gossip GossipCircle BetterGossip", {}, ("GossipCircle", "BetterGossip")),
         (5, "TotalFifo", {"FifoTOSEQMulticast": "TotalFifo"}, ()),
-        (8, "GfsNetwork RobustGfsNetwork", {"GfsFailoverNetwork": "RobustGfsNetwork"}, ()),
-        (12, "AodvNode OfflineAodvNode", {"RepairingAodvNode": "OfflineAodvNode"}, ()),
+        (12, "AodvNode RepairingNode", {}, ("RepairingNode",)),
     ],
 )
-def test_a_class_with_a_name_of_its_own(tmp_path, lecture, classes, found, others):
+def test_a_class_that_earns_nothing_stands_in_only_if_no_other_is_left(
+    tmp_path, lecture, classes, found, others
+):
     """In `classes`, a class with a minus is empty."""
     source = "from emulators.Device import Device\n"
     for name in classes.split():
         does = "return" if name[0] == "-" else "self.medium.receive()"
         source += f"class {name.strip('-')}(Device):\n    def run(self): {does}\n"
     (tmp_path / f"exercise{lecture}.py").write_text(source, encoding="utf-8")
-    submission = Submission(lecture, tmp_path).with_own_names(suite(lecture))
-    assert dict(submission.found) == found
-    assert submission.others == others
+    submission = judging(lecture, tmp_path).submission
+    assert (dict(submission.found), submission.others) == (found, others)
+
+
+@pytest.mark.parametrize(
+    ("call", "outcome"), [("self.run_on()", Outcome.NOT_YET_IMPLEMENTED), ("", Outcome.FAILED)]
+)
+def test_an_empty_method_explains_a_failure_only_if_it_was_called(call, outcome, tmp_path):
+    helper = "class Helper:\n    def run(self): pass\n"
+    source = GREETER.format(then=call or "pass", says="self.index")
+    source += f"    def run_on(self): Helper().run()\n{helper}"
+    assert verdicts(handed_in(tmp_path, source=source))[0].outcome is outcome
 
 
 @pytest.mark.parametrize(
     ("source", "base"),
     [
         ("class Mine(TokenRing):\n    pass\n", "TokenRing"),
+        ("class Mine(TokenRing):\n    def never_called(self): return 1\n", "TokenRing"),
         ("class Mine(TokenRing):\n    def run(self): super().run()\n", ""),
         ("class TokenRing:\n    pass\nclass Mine(TokenRing):\n    pass\n", ""),
     ],
@@ -138,10 +127,11 @@ def test_a_copy_that_prints_more_is_no_solution(tmp_path):
         ("if self._has_token:", "if self._has_token:\n                time.sleep(1)", True),
         ("if self._has_token:", "if self._has_token:\n                self.visits += 1", True),
         ("if self._has_token:", "if self._has_token:\n                if LOUD: print()", True),
+        ("self._has_token = False", "self._has_token = False\n                self.evil = 1", True),
         ("if self._has_token:", "if self.holds_it:", False),
         ("self._has_token = False", "self.holds_it = False", False),
     ],
-    ids=["renamed", "sleeps", "counts", "prints", "reads another", "writes another"],
+    ids=["renamed", "sleeps", "counts", "prints", "unused", "reads another", "writes another"],
 )
 def test_a_class_that_is_only_studied_is_still_the_given_one(tmp_path, old, new, given):
     file, template = tmp_path / "exercise4.py", EXERCISES / "exercise4.py"

@@ -1,0 +1,70 @@
+"""Which template a file rests on is decided from the whole file, is said, and can be overruled."""
+
+import json
+import shutil
+from pathlib import Path
+
+import pytest
+
+from emulators.course.catalog import LECTURES
+from emulators.course.template_choice import has_original, template_of_file
+from emulators.grading.mutants import SOLUTIONS
+from tests.exercises.pasting import pasted
+from tests.framework.commands import command, refusal
+from tests.framework.grading.respelling import respelled
+
+ORIGINALS = Path(__file__).parent / "originals"
+WITH_ORIGINAL = [number for number in LECTURES if has_original(number)]
+
+
+@pytest.mark.parametrize("lecture", WITH_ORIGINAL)
+def test_our_template_and_our_solution_are_ours(lecture):
+    files = LECTURES.template(lecture), SOLUTIONS / f"exercise{lecture}.py"
+    assert [template_of_file(lecture, file) for file in files] == ["ours", "ours"]
+
+
+@pytest.mark.parametrize("lecture", sorted({*WITH_ORIGINAL} - {5}))  # that one is from scratch
+def test_a_file_on_the_original_template_is_known(lecture):
+    assert template_of_file(lecture, ORIGINALS / f"exercise{lecture}.py") == "original"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("lecture", WITH_ORIGINAL)
+def test_no_spelling_moves_a_file_to_the_other_template(lecture, tmp_path):
+    file, original = tmp_path / "file.py", ORIGINALS / f"exercise{lecture}.py"
+    texts = {
+        "ours": pasted(f"exercise{lecture}"),
+        template_of_file(lecture, original): original.read_text("utf-8"),
+    }
+    for template, text in texts.items():
+        file.write_text(respelled(text, lecture, seed=1), "utf-8")
+        assert template_of_file(lecture, file) == template
+
+
+def grade(*options):
+    return command("grade", "--lecture", 7, "--seeds", 1, *options)
+
+
+def test_the_report_says_which_template_it_is(tmp_path):
+    out = grade("--exercises", ORIGINALS, "--record", tmp_path).out
+    assert "on the template of the original course" in out
+    assert "--template ours" in out
+
+
+def test_an_option_overrules_the_template(tmp_path):
+    out = grade("--exercises", ORIGINALS, "--record", tmp_path, "--template", "ours", "--json").out
+    assert json.loads(out)["template"] == "ours"
+
+
+def test_a_lecture_without_an_original_refuses_that_template():
+    assert "only one template" in refusal("grade", "--lecture", 13, "--template", "original")
+
+
+@pytest.mark.slow
+def test_the_option_counts_for_a_class_and_its_stored_results(tmp_path):
+    (tmp_path / "class" / "anna").mkdir(parents=True)
+    shutil.copy(ORIGINALS / "exercise7.py", tmp_path / "class" / "anna")
+    options = ("--submissions", tmp_path / "class", "--gradebook", tmp_path / "grades.csv")
+    for overruling, is_original in (((), True), (("--template", "ours"), False)):
+        grade(*options, *overruling)
+        assert ("original course" in (tmp_path / "grades.csv").read_text("utf-8")) is is_original
