@@ -195,7 +195,7 @@ def test_the_command_below_a_failed_case_plays_the_run(tmp_path, monkeypatch):
 def test_a_student_who_renames_what_the_lecture_reads_is_told_so(tmp_path):
     (tmp_path / "exercise42.py").write_text(SOLUTION.replace("self.largest", "self.best"))
     told = in_course("grade", "--lecture", 42, "--exercises", tmp_path).out
-    assert "a device has no attribute largest, which the grader reads" in told
+    assert "Largest has no attribute largest, which the grader reads" in told
     assert "2 could not run" in told
 
 

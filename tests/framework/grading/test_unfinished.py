@@ -127,7 +127,7 @@ def test_a_copy_that_prints_more_is_no_solution(tmp_path):
         ("if self._has_token:", "if self._has_token:\n                time.sleep(1)", True),
         ("if self._has_token:", "if self._has_token:\n                self.visits += 1", True),
         ("if self._has_token:", "if self._has_token:\n                if LOUD: print()", True),
-        ("self._has_token = False", "self._has_token = False\n                self.evil = 1", True),
+        ("if self._has_token:", "if self._has_token:\n                self.evil = True", True),
         ("if self._has_token:", "if self.holds_it:", False),
         ("self._has_token = False", "self.holds_it = False", False),
     ],
