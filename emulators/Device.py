@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from types import CodeType, FunctionType
 from typing import TYPE_CHECKING, Any
 
-from emulators.errors import Failure, NotInitialised, location_of_function
+from emulators.errors import Failure, NotInitialised, location_of_function, warning
 from emulators.legacy_syntax import CallableFlag, CallableInt, class_uses_calls
 from emulators.Medium import Medium, callable_medium
 from emulators.usage_error import closest_match
@@ -60,10 +61,7 @@ class Device:
     def run(self) -> None:
         """Do the work of this device, from start to end. Write this method in your class."""
         error: Any = NotImplementedError(f"{type(self).__name__} has no method run(self)")
-        own = [name for name in dir(self) if not hasattr(Device, name)]
-        near = closest_match("run", own)
-        error.method = getattr(type(self), near or "__init__", None)
-        error.hint = f"there is {near}: write def run(self), in small letters" if near else ""
+        error.method, error.hint = _meant_as_run(type(self))
         raise error
 
     def print_result(self) -> None:
@@ -117,6 +115,27 @@ def explain_missing_init(error: BaseException) -> BaseException:
     ).with_traceback(error.__traceback__)
 
 
+def _meant_as_run(kind: type[Device]) -> tuple[object, str]:
+    """Return the function that a class without `run` has in its place, and a hint."""
+    methods = _methods(kind)
+    for name, method in methods.items():
+        for inner in method.__code__.co_consts:
+            if isinstance(inner, CodeType) and inner.co_name == "run":
+                return inner, f"indent def run less: run is indented into {name}"
+        outer = method.__globals__.get("run")
+        if isinstance(outer, FunctionType) and outer.__code__.co_varnames[:1] == ("self",):
+            return outer, "indent def run: it stands outside the class"
+    near = closest_match("run", methods, 0.85)
+    return methods.get(near, kind.__init__), f"there is {near}: write def run(self)" * bool(near)
+
+
+def _methods(kind: type[Device]) -> dict[str, FunctionType]:
+    """Return the methods of a class, without those of the framework."""
+    own = (base for base in reversed(kind.__mro__) if base not in WorkerDevice.__mro__)
+    members = (member for base in own for member in vars(base).items())
+    return {name: value for name, value in members if isinstance(value, FunctionType)}
+
+
 def misspelt_methods(classes: Iterable[type[Device]]) -> Iterator[Failure]:
     """Return a warning for each method that is called like ``print_result``, but not quite."""
     for cls in dict.fromkeys(classes):
@@ -124,9 +143,12 @@ def misspelt_methods(classes: Iterable[type[Device]]) -> Iterator[Failure]:
             meant = closest_match(name, _OPTIONAL, 0.85)
             if not meant or name in _OPTIONAL or getattr(cls, meant) is not getattr(Device, meant):
                 continue
-            problem = f"nobody calls {cls.__name__}.{name}: did you mean {meant}?"
-            place = location_of_function(method)
-            yield Failure(None, "", problem, place, fatal=False, summary=f"Warning: {problem}")
+            methods = _methods(cls)
+            if name in methods and all(
+                name not in user.__code__.co_names for user in methods.values()
+            ):
+                problem = f"nobody calls {cls.__name__}.{name}: did you mean {meant}?"
+                yield warning(problem, location_of_function(method))
 
 
 _OPTIONAL = ("print_result", "before_round", "after_round", "appearance")

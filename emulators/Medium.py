@@ -6,6 +6,7 @@ from collections.abc import Callable, Collection
 from typing import Any
 
 from emulators.EmulatorStub import EmulatorStub
+from emulators.errors import StudentError, kind_of
 from emulators.legacy_syntax import CallableList
 from emulators.MessageStub import MessageStub
 
@@ -79,7 +80,15 @@ class Medium:
     def broadcast(self, message: MessageStub) -> None:
         """Send a message to every neighbor, whatever its `destination` is."""
         for neighbor in self._emulator.neighbors(self._id):
-            message.destination = neighbor
+            try:
+                message.destination = neighbor
+            except AttributeError:
+                if isinstance(message, MessageStub):
+                    raise
+                raise StudentError(
+                    f"broadcast takes a message, not {kind_of(message)}",
+                    "put it into an object of a class that extends MessageStub",
+                ) from None
             self._emulator.queue(self._id, message)
 
     def set_timer(self, delay: float, callback: Callable[[], Any]) -> None:

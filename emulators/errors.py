@@ -7,11 +7,11 @@ import os
 import re
 import sys
 import sysconfig
-from collections.abc import Collection, Iterable, Iterator
-from dataclasses import dataclass, field, replace
+from collections.abc import Callable, Collection, Iterable, Iterator
+from dataclasses import dataclass, field
 from itertools import islice
 from pathlib import Path
-from types import FrameType, TracebackType
+from types import CodeType, FrameType, TracebackType
 from typing import Any
 
 from emulators.start.course_folders import declaration_folders
@@ -51,12 +51,22 @@ def wait(indices: Collection[int]) -> str:
     return "waits" if len(indices) == 1 else "wait"
 
 
-class StudentError(RuntimeError):
-    """Error in a student's code that breaks a rule of the framework; `hint` says what to try."""
+def kind_of(value: object) -> str:
+    """Return ``a set``, ``an int`` or ``None``."""
+    name = type(value).__name__
+    return "None" if value is None else f"{'an' if name[0].lower() in 'aeiou' else 'a'} {name}"
 
-    def __init__(self, text: str, hint: str = "") -> None:
+
+class StudentError(RuntimeError):
+    """Error in a student's code that breaks a rule of the framework; `hint` says what to try.
+
+    `place` is the line that has caused it, if it is raised later.
+    """
+
+    def __init__(self, text: str, hint: str = "", place: SourceLocation | None = None) -> None:
         super().__init__(text)
         self.hint = hint
+        self.place = place
 
 
 class NotInitialised(StudentError):
@@ -130,71 +140,96 @@ def is_library_file(file: str) -> bool:
     return file.startswith(("<", _LIBRARY)) or any(part in file for part in _SITE)
 
 
-def _location_in_student_code(candidates: Iterable[tuple[str, int, str]]) -> SourceLocation | None:
-    """Return the first location in a student's file, else the first outside the framework."""
-    fallback = None
-    for file, line, function in candidates:
+IsGiven = Callable[[CodeType], bool]
+"""Tells whether code is given: as the template of the exercise has it."""
+CodeLine = tuple[CodeType, int]
+
+
+def nothing_given(code: CodeType) -> bool:
+    """Return False: without a template all code is the student's own."""
+    return False
+
+
+def location_among(
+    lines: Iterable[CodeLine], is_given: IsGiven = nothing_given
+) -> SourceLocation | None:
+    """Return the first of some lines that the student has written.
+
+    Without one it is the first in given code, else the first outside the framework.
+    """
+    given = library = None
+    for code, number in lines:
+        file = code.co_filename
         if is_framework_file(file):
+            if given is not None and calls_devices(file):
+                break
             continue
-        if not is_library_file(file):
-            return SourceLocation(shown_path(file), line, function)
-        fallback = fallback or SourceLocation(shown_path(file), line, function)
-    return fallback
+        place = SourceLocation(shown_path(file), number, code.co_name)
+        if is_library_file(file):
+            library = library or place
+        elif is_given(code):
+            given = given or place
+        else:
+            return place
+    return given or library
 
 
-def location_of_error(error: BaseException) -> SourceLocation | None:
+def calls_devices(file: str) -> bool:
+    """Return whether a file is one from which devices are run: their call stacks end there."""
+    return os.path.abspath(file).startswith((f"{_OWN}simulation{os.sep}", f"{_OWN}kernel{os.sep}"))
+
+
+def location_of_error(
+    error: BaseException, is_given: IsGiven = nothing_given
+) -> SourceLocation | None:
     """Return the line of the student's code in which an exception was raised."""
+    if isinstance(error, StudentError) and error.place is not None:
+        return error.place
     if isinstance(error, SyntaxError) and error.filename and not is_library_file(error.filename):
         return SourceLocation(shown_path(error.filename), error.lineno or 0, "the file")
-    return _location_in_student_code(reversed(list(_lines_of_traceback(error.__traceback__))))
+    return location_among(reversed(list(_lines_of_traceback(error.__traceback__))), is_given)
 
 
-def _lines_of_traceback(traceback: TracebackType | None) -> Iterable[tuple[str, int, str]]:
+def _lines_of_traceback(traceback: TracebackType | None) -> Iterable[CodeLine]:
     while traceback is not None:
-        code = traceback.tb_frame.f_code
-        yield code.co_filename, traceback.tb_lineno, code.co_name
+        yield traceback.tb_frame.f_code, traceback.tb_lineno
         traceback = traceback.tb_next
 
 
 def location_of_function(function: object) -> SourceLocation | None:
-    """Return the first line of a function in the student's code."""
-    code = getattr(function, "__code__", None)
-    if code is None:
-        return None
-    return _location_in_student_code([(code.co_filename, code.co_firstlineno, code.co_name)])
+    """Return the first line of a function, or of its code, in the student's files."""
+    code = getattr(function, "__code__", function)
+    return location_among([(code, code.co_firstlineno)]) if isinstance(code, CodeType) else None
 
 
-def location_of_frame(frame: FrameType | None) -> SourceLocation | None:
+def location_of_frame(
+    frame: FrameType | None, is_given: IsGiven = nothing_given
+) -> SourceLocation | None:
     """Return the line of the student's code that a running or suspended function has reached."""
-    return _location_in_student_code(_lines_of_frame(frame))
+    return location_among(_lines_of_frame(frame), is_given)
 
 
-def location_of_method(frame: FrameType | None) -> SourceLocation | None:
+def location_of_method(
+    frame: FrameType | None, is_given: IsGiven = nothing_given
+) -> SourceLocation | None:
     """Return the current line of the innermost method of student code on the call stack.
 
     A method is any function whose first parameter is `self`. Without one, any function counts.
     """
-    inner = None
-    while frame is not None:
-        place = _location_in_student_code([(frame.f_code.co_filename, frame.f_lineno, "")])
-        if place is not None and not is_library_file(frame.f_code.co_filename):
-            place = replace(place, function=frame.f_code.co_name)
-            inner = inner or place
-            if frame.f_code.co_varnames[:1] == ("self",):
-                return place
-        frame = frame.f_back
-    return inner
+    lines = [line for line in _lines_of_frame(frame) if not is_library_file(line[0].co_filename)]
+    methods = (line for line in lines if line[0].co_varnames[:1] == ("self",))
+    return location_among(methods, is_given) or location_among(lines, is_given)
 
 
 def callers(frame: FrameType | None, most: int = 3) -> list[SourceLocation]:
     """Return from which lines of the student's code the line was reached that a frame is in."""
-    lines = (_location_in_student_code([line]) for line in _lines_of_frame(frame))
+    lines = (location_among([line]) for line in _lines_of_frame(frame))
     return list(islice((line for line in lines if line is not None), 1, most + 1))
 
 
-def _lines_of_frame(frame: FrameType | None) -> Iterator[tuple[str, int, str]]:
+def _lines_of_frame(frame: FrameType | None) -> Iterator[CodeLine]:
     while frame is not None:  # one by one: there may be millions
-        yield frame.f_code.co_filename, frame.f_lineno, frame.f_code.co_name
+        yield frame.f_code, frame.f_lineno
         frame = frame.f_back
 
 
@@ -227,14 +262,19 @@ class Failure:
         return f"{who} failed {self.when}".rstrip() + f": {self.problem}"
 
     @property
-    def text(self) -> str:
-        """The whole report, in several lines."""
-        lines = [self.headline]
+    def whereabouts(self) -> list[str]:
+        """The indented lines of the report that say where it happened."""
+        lines = []
         if self.place is not None:
             lines.append(f"  at {self.place}")
             if self.place.source:
                 lines.append(f"      {self.place.source}")
-        lines += [f"  {line}" for line in self.details]
+        return lines + [f"  {line}" for line in self.details]
+
+    @property
+    def text(self) -> str:
+        """The whole report, in several lines."""
+        lines = [self.headline, *self.whereabouts]
         if self.last_message:
             lines.append(f"  last message received: {self.last_message}")
         if self.hint:
@@ -243,6 +283,11 @@ class Failure:
 
     def __str__(self) -> str:
         return self.text
+
+
+def warning(problem: str, place: SourceLocation | None, hint: str = "") -> Failure:
+    """Return the report of something that looks like a mistake, and makes no run fail."""
+    return Failure(None, "", problem, place, hint=hint, fatal=False, summary=f"Warning: {problem}")
 
 
 def group_reports(failures: Iterable[Failure]) -> list[str]:
@@ -257,7 +302,8 @@ def group_reports(failures: Iterable[Failure]) -> list[str]:
         groups.setdefault((what, failure.place), []).append(failure)
     reports = []
     for first, *others in groups.values():
-        same = devices(one.device for one in others if one.device is not None) if others else ""
+        indices = [other.device for other in others if other.device is not None]
+        same = devices(indices) if indices else ""
         reports.append(f"{first}\n  the same in {same}" if same else first.text)
     return reports
 

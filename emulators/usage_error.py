@@ -20,6 +20,14 @@ class UsageError(Exception):
     """Error in the command line or in an input file: one line of text, and exit status 2."""
 
 
+class UnknownArgument(UsageError):
+    """Error for an option that a command does not have, and another one may."""
+
+    def __init__(self, option: str, problem: str, advice: str) -> None:
+        super().__init__(problem + advice)
+        self.option, self.problem, self.advice = option, problem, advice
+
+
 def warn(text: str) -> None:
     """Say that an input has no effect, or another one than its user expects."""
     print(f"Warning: {text}", file=sys.stderr)

@@ -1,6 +1,7 @@
 """Which exercise files are as they were published: what a student has changed is no test of ours.
 
-`python3 -m tests.untouched` writes the digests anew, after a change of the published files.
+`python3 -m tests.untouched` writes the digests anew, after a change of the published files; also
+those by which a run tells given functions from a student's own.
 """
 
 from __future__ import annotations
@@ -61,3 +62,7 @@ def skip_changed() -> None:
 if __name__ == "__main__":
     text = "".join(f"{digest}  {name}\n" for name, digest in digests().items())
     DIGESTS.write_text(text, encoding="utf-8", newline="\n")
+    from emulators.course.given_code import LIST, list_of
+
+    functions = list_of(EXERCISES / name for name in digests())
+    (EXERCISES.parent / LIST).write_text(functions, encoding="utf-8", newline="\n")

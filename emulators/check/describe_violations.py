@@ -10,13 +10,17 @@ from typing import Any
 from emulators.check.judgement import HOLDS, Judgement, exempt_in_words
 from emulators.check.violation import Violation
 from emulators.errors import (
+    IsGiven,
     SourceLocation,
+    calls_devices,
+    describe,
     devices,
     is_framework_file,
     is_library_file,
     listed,
+    location_among,
+    nothing_given,
     safe_str,
-    shown_path,
     wait,
 )
 from emulators.kernel.time_units import seconds
@@ -74,16 +78,22 @@ def describe_message(envelope: Any) -> str:
     return safe_str(open_envelope(envelope))
 
 
-Seen = tuple[int, "tuple[CodeType, int] | None"]
+Seen = tuple[int, tuple[tuple[CodeType, int], ...]]
+"""The round of an event, and the calls that led to it: each as its code and its instruction."""
+_MOST_CALLS = 8
 
 
 class SourceLocations(Observer):
-    """Observer that notes the round of each event, and the line of code that caused it."""
+    """Observer that notes the round of each event, and the line of code that caused it.
+
+    That is the student's own line, where it has called code that `is_given`.
+    """
 
     def __init__(self) -> None:
+        self.is_given: IsGiven = nothing_given
         self._round = 0
         self._seen: dict[Any, Seen] = {}
-        self._theirs: dict[str, bool] = {}  # by file: the hash of code is slow
+        self._kinds: dict[str, str] = {}  # by file: the hash of code is slow
         self.on_send = self.on_receive = self.on_call = self._remember
         self.on_ask = self.on_enter = self.on_leave = self.on_log = self._remember
 
@@ -92,19 +102,23 @@ class SourceLocations(Observer):
         self._round = event[3]
 
     def _remember(self, event: RawEvent) -> None:
-        self._seen[_key(event)] = (self._round, self.student_line(sys._getframe(1)))
-
-    def student_line(self, frame: FrameType | None) -> tuple[CodeType, int] | None:
-        """Return the innermost line that is the student's."""
-        while frame is not None:
-            file = frame.f_code.co_filename
-            theirs = self._theirs.get(file)
-            if theirs is None:
-                theirs = self._theirs[file] = not (is_framework_file(file) or is_library_file(file))
-            if theirs:
-                return frame.f_code, frame.f_lineno
+        """Keep the calls that have led to an event; which is the student's own is asked later."""
+        calls: list[tuple[CodeType, int]] = []
+        frame: FrameType | None = sys._getframe(1)
+        while frame is not None and len(calls) < _MOST_CALLS:
+            code = frame.f_code
+            kind = self._kinds.get(code.co_filename) or self._kind_of(code.co_filename)
+            if kind == "theirs":
+                calls.append((code, frame.f_lasti))  # the number of the line takes longer
+            elif calls and kind == "engine":
+                break
             frame = frame.f_back
-        return None
+        self._seen[_key(event)] = (self._round, tuple(calls))
+
+    def _kind_of(self, file: str) -> str:
+        is_other = is_framework_file(file) or is_library_file(file)
+        self._kinds[file] = "engine" if calls_devices(file) else "other" if is_other else "theirs"
+        return self._kinds[file]
 
     def when(self, event: RawEvent) -> str:
         """Return the time of an event as text: ``round 5`` or ``0.31 s``."""
@@ -113,17 +127,19 @@ class SourceLocations(Observer):
 
     def place(self, event: RawEvent) -> SourceLocation | None:
         """Return the line of the student's code that caused an event, if it is known."""
-        _, line = self._seen.get(_key(event), (0, None))
-        if line is None:
-            return None
-        code, number = line
-        return SourceLocation(shown_path(code.co_filename), number, code.co_name)
+        _, calls = self._seen.get(_key(event), (0, ()))
+        return location_among(((code, _line_at(code, at)) for code, at in calls), self.is_given)
 
     def line(self, event: RawEvent, liars: Collection[int] = ()) -> str:
         """Return an event as one line of text: time, device, what happens, line of code."""
         place = self.place(event)
         where = f"  ({place.file}, line {place.line})" if place else ""
         return f"{self.when(event)}: {describe_event(event, liars)}{where}"
+
+
+def _line_at(code: CodeType, instruction: int) -> int:
+    lines = (line for start, end, line in code.co_lines() if start <= instruction < end)
+    return next(lines, None) or code.co_firstlineno
 
 
 def _key(event: RawEvent) -> Any:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
 from emulators.course.device_classes import find_algorithms, find_bases
+from emulators.course.roles import roles_in
 from emulators.start.course_folders import brings_lectures
 from emulators.usage_error import missing_folder
 
@@ -100,10 +101,7 @@ def _print_classes(lecture: Lecture, path: str) -> None:
 def _parts(lecture: Lecture, classes: list[str], bases: dict[str, list[str]]) -> dict[str, str]:
     """Return the classes that are no algorithms by themselves, each with what it is instead."""
     declared = lecture.algorithms.items()
-    roles = {role: f"roles in {whole}" for whole, known in declared for role in known.roles}
-    for name, extended in bases.items():  # a class that extends a role has that role
-        for base in filter(roles.__contains__, extended):
-            roles.setdefault(name, roles[base])
+    roles = {role: f"roles in {whole}" for role, whole in roles_in(lecture, bases).items()}
     parts = roles | {name: "only to be extended" for name, known in declared if known.only_extended}
     return {name: parts[name] for name in classes if name in parts}
 
@@ -111,9 +109,13 @@ def _parts(lecture: Lecture, classes: list[str], bases: dict[str, list[str]]) ->
 def _print_declared(config: RunConfig) -> None:
     """Print what a lecture says about one algorithm."""
     from emulators.runs.config import check
+    from emulators.runs.unsuitable_runs import whole_of
 
     check(config)
     lecture, known = config.declaration, config.declared
+    if whole := whole_of(config):
+        print(f"{config.heading}\n    a role: run {whole}")
+        return
     rounds, seconds, messages = lecture.limits
     rows = {
         "promises": ", ".join(known.promises or ["nothing"]),

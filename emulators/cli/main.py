@@ -13,7 +13,7 @@ from emulators.cli.commands import COMMANDS, all_commands
 from emulators.cli.course_option import course_of
 from emulators.course.catalog import current_course
 from emulators.start.file_locations import PROGRAM, command
-from emulators.usage_error import UsageError
+from emulators.usage_error import UnknownArgument, UsageError
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -119,6 +119,10 @@ def _main(given: list[str], arguments_of_process: bool) -> int:
     with course_of(given) as others:
         try:
             return _command(others, arguments_of_process)
+        except UnknownArgument as unknown:
+            owners = " and to ".join(_commands_with(unknown.option))
+            belongs = f": it belongs to {owners}" if owners else ""
+            raise UsageError(unknown.problem + belongs + unknown.advice) from None
         except (UsageError, OSError, MemoryError):
             raise
         except Exception as error:
@@ -153,6 +157,20 @@ def _unknown(name: str) -> UsageError:
     meant = suggestion(name, [*all_commands(), *parser()._option_string_actions])
     hint = f"Did you mean {meant}?" if meant else f"{command('--help')} shows what there is"
     return UsageError(f"no command {name!r}. {hint}")
+
+
+def _commands_with(option: str) -> list[str]:
+    """Return which of the commands that make runs have an option; only `run` if that has it."""
+    from emulators.cli import run_options
+
+    if option in run_options.parser()._option_string_actions:
+        return ["run"]
+    try:
+        from emulators.cli import explore, grade, sweep
+    except ImportError:  # their packages are not installed yet
+        return []
+    parsers = {"grade": grade.parser(), "explore": explore.parser(), "sweep": sweep.parser()}
+    return [name for name, parser in parsers.items() if option in parser._option_string_actions]
 
 
 def _run(given: list[str], arguments_of_process: bool) -> int:

@@ -9,13 +9,14 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from emulators.cli.suggestions import first_runs, suggestion
-from emulators.course.catalog import current_course
+from emulators.course.catalog import current_course, default_exercises
 from emulators.course.declaration import NO_LECTURE
 from emulators.errors import UsageError
 from emulators.input_limits import read_text
 from emulators.network.scenario import Network, network_from_options
-from emulators.runs.config import usual_devices
+from emulators.runs.config import REAL, exercise_file, usual_devices
 from emulators.runs.run import RunConfig, config_of, digest
+from emulators.runs.unsuitable_runs import lack_of_rounds, whole_of
 from emulators.start.file_locations import command
 from emulators.usage_error import warn
 
@@ -72,12 +73,24 @@ def config_from(
         return replace(_replayed_config(recorded, given), checks=checks)
     if _is_one_file(given):
         given.setdefault("lecture", NO_LECTURE)
+    _check_complete(given, called)
+    given.setdefault("type", "sync")
+    config = RunConfig(**given, checks=checks)
+    if whole := whole_of(config):
+        warn(f"{config.algorithm} is a role: run {whole}, which has the devices that it talks to")
+    if (called or config.type in REAL) and (lack := lack_of_rounds(config)):
+        warn(lack)  # a single simulated run says so in its report
+    return config if "devices" in given else replace(config, devices=usual_devices(config))
+
+
+def _check_complete(given: dict[str, Any], called: str) -> None:
+    """Raise `UsageError` if the lecture or the algorithm is missing, or there is none to name."""
+    if "lecture" in given and "algorithm" not in given:
+        folder = given.get("exercises", default_exercises())
+        exercise_file(RunConfig(given["lecture"], "", exercises=folder))
     for name in ("lecture", "algorithm"):
         if name not in given:
             raise UsageError(f"--{name} is missing, as in: {_example(given, called)}")
-    given.setdefault("type", "sync")
-    config = RunConfig(**given, checks=checks)
-    return config if "devices" in given else replace(config, devices=usual_devices(config))
 
 
 def _with_script(path: Path, given: dict[str, Any]) -> dict[str, Any]:

@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import argparse
 from collections.abc import Iterable
+from itertools import pairwise
 from typing import TYPE_CHECKING, Any, NoReturn
 
 from emulators.cli.closed_pipe import outlive_reader
 from emulators.cli.commands import all_commands
 from emulators.cli.option_types import output_path, path, python_file
-from emulators.cli.suggestions import filled, first_runs, suggestion
+from emulators.cli.suggestions import filled, first_runs, suggestion, without_spaces
 from emulators.start.file_locations import PROGRAM, command
-from emulators.usage_error import UsageError, warn
+from emulators.usage_error import UnknownArgument, UsageError, warn
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -46,7 +47,9 @@ class Parser(argparse.ArgumentParser):
 
     def read(self, arguments: Sequence[str]) -> argparse.Namespace:
         """Return the options in a command line. Raises `UsageError`."""
-        options = self.parse_args(arguments)
+        options, unknown = self.parse_known_args(arguments)
+        if unknown:
+            self._refuse(unknown[0], list(arguments))
         given = [one for one in self._actions if _is_given(one, options)]
         options.typed = {one.dest: _name(one) for one in reversed(given)}
         if any(one.type is output_path for one in given):
@@ -55,14 +58,29 @@ class Parser(argparse.ArgumentParser):
 
     def error(self, message: str) -> NoReturn:
         """Raise a `UsageError` instead of printing the usage."""
-        typed = self.prog.replace(PROGRAM, command(), 1)
-        start = "unrecognized arguments: "
-        if message.startswith(start):
-            unknown = (message[len(start) :].split(maxsplit=1) or ["''"])[0]
-            message = f"unknown argument {unknown}"
-            if meant := suggestion(unknown, self._option_string_actions):
-                raise UsageError(f"{message}. Did you mean {meant}?")
-        raise UsageError(f"{message}; {typed} --help shows all options")
+        raise UsageError(message + self._help)
+
+    def _refuse(self, word: str, arguments: list[str]) -> NoReturn:
+        """Raise a `UsageError` for an unknown argument, which says what may be meant."""
+        message = f"unknown argument {' '.join(word.split()) or repr(word)}"
+        known, option = self._option_string_actions, word.partition("=")[0]
+        lists = [name for name, action in known.items() if "," in str(action.metavar)]
+        if joined := without_spaces(word, arguments, lists):
+            self.error(f"{message}: a list has commas and no spaces, as in {joined}")
+        if option == "--seed" and self._command == "grade":
+            raise UsageError(
+                f"{message}: the grader chooses its seeds, and --seeds says how many. To repeat "
+                "one, type the line 'again:' of a failed case, or a run without the word grade: "
+                + command(*_of_run(arguments))
+            )
+        meant = suggestion(word, known)
+        if meant.split(" ")[0] in arguments and word.isdecimal():
+            meant = ""
+        raise UnknownArgument(option, message, f". Did you mean {meant}?" if meant else self._help)
+
+    @property
+    def _help(self) -> str:
+        return f"; {self.prog.replace(PROGRAM, command(), 1)} --help shows all options"
 
     def format_help(self) -> str:
         """Return the help text, with examples first."""
@@ -88,6 +106,14 @@ class Parser(argparse.ArgumentParser):
     def _print_message(self, message: str, file: Any = None) -> None:
         """Print a help text; raise `OSError` where argparse would lose it without a word."""
         print(end=message, file=file, flush=True)
+
+
+def _of_run(arguments: list[str]) -> list[str]:
+    """Return those of the arguments of `grade` that say which run to make."""
+    words = [part for word in arguments for part in word.split("=", word.startswith("--"))]
+    typed = {"--lecture": "N", "--algorithm": "NAME", **dict(pairwise(words))}
+    names = ("--lecture", "--algorithm", "--exercises", "--file", "--seed")
+    return [word for name in names if name in typed for word in (name, typed[name])]
 
 
 def _written_in_full(text: str) -> NoReturn:

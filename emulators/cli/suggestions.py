@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from itertools import pairwise, takewhile
 from typing import TYPE_CHECKING
 
 from emulators.course.catalog import current_course
@@ -50,6 +51,22 @@ def suggestion(typed: str, known: Collection[str]) -> str:
         or closest_match(word, known, 0.75 if typed[:1] == "-" else 0.66)
     )
     return exact or misspelt or nearest
+
+
+def without_spaces(word: str, arguments: list[str], lists: Collection[str]) -> str:
+    """Return an option and its values as one list, if a space has cut `word` off it; else "".
+
+    Of the options in `lists` the commas may be missing, too.
+    """
+    starts = [at for at, typed in enumerate(arguments) if typed.startswith("--")]
+    for start in starts:
+        option, *rest = arguments[start:]
+        option, _, first = option.partition("=")
+        values = [first] * bool(first) + [*takewhile(lambda typed: typed[:1] != "-", rest)]
+        has_comma = any(left[-1:] == "," or right[:1] == "," for left, right in pairwise(values))
+        if word in values[1:] and (has_comma or option in lists):
+            return f"{option} {','.join(filter(None, ','.join(values).split(',')))}"
+    return ""
 
 
 def _file_or_algorithm(word: str) -> str:

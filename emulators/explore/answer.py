@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from emulators.check.property import Violation
-from emulators.errors import SourceLocation, listed
+from emulators.errors import Failure, SourceLocation, listed
 from emulators.explore.schedule_notation import Schedule
 from emulators.kernel.decisions import Decision
 from emulators.runs.run import RunConfig
@@ -203,12 +203,20 @@ def _found(verdict: str, example: Counterexample) -> Iterator[str]:
         own = sentence.startswith("In every state: ")  # a condition of the user's own
         yield f"Found a run that violates {name}{'' if own else f': {sentence}'}"
         yield f"  {reason}"
+    if failure := _failure(violation):
+        yield from failure.whereabouts
     if violation.hint:
         yield f"  try: {violation.hint}"
     if example.change:
         yield f"This does not happen {example.change}."
     if example.recording is not None:
         yield from commands(example.recording, example.config.exercises, example.checks)
+
+
+def _failure(violation: Violation) -> Failure | None:
+    """Return the failure of a device that a violation consists in, or None."""
+    subject = violation.events[-1][3] if violation.events else None
+    return subject if isinstance(subject, Failure) else None
 
 
 _OF_DEVICES = ("no_failure", "termination", "can_finish", "livelock")
@@ -257,11 +265,14 @@ def as_dict(answer: Answer) -> dict[str, Any]:
 
 def _example_as_dict(example: Counterexample) -> dict[str, Any]:
     violation = example.violation
+    place = failure.place if (failure := _failure(violation)) else None
     return {
         "property": violation.property,
         "sentence": violation.sentence,
         "reason": violation.reason,
         "hint": violation.hint,
+        "file": place.file if place else None,
+        "line": place.line if place else None,
         "messages": example.events,
         "events": [
             {

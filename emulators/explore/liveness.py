@@ -160,7 +160,7 @@ class Judge:
             hint = "did you forget self.medium.send(...)?"
         if open_parts := self.system.program.open_parts:
             hint = f"write what is not implemented yet: {next(iter(open_parts))}"
-        hint = hidden_errors(type(one.inspect(0).device) for one in self.system.automata) or hint
+        hint = hidden_errors(one.inspect(0).device for one in self.system.automata) or hint
         violation = Violation(name, QUIESCENT_CHECKS[name], reason, (), hint)
         return violation, [*(ways | guilty).values()]
 

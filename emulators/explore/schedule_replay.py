@@ -16,6 +16,7 @@ from emulators.blame import raise_if_ours
 from emulators.check.describe_violations import describe_event
 from emulators.check.guard import raise_mistake
 from emulators.check.property import Violation
+from emulators.course.given_code import GivenCode
 from emulators.errors import SourceLocation, UsageError, location_of_method
 from emulators.explore.answer import Counterexample, Line
 from emulators.explore.property_monitors import Devices, NoFailure
@@ -236,6 +237,7 @@ class ScheduledRun(Observer):
         self.events, self._rounds = 0, 0
         self.mismatch, self.ended = "", False
         self._trace: list[tuple[RawEvent, SourceLocation | None]] = []
+        self._is_given = GivenCode(config.lecture).is_given
         self._triggered: dict[str, Violation] = {}
         source = BoundedDecisions(policy.below, policy.bounds.most)
         self._decisions = Recording(source)
@@ -277,7 +279,8 @@ class ScheduledRun(Observer):
         self.events += event[0] in MESSAGE_KINDS
         if self._record:
             of_code = event[2] is not None and event[0] not in _NOT_OF_CODE
-            self._trace.append((event, location_of_method(sys._getframe(1)) if of_code else None))
+            place = location_of_method(sys._getframe(1), self._is_given) if of_code else None
+            self._trace.append((event, place))
 
     def on_round(self, event: RawEvent) -> None:
         """Check the conditions when a round begins; count the rounds up to the first violation."""

@@ -19,6 +19,7 @@ from emulators.course.catalog import current_course, default_exercises
 from emulators.course.declaration import NO_LECTURE, USUAL_DEVICES, Algorithm, Lecture
 from emulators.course.device_classes import find_algorithms, title_of
 from emulators.course.property_registry import choose_properties, declared, properties_of
+from emulators.course.roles import roles_in
 from emulators.Device import Device
 from emulators.errors import (
     Unresponsive,
@@ -316,6 +317,8 @@ def _unknown(config: RunConfig, known: list[str]) -> str:
     owner = config.exercises.name if config.exercises.is_file() else f"lecture {config.lecture}"
     text = f"{owner} has no algorithm {name!r}"
     home = _lecture_with(name, config)
+    roles = roles_in(current_course().get(config.lecture, Lecture()), {})
+    known = [other for other in known if other not in roles] or known
     hint = closest_match(name, known)
     if home is not None:
         text += f": it belongs to lecture {home.number} ({home.file}.py)"

@@ -10,11 +10,14 @@ from emulators.check.describe_violations import SourceLocations
 from emulators.check.factories import exempt_byzantine, make_properties
 from emulators.check.method_calls import report_method_calls
 from emulators.check.property import Property, SafeProperty
+from emulators.course.given_code import GivenCode
+from emulators.errors import warning
 from emulators.kernel.decisions import draw_seed
 from emulators.kernel.scheduler import Scheduler, active
 from emulators.network.scenario import byzantine_devices
 from emulators.runs.config import RunConfig, load, network_of
 from emulators.runs.unasked import PATIENCE, FirstSourceLocations, promised_properties
+from emulators.runs.unsuitable_runs import lack_of_rounds
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import Loader, Program
 from emulators.trace.console_and_log_files import Console
@@ -55,6 +58,11 @@ class LoadedRun:
         Without `source_lines` a violation names no lines of code.
         """
         config = self._config
+        is_given = GivenCode(config.lecture).is_given
+        watching = [*observers, *(self._witnesses if source_lines else ())]
+        for observer in watching:
+            if isinstance(observer, SourceLocations):
+                observer.is_given = is_given
         emulator = config.emulator()(
             config.devices,
             self._kind,
@@ -62,7 +70,8 @@ class LoadedRun:
             quiet=quiet,
             reports=False,
             limits=config.limits,
-            observers=[*observers, *(self._witnesses if source_lines else ())],
+            observers=watching,
+            is_given=is_given,
             scheduler=self._scheduler,
             properties=self._judges,
             network=self._network,
@@ -70,6 +79,8 @@ class LoadedRun:
             console=console,
         )
         emulator.deadlock_detector.must_end = config.must_end or "termination" in config.promises
+        if lack := lack_of_rounds(config):
+            emulator.warnings.append(warning(lack, None))
         return emulator
 
 

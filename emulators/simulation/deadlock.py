@@ -201,8 +201,9 @@ def explain_standstill(run: Simulation) -> tuple[str, list[str], str]:
     tasks = {port.index: port.main for port in run.unfinished()}
     for index, place in run.standing.items():
         task = tasks.get(index)
+        own = place if run.closed else run.place(run.ports[index], run.findings.is_given)
         what = (task and task.waiting) or "a message"
-        places.setdefault((what, place), []).append(index)
+        places.setdefault((what, own), []).append(index)
     standing = [index for devices in places.values() for index in devices]
     who = f"all {len(standing)} devices" if len(standing) == len(run.ids) > 1 else named(standing)
     reasons = {what for what, _ in places}
@@ -215,11 +216,11 @@ def explain_standstill(run: Simulation) -> tuple[str, list[str], str]:
     details += ["…"] if len(places) > 20 else []
     if run.critical_section.requests is not None:
         details += run.critical_section.requests.lines()
-    hidden = hidden_errors({type(device): None for device in run.devices})
+    hidden = hidden_errors(run.devices)
     hint = hidden or "look at who should have sent or released what the others wait for"
     if "a message" not in {reason for reason, _ in places}:
         return f"{who} {wait(standing)} for {what}, and nobody goes on", details, hint
     if not run.sent and len(run.ids) > 1:
         details.append("no message was sent at all")
-        hint = hidden or "did you forget self.medium.send(...)?"
+        hint = hidden or "let a device send before it waits: none has come to a self.medium.send(…)"
     return f"{who} {wait(standing)} for {what}, and none is on its way", details, hint

@@ -9,7 +9,7 @@ from typing import Any
 from emulators.blame import calls_program
 from emulators.Device import Device, misspelt_methods
 from emulators.EmulatorStub import EmulatorStub
-from emulators.errors import Failure, Unresponsive
+from emulators.errors import Failure, Unresponsive, location_of_function, warning
 from emulators.kernel.scheduler import Scheduler
 from emulators.MessageStub import MessageStub
 from emulators.simulation.findings import Findings
@@ -67,9 +67,15 @@ def _classes(devices: list[Device]) -> list[type[Device]]:
 def print_result(device: Device, port: Port | None, findings: Findings) -> None:
     """Call `print_result` of a device, and report its error."""
     try:
-        device.print_result()
+        returned: object = device.print_result()  # type: ignore[func-returns-value]
     except (Exception, Unresponsive, SystemExit) as error:
         if port is None or port.begun:
             findings.report_error(port, error, "in print_result")
         else:
             print(f"Device {port.index}: no result, the run ended before it began")
+    else:
+        code = getattr(device.print_result, "__code__", None)
+        if returned is not None and code is not None and "print" not in code.co_names:
+            problem = "print_result returns its result, and nobody sees that"
+            hint = "print it, do not return it"
+            findings.warn(warning(problem, location_of_function(code), hint))

@@ -13,8 +13,10 @@ from emulators.errors import (
     StudentError,
     Unresponsive,
     describe,
+    kind_of,
     location_of_error,
     location_of_function,
+    warning,
 )
 from emulators.kernel.scheduler import Task
 from emulators.simulation.port import Port, StoppedDeviceStub
@@ -27,6 +29,7 @@ _MADE_WITH = (
     "__init__ takes (self, index, number_of_devices, medium) where a class is run; "
     "devices that need more are made by another class, and that one is run"
 )
+_NOT_CALLED = "pass the function without (), or with a lambda: set_timer(5, lambda: self.ring(…))"
 
 
 class DeviceLifecycle:
@@ -60,10 +63,9 @@ class DeviceLifecycle:
             port.device = device
         except (Exception, Unresponsive, SystemExit) as error:
             port.ended, port.device = True, None
-            place = location_of_error(error)
-            if place is None and isinstance(error, TypeError):
+            if location_of_error(error) is None and isinstance(error, TypeError):
                 error = StudentError(describe(error), _MADE_WITH)
-            place = place or location_of_function(self._maker(device))
+            place = location_of_function(self._maker(device))
             simulation.findings.report_error(port, error, "in its constructor", place)
         finally:
             simulation.scheduler.callback_owner = None
@@ -90,13 +92,32 @@ class DeviceLifecycle:
         self._simulation.check_thread()
         scheduler, port = self._simulation.scheduler, self._simulation.ports[index]
         crashes = self.crashes[index]
+        function = self._to_call(callback)
 
         @calls_program
         def call() -> None:
             if self.crashes[index] == crashes:
-                callback()
+                function()
 
         scheduler.call_at(time, lambda: scheduler.spawn(call, "timer", port))
+
+    def _to_call(self, value: object) -> Callable[[], object]:
+        """Return the function of a timer. For any other value warn, and fail if the timer ends."""
+        if callable(value):
+            return value
+        findings = self._simulation.findings
+        problem, place = (
+            f"set_timer takes a function, not {kind_of(value)}",
+            findings.present_line(),
+        )
+        told = warning(problem, place, _NOT_CALLED)
+        findings.warn(told)
+
+        def fail() -> None:
+            findings.warnings[:] = [known for known in findings.warnings if known != told]
+            raise StudentError(problem, _NOT_CALLED, place)
+
+        return fail
 
     def _task_ended(self, task: Task, error: BaseException | None) -> None:
         simulation, port = self._simulation, task.owner
@@ -105,7 +126,7 @@ class DeviceLifecycle:
         if error is not None:
             where = "" if task is port.main else f"in its thread {task.name}"
             begun = None if where else location_of_function(type(port.device).run)
-            simulation.findings.report_error(port, error, where, location_of_error(error) or begun)
+            simulation.findings.report_error(port, error, where, begun)
         if task is port.main:
             port.ended = True
             port.device._finished = True

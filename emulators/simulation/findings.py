@@ -2,23 +2,26 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable
 
 from emulators.blame import fault, is_ours
 from emulators.Device import explain_missing_init
 from emulators.errors import (
     Failure,
+    IsGiven,
     PollingError,
     SourceLocation,
     describe,
     location_of_error,
+    location_of_frame,
     location_of_function,
     safe_str,
     shown_path,
 )
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import ticks
-from emulators.simulation.hints_for_exceptions import hint_of, hint_without_message
+from emulators.simulation.hints_for_exceptions import hint_of
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import Port
 from emulators.trace.events import FAULT, open_envelope
@@ -32,10 +35,13 @@ class Findings:
 
     It tells the `observers` of each failure, and has the `scheduler` end a run that cannot go on.
     `when` returns the time in words. `last_sender` is who has reached the limit of messages, and
-    where.
+    where. What happens in code that `is_given` is told at the student's line that has called it.
     """
 
-    def __init__(self, scheduler: Scheduler, observers: Observers, when: Callable[[], str]) -> None:
+    def __init__(
+        self, scheduler: Scheduler, observers: Observers, when: Callable[[], str], is_given: IsGiven
+    ) -> None:
+        self.is_given = is_given
         self._scheduler = scheduler
         self._observers = observers
         self.when = when
@@ -63,6 +69,16 @@ class Findings:
             scheduler.deadline = min(scheduler.deadline, scheduler.now + self.grace)
         self._observers.emit("fail", failure.device, failure)
 
+    def warn(self, warning: Failure) -> None:
+        """Add a warning, unless its line has one already."""
+        places = {known.place for known in self.warnings} - {None}
+        if warning not in self.warnings and warning.place not in places:
+            self.warnings.append(warning)
+
+    def present_line(self) -> SourceLocation | None:
+        """Return the student's own line that the running device has reached."""
+        return location_of_frame(sys._getframe(), self.is_given)
+
     def report_error(
         self,
         port: Port | None,
@@ -72,24 +88,25 @@ class Findings:
     ) -> None:
         """Report an exception of a device's code; `where` names what was called, if not `run`.
 
-        One that is a fault of the framework stops the run, and no device is blamed.
+        `place` is for one that no line of the student's code has raised. One that is a fault of the
+        framework stops the run, and no device is blamed.
         """
         if is_ours(error):
             self._report_ours(fault(error, self.when()))
             self._scheduler.stop("fault")
             return
         error = explain_missing_init(error)
+        own, raised = location_of_error(error, self.is_given), location_of_error(error)
+        in_given = [f"in given code, at {raised}", f"    {raised.source}"] if raised else []
         self.report(
             Failure(
                 device=port.index if port else None,
                 when=f"{where} {self.when()}".strip() if where != "in its constructor" else where,
                 problem=describe(error),
-                place=place
-                or location_of_error(error)
-                or location_of_function(getattr(error, "method", None)),
+                place=own or location_of_function(getattr(error, "method", None)) or place,
+                details=in_given if raised != own else [],
                 last_message=last_message(port) if port else "",
-                hint=hint_of(error)
-                or ("" if not port or port.last or where else hint_without_message(error)),
+                hint=hint_of(error),
             )
         )
         if isinstance(error, PollingError):

@@ -1,214 +1,216 @@
-"""Hints for exceptions in a student's code: misspelt names, lost parentheses, unexpected None."""
+"""Hints for exceptions in a student's code. Each rests on the values in the line that has failed.
+
+Where these do not show the cause, there is no hint: a wrong one is worse than none.
+"""
 
 from __future__ import annotations
 
 import ast
-import linecache
+import builtins
 import os
 import re
-import sys
+from collections.abc import Collection
 from pathlib import Path
-from types import FrameType, ModuleType
-from typing import Any
+from traceback import walk_tb
+from types import FunctionType, MethodType, ModuleType
 
-from emulators.errors import (
-    describe,
-    file_hiding_a_library,
-    is_framework_file,
-    is_library_file,
-    location_of_error,
-    missing_package,
+from emulators.errors import describe, file_hiding_a_library, missing_package
+from emulators.MessageStub import MessageStub
+from emulators.simulation.failing_line import (
+    UNKNOWN,
+    FailingLine,
+    attribute_of,
+    called_name,
+    definition_of,
+    has,
+)
+from emulators.simulation.hints_for_missing_values import hint_for_no_messages, hint_for_none
+from emulators.simulation.hints_for_names import (
+    hint_for_attribute,
+    hint_for_name,
+    is_misspelt_constructor,
 )
 from emulators.start.file_locations import PROJECT
-from emulators.usage_error import closest_match
+
+_SELF_FIRST = "write self as the first parameter of the method, as in: def {}(self{}):"
 
 
 def hint_of(error: BaseException) -> str:
     """Return a hint what to try after an exception, or an empty text."""
-    own: str = getattr(error, "hint", "")
-    if own:
-        return own
+    try:
+        return str(getattr(error, "hint", "")) or _of_surroundings(error) or _of_code(error)
+    except Exception:  # a value of the student's may raise anything; the report must not be lost
+        return ""
+
+
+def _of_surroundings(error: BaseException) -> str:
+    """Return a hint for a file or a package that is missing or in the way."""
     if hidden := file_hiding_a_library(error):
         return f"rename {hidden}: Python has a module of that name"
-    if "NoneType" in str(error) and (assigned := _assigned_nothing(error)):
-        return assigned
-    if isinstance(error, AttributeError) and error.obj is None:
-        return "look whether it is None: receive() returns None when no message has arrived"
-    if isinstance(error, TypeError) and "'module' object is not callable" in str(error):
-        return "import the class, too: from emulators.MessageStub import MessageStub"
-    if isinstance(error, TypeError) and "takes 0 positional arguments but 1 was" in str(error):
-        return "write self as the first parameter of the method, as in: def run(self):"
     if package := missing_package(error):
         return package.partition("try: ")[2]
-    if meant := _probably_meant(error):
-        return meant
     name = error.filename if isinstance(error, FileNotFoundError) else None
     if isinstance(name, str) and not os.path.isabs(name) and Path(PROJECT, name).exists():
         return f"start the run in the folder of the project, where {name} is"
     return ""
 
 
-_RETURN_NOTHING = frozenset(
-    ("add", "append", "clear", "discard", "extend", "insert", "remove", "reverse", "sort", "update")
-) | {"shuffle", "send", "wait_for_next_round", "log", "print"}
-"""Methods that do something, and return None."""
+def _of_code(error: BaseException) -> str:
+    line, text = FailingLine.of(error), describe(error)
+    if line is None:  # the framework has called a method
+        called = re.search(r"TypeError: \S*\.(\w+)\(\) takes 0 positional arguments but 1", text)
+        return _SELF_FIRST.format(called[1], "") if called else ""
+    *_, (innermost, _) = walk_tb(error.__traceback__)
+    if innermost is not line.frame:
+        if isinstance(error, AttributeError) and isinstance(error.obj, MessageStub):
+            return hint_for_attribute(line, error)
+        return _of_arguments_of_medium(line) if isinstance(error, TypeError) else ""
+    if isinstance(error, (AttributeError, TypeError)) and "NoneType" in text:
+        return hint_for_none(line, text)
+    if isinstance(error, AttributeError):
+        return hint_for_attribute(line, error)
+    if isinstance(error, NameError):
+        is_local = isinstance(error, UnboundLocalError)
+        return hint_for_name(line, error.name) if error.name and not is_local else ""
+    if isinstance(error, TypeError):
+        return _of_call(line, text) or _of_value(line, text)
+    return hint_for_no_messages(line, error) or _of_index(line, error)
 
 
-def _assigned_nothing(error: BaseException) -> str:
-    """Return a hint if the failing line uses the result of a call that returns nothing, or ""."""
-    place, frame = location_of_error(error), _student_frame(error)
-    if place is None or frame is None:
-        return ""
-    try:
-        nodes = [*ast.walk(ast.parse("".join(linecache.getlines(frame.f_code.co_filename))))]
-    except SyntaxError:
-        return ""
-    own = {node.name: _is_silent(node) for node in nodes if isinstance(node, ast.FunctionDef)}
-    for node in nodes:
-        if not isinstance(node, ast.Assign) or not isinstance(node.value, ast.Call):
-            continue
-        called, target = node.value.func, ast.unparse(node.targets[0])
-        method = getattr(called, "attr", getattr(called, "id", ""))
-        used = re.search(rf"(?<![\w.]){re.escape(target)}\b", place.source)
-        if not used or not own.get(method, method in _RETURN_NOTHING):
-            continue
-        if _value_in(frame, target) is None:
-            right = f"return a value in {method}()" if method in own else f"leave out '{target} ='"
-            return (
-                f"{right}: {target} became None in line {node.lineno}, as {method}() returns "
-                "nothing"
-            )
+def _of_arguments_of_medium(line: FailingLine) -> str:
+    """Return a hint for one index where the medium takes several."""
+    for call in line.nodes(ast.Call):
+        method = line.method_of_medium(call)
+        if method.endswith("_from") and len(call.args) == 1:
+            value, typed = line.value(call.args[0]), ast.unparse(call.args[0])
+            is_several = isinstance(call.args[0], (ast.List, ast.Set, ast.Tuple))
+            if not is_several and not isinstance(value, Collection):
+                return f"write [{typed}]: {method} takes a list of devices"
     return ""
 
 
-def _is_silent(function: ast.FunctionDef) -> bool:
-    """Return whether a function never returns a value."""
-    inner = ast.walk(function)
-    return not any(
-        isinstance(node, (ast.Yield, ast.YieldFrom))
-        or (isinstance(node, ast.Return) and node.value)
-        for node in inner
-    )
-
-
-def _student_frame(error: BaseException) -> FrameType | None:
-    """Return the innermost frame of the student's code in which an exception was raised."""
-    found, traceback = None, error.__traceback__
-    while traceback is not None:
-        file = traceback.tb_frame.f_code.co_filename
-        if not is_framework_file(file) and not is_library_file(file):
-            found = traceback.tb_frame
-        traceback = traceback.tb_next
-    return found
-
-
-def _value_in(frame: FrameType, target: str) -> Any:
-    """Return the value of ``name`` or ``self.name`` in a frame; False where there is none."""
-    first, *rest = target.split(".")
-    value = frame.f_locals.get(first, frame.f_globals.get(first, False))
-    for name in rest:
-        value = getattr(value, "__dict__", {}).get(name, False)
-    return value
-
-
-_COUNTED_NOTHING = (
-    r"empty (sequence|list|set|dict|iterable)|iterable argument is empty|index out of range|no mode"
-    r"|requires at least one|division( or modulo)? by zero"
-)
-"""Like the other patterns here it is not compiled: most runs never need it."""
-
-
-def hint_without_message(error: BaseException) -> str:
-    """Return a hint for a device that fails before it has received any message."""
-    place = location_of_error(error)
-    on_purpose = place is not None and re.search(r"[/%]\s*0\b(?!\.)", place.source)
-    if re.search(_COUNTED_NOTHING, describe(error)) and not on_purpose:
-        return "wait for messages before you count them: none had arrived at this device"
+def _of_index(line: FailingLine, error: BaseException) -> str:
+    """Return a hint with the indices that a list has, if a line has asked for another one."""
+    for node in line.nodes(ast.Subscript) if isinstance(error, IndexError) else ():
+        values, index = line.value(node.value), line.value(node.slice)
+        if type(values) is list and type(index) is int and not -len(values) <= index < len(values):
+            holds = f"has the indices 0 to {len(values) - 1}" if values else "is empty"
+            return f"{ast.unparse(node.value)} {holds}, and the index is {index}"
     return ""
 
 
-_OF_MEDIUM = ("send", "receive", "receive_all", "wait_for_next_round", "wait_for_message", "ids")
-_USED_AS = r"'(method|function|builtin_function_or_method)'"
-_NOT_CALLABLE = r"'(int|str|float|bool|list|set|dict|tuple|NoneType)' object is not call"
+# -- calls
 
 
-def _probably_meant(error: BaseException) -> str:
-    """Return a hint for a misspelt name or a forgotten ``()``, or an empty text."""
-    if isinstance(error, (AttributeError, NameError)) and error.name:
-        return _meant_name(error, error.name)
-    return _meant_value(error, describe(error)) if isinstance(error, TypeError) else ""
+def _of_call(line: FailingLine, text: str) -> str:
+    """Return a hint for a call of what is no function, or with arguments that do not fit."""
+    refused = re.search(r"(\w+)\(\) (missing \d|takes (\d|from)|got (an unexp|multiple))", text)
+    for call in line.nodes(ast.Call):
+        called = line.value(call.func)
+        is_value = _is_property(line, call) if called is UNKNOWN else not callable(called)
+        if is_value and "object is not callable" in text:
+            return _not_callable(line, call, called)
+        if refused and (hint := _wrong_arguments(line, call, refused[1], text)):
+            return hint
+    return ""
 
 
-def _meant_name(error: AttributeError | NameError, name: str) -> str:
-    """Return a hint for a name or an attribute that does not exist, or an empty text."""
-    owner = getattr(error, "obj", None)
-    if type(owner).__name__ in ("method", "function"):
-        return f"call the method {getattr(owner, '__name__', '')} with (), to get its value"
-    if name in _OF_MEDIUM and not isinstance(owner, ModuleType):
-        return f"write self.medium.{name}"
-    if name == "type" and hasattr(owner, "_destination"):
-        return f"isinstance(message, {type(owner).__name__}) tells the class of a message"
-    if isinstance(error, NameError) and hasattr(_last_frame(error).f_locals.get("self"), name):
-        return f"write self.{name}"
-    if other := _OTHER_CONTAINER.get((type(owner).__name__, name)):
-        return other
-    known = _names_in(error) if isinstance(error, NameError) else dir(owner)
-    close = closest_match(name, (word for word in known if not word.startswith("_")), 0.7)
-    if not close and hasattr(owner, "number_of_devices"):
-        return f"assign it in __init__: self.{name} = …"
-    return f"did you mean {close}?" if close else ""
+def _is_property(line: FailingLine, call: ast.Call) -> bool:
+    owner = line.value(call.func.value) if isinstance(call.func, ast.Attribute) else UNKNOWN
+    return isinstance(attribute_of(type(owner), called_name(call)), property)
 
 
-def _meant_value(error: TypeError, text: str) -> str:
-    """Return a hint for a value that is used as another kind of value, or an empty text."""
-    if re.search(_NOT_CALLABLE, text):
-        return "leave out the (): what stands before them is a value, not a method"
-    if re.search(_USED_AS, text):
+def _not_callable(line: FailingLine, call: ast.Call, value: object) -> str:
+    name = called_name(call)
+    if isinstance(value, ModuleType):
+        inner = value.__name__.rpartition(".")[2]
+        return f"write: from {value.__name__} import {inner}" if hasattr(value, inner) else ""
+    if isinstance(call.func, ast.Attribute):
+        hidden = attribute_of(type(line.value(call.func.value)), name)
+        if isinstance(hidden, FunctionType):
+            return f"rename the attribute {name}: it hides the method {name}"
+    elif hasattr(builtins, name):
+        return f"rename the variable {name}: it hides Python's function {name}"
+    if not call.args:
+        return f"leave out the (): {ast.unparse(call.func)} is a value, not a method"
+    is_indexed = isinstance(value, (list, dict, tuple)) and len(call.args) == 1
+    return f"write {ast.unparse(call.func)}[{ast.unparse(call.args[0])}]" if is_indexed else ""
+
+
+def _wrong_arguments(line: FailingLine, call: ast.Call, refusing: str, text: str) -> str:
+    """Return a hint if this is the call whose arguments the function `refusing` does not take."""
+    called = line.value(call.func)
+    if refusing == "__init__" and isinstance(called, type):
+        return _of_constructor(called, text)
+    if refusing != called_name(call):
+        return ""
+    if refusing == "__init__":
+        passes_self = any(ast.unparse(argument) == "self" for argument in call.args)
+        if passes_self and ast.unparse(call.func).startswith("super("):
+            return "leave out self: super().__init__(…) passes it"
+        if "MessageStub.__init__() takes" in text:
+            return "pass on sender and destination only, and keep the rest: self.name = name"
+    if line.method_of_medium(call) in ("send", "broadcast") and len(call.args) > 1:
+        return f"send one object: self.medium.{refusing}(YourMessage(self.index, destination, …))"
+    method = definition_of(called) if isinstance(called, MethodType) else None
+    if method is None:
+        return ""
+    names = [argument.arg for argument in method.args.args]
+    if names[:1] != ["self"] and len(call.args) == len(names):
+        return _SELF_FIRST.format(refusing, "".join(f", {name}" for name in names))
+    if call.args and ast.unparse(call.args[0]) == "self" and len(call.args) == len(names):
+        return f"leave out the argument self: {ast.unparse(call.func)}(…) passes it"
+    return f"{refusing} takes ({', '.join(names[1:])})"
+
+
+def _of_constructor(kind: type, text: str) -> str:
+    """Return a hint with the parameters of a class, if its constructor has refused a call."""
+    constructor = attribute_of(kind, "__init__")
+    if f"{getattr(constructor, '__qualname__', '')}()" not in text:
+        return ""
+    if definition := definition_of(constructor):
+        parameters = ", ".join(argument.arg for argument in definition.args.args[1:])
+        return f"{kind.__name__} takes ({parameters})"
+    if constructor is not MessageStub.__init__:
+        return ""
+    for name in vars(kind):
+        if is_misspelt_constructor(name):
+            return f"{kind.__name__}.{name}: did you mean __init__?"
+    if "missing" in text:
+        return f"{kind.__name__} takes (sender, destination)"
+    return "write __init__ in the message, with what it carries"
+
+
+# -- values
+
+
+def _of_value(line: FailingLine, text: str) -> str:
+    """Return a hint for a value that is used as another kind of value."""
+    if "not subscriptable" in text:
+        return _not_subscriptable(line)
+    if re.search(r"'(method|function|builtin_function_or_method)'", text):
         return "call the method with (), to get its value"
-    if "Medium.send() takes 2 positional arguments" in text:
-        return "send one object: self.medium.send(YourMessage(self.index, destination, …))"
-    return _parameters(error, text) or next(
-        (hint for part, hint in _SAID.items() if part in text), ""
-    )
+    if "'list' object cannot be interpreted as an integer" in text:
+        is_ranged = any(called_name(call) == "range" for call in line.nodes(ast.Call))
+        return "a list needs no range(): for value in values; or range(len(values))" * is_ranged
+    if "'int' object is not iterable" in text:
+        numbers = [ast.unparse(node) for node in line.iterated if isinstance(line.value(node), int)]
+        return f"{numbers[0]} is a number: range({numbers[0]}) counts up to it" if numbers else ""
+    if "unhashable type: 'set'" in text and any(
+        isinstance(call.func, ast.Attribute)
+        and call.func.attr == "add"
+        and [type(line.value(node)) for node in (call.func.value, *call.args)] == [set, set]
+        for call in line.nodes(ast.Call)
+    ):
+        return "add(…) puts one value into a set, |= all values of another one"
+    return 'put values into a text with f"… {value} …"' * ("can only concatenate str" in text)
 
 
-_OTHER_CONTAINER = {
-    ("set", "append"): "add(…) puts one value into a set, |= all values of another one",
-    ("set", "extend"): "|= adds all values of another set",
-    ("list", "add"): "append(…) adds a value to a list",
-    ("dict", "append"): "write dictionary[key] = value",
-    ("dict", "add"): "write dictionary[key] = value",
-}
-_SAID = {
-    "'list' object cannot be interpreted as an integer": "a list needs no range(): for one in list",
-    "MessageStub.__init__() takes": "write __init__ in the message, with what it carries",
-    "can only concatenate str": 'put values into a text with f"… {value} …"',
-    "Message' object is not subscriptable": "a message has fields: write message.name",
-}
-
-
-def _parameters(error: BaseException, text: str) -> str:
-    """Return a hint with the parameters of a constructor that got wrong arguments, or ""."""
-    called = re.search(r"(\w+)\.__init__\(\) (missing|takes|got)", text)
-    frame = _student_frame(error)
-    made = frame.f_globals.get(called[1]) if called and frame else None
-    if called is None or made is None:
-        return ""
-    code = made.__init__.__code__
-    if is_framework_file(code.co_filename):
-        return ""
-    return f"{called[1]} takes ({', '.join(code.co_varnames[1 : code.co_argcount])})"
-
-
-def _names_in(error: BaseException) -> list[str]:
-    """Return the names that the line could use in which an exception was raised."""
-    frame = _last_frame(error)
-    return [*frame.f_locals, *frame.f_globals, *frame.f_builtins]
-
-
-def _last_frame(error: BaseException) -> Any:
-    """Return the frame in which an exception was raised."""
-    traceback = error.__traceback__
-    while traceback is not None and traceback.tb_next is not None:
-        traceback = traceback.tb_next
-    return sys._getframe() if traceback is None else traceback.tb_frame
+def _not_subscriptable(line: FailingLine) -> str:
+    for node in line.nodes(ast.Subscript):
+        value = line.value(node.value)
+        if isinstance(value, MessageStub) and not has(value, "__getitem__"):
+            return "a message has fields: write message.name"
+        if isinstance(value, MethodType):
+            return f"call the method with (): {ast.unparse(node.value)}(…)"
+    return ""

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 from emulators.blame import calls_program
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
-from emulators.errors import StudentError
+from emulators.errors import StudentError, kind_of
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Task
 from emulators.Medium import Medium
@@ -64,7 +64,7 @@ def check_message(message: object) -> None:
         name = type(message).__name__
         if type(message).__module__ == "builtins":
             raise StudentError(
-                f"a {name} was sent, which is no message",
+                f"{kind_of(message)} was sent, which is no message",
                 "send an object of a class that extends MessageStub",
             )
         raise StudentError(f"{name} must extend MessageStub", f"class {name}(MessageStub):")
@@ -162,6 +162,8 @@ class Port:
         else:
             fields, plain = simulation.checked_copy(self.index, message), False
         simulation.sent = serial = simulation.sent + 1
+        if fields.get("_source") is not self.index:
+            simulation.wrong_addresses.check_sender(cls, fields)
         destination = fields.get("_destination")
         now = self.scheduler.now
         arrives = now + latency()

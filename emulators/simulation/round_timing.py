@@ -7,14 +7,13 @@ has called ``wait_for_next_round()`` or returned. A device that sleeps holds its
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Callable, Collection
 from math import ceil
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
 from emulators.blame import OF_THE_RELEASE, calls_program
-from emulators.errors import Failure, PollingError, Unresponsive, location_of_frame
+from emulators.errors import Failure, PollingError, Unresponsive
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.MessageStub import MessageStub
@@ -114,7 +113,7 @@ class RoundTiming(Timing):
         if port.polls > 2 * MOST_POLLS and self.scheduler.task() is not None:
             # The exception is swallowed in the loop: report it from here, and do not come back.
             self.simulation.findings.report_error(
-                port, error, place=location_of_frame(sys._getframe())
+                port, error, place=self.simulation.findings.present_line()
             )
             self.scheduler.suspend()
         raise error

@@ -15,7 +15,14 @@ from typing import Any
 
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
-from emulators.errors import Failure, SourceLocation, StudentError, location_of_frame
+from emulators.errors import (
+    Failure,
+    IsGiven,
+    SourceLocation,
+    StudentError,
+    location_of_frame,
+    nothing_given,
+)
 from emulators.kernel.coroutines import CoroutineBackend
 from emulators.kernel.decisions import Seeded, draw_seed
 from emulators.kernel.scheduler import Scheduler
@@ -44,7 +51,7 @@ from emulators.simulation.port import (
 )
 from emulators.simulation.timing import Timing
 from emulators.simulation.watchdog import rare_garbage_collection
-from emulators.simulation.wrong_addresses import WrongAddresses, swapped_addresses
+from emulators.simulation.wrong_addresses import WrongAddresses
 from emulators.stdlib.patch_imported_files import ActiveRun
 from emulators.trace.console_and_log_files import Console, log_line
 from emulators.trace.events import (
@@ -67,7 +74,8 @@ class Simulation(EmulatorStub):
     `quiet` prints no single messages; `reports` prints failures in full when they happen;
     `console` prints instead of what they ask for. `statistics` False counts nothing. `properties`
     judge the run. `network` is what happens to messages and devices; None and an empty one cost
-    nothing. Code of devices runs `within` a context. `timing` makes the timing model.
+    nothing. Code of devices runs `within` a context. `timing` makes the timing model. Reports name
+    the student's own lines rather than those of code that `is_given`.
     """
 
     name = ""
@@ -99,6 +107,7 @@ class Simulation(EmulatorStub):
         within: Callable[[], AbstractContextManager[None]] = nullcontext,
         first_release: bool = False,
         second_release: bool = False,
+        is_given: IsGiven = nothing_given,
     ) -> None:
         self.seed = draw_seed() if seed is None else seed
         self.scheduler = scheduler or Scheduler(Seeded(self.seed))
@@ -115,8 +124,8 @@ class Simulation(EmulatorStub):
         self.known_types: set[type] = set()
 
         self.observers = Observers(self.scheduler, self.when)
-        self.findings = Findings(self.scheduler, self.observers, self.when)
-        self._wrong_addresses = WrongAddresses(self.findings, self.ports, self.neighbors)
+        self.findings = Findings(self.scheduler, self.observers, self.when, is_given)
+        self.wrong_addresses = WrongAddresses(self.findings, self.ports, self.neighbors)
         self.critical_section = CriticalSection(self.observers)
         self.watchdog = watchdog.Watchdog(self, lingers=self.in_steps)
         self.deadlock_detector = DeadlockDetector(self)
@@ -326,10 +335,11 @@ class Simulation(EmulatorStub):
         """Return the present time of the run in words."""
         return self.timing.when()
 
-    def place(self, port: Port) -> SourceLocation | None:
+    def place(self, port: Port, is_given: IsGiven = nothing_given) -> SourceLocation | None:
         """Return the line of the student's code at which a suspended device waits."""
         task = port.main
-        return location_of_frame(task.coroutine.frame()) if task and task.coroutine else None
+        frame = task.coroutine.frame() if task and task.coroutine else None
+        return location_of_frame(frame, is_given)
 
     # -- results
 
@@ -432,8 +442,7 @@ class Simulation(EmulatorStub):
             return self.serializer.pack(index, message)
         if not has_slots(type(message)):
             self.known_types.add(type(message))
-        if not self.findings.warnings:
-            self.findings.warnings += swapped_addresses(index, message, self.when)
+        self.wrong_addresses.check_order(index, message)
         return copy_message_fields(message)
 
     def stop_at_message_limit(self) -> None:
@@ -441,7 +450,7 @@ class Simulation(EmulatorStub):
         self.scheduler.stop("messages")
         task = self.scheduler.task()
         if task is not None:
-            self.findings.last_sender = (task.owner.index, location_of_frame(sys._getframe()))
+            self.findings.last_sender = (task.owner.index, self.findings.present_line())
             self.scheduler.suspend()
         elif self.sent > self.most_messages:
             raise StudentError(
@@ -466,7 +475,7 @@ class Simulation(EmulatorStub):
         envelope = Envelope(*raw)
         self.observers.emit("undeliverable", envelope.sender, raw)
         life = None if self.serializer is None else self.lifecycle.crashes[envelope.sender]
-        self._wrong_addresses.report(envelope, life)
+        self.wrong_addresses.report(envelope, life)
         if self.sent >= self.most_messages:
             self.stop_at_message_limit()
 

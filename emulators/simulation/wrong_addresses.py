@@ -3,13 +3,21 @@
 from __future__ import annotations
 
 import ast
-import linecache
 import sys
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
+from itertools import islice
+from traceback import walk_stack
 from typing import Any
 
-from emulators.errors import Failure, callers, is_framework_file, location_of_frame, safe_str
-from emulators.MessageStub import MessageStub
+from emulators.errors import Failure, callers, kind_of, location_of_frame, safe_str, warning
+from emulators.simulation.failing_line import (
+    FailingLine,
+    Origin,
+    attribute_of,
+    called_name,
+    definition_of,
+    is_students,
+)
 from emulators.simulation.findings import Findings, last_message
 from emulators.simulation.port import Port
 from emulators.trace.events import Envelope
@@ -43,20 +51,53 @@ class WrongAddresses:
         came_from = []
         if envelope.destination is None and "_destination" in envelope.fields:
             text = f"the destination is None: {safe_str(envelope.open())}"
-            hint = _source_of_none() or "see where the destination should have been set"
+            hint = _source_of_none(envelope.cls) or "see where the destination should have been set"
             came_from = [f"called at {place}" for place in callers(sys._getframe())]
+        place, sending = self._findings.present_line(), location_of_frame(sys._getframe())
+        if sending is not None and sending != place:
+            came_from = [f"in given code, at {sending}", f"    {sending.source}"]
         self._findings.report(
             Failure(
                 device=sender,
                 when=self._findings.when(),
                 problem=text,
-                place=location_of_frame(sys._getframe()),
+                place=place,
                 details=came_from,
                 last_message=last_message(self._ports[sender]),
                 hint=hint,
                 fatal=False,
             )
         )
+
+    def check_sender(self, kind: type, fields: Mapping[str, object]) -> None:
+        """Warn of a message whose sender is no index of a device, once per line that sends one."""
+        sender = fields.get("_source")
+        is_index = self._exists(sender) and not isinstance(sender, (bool, float))
+        if is_index or "_source" not in fields:
+            return
+        lines = tuple(
+            (id(frame.f_code), line) for frame, line in islice(walk_stack(sys._getframe()), 12)
+        )
+        if lines in self._told:
+            return
+        self._told.add(lines)
+        is_plain = sender is None or type(sender) in (int, bool, float, str)
+        shown = f"{sender!r:.40}" if is_plain else kind_of(sender)
+        problem = f"the sender of {kind.__name__} is {shown}, which is no index of a device"
+        hint = f"pass self.index as the sender{_parameters(kind)}"
+        self._findings.warn(warning(problem, self._findings.present_line(), hint))
+
+    def check_order(self, index: int, message: object) -> None:
+        """Warn if a device sends a message whose sender and destination are swapped."""
+        source = getattr(message, "_source", index)
+        is_of_other = isinstance(source, int) and source != index and source in self._ports
+        if is_of_other and getattr(message, "_destination", None) == index:
+            problem = f"device {index} sent a message whose sender is device {source}, to itself"
+            kind = type(message)
+            hint = f"the sender comes first: {kind.__name__}(self.index, destination, …)"
+            if _parameter_names(kind)[:1] not in ([], ["sender"], ["source"]):
+                hint = f"pass self.index as the sender{_parameters(kind)}"
+            self._findings.warn(warning(problem, self._findings.present_line(), hint))
 
     def _exists(self, destination: object) -> bool:
         try:
@@ -84,48 +125,43 @@ class WrongAddresses:
         )
 
 
-def _source_of_none() -> str:
+def _parameter_names(kind: type) -> list[str]:
+    """Return the parameters of a student's class of messages; none if they are not known."""
+    constructor = definition_of(attribute_of(kind, "__init__"))
+    return [argument.arg for argument in constructor.args.args[1:]] if constructor else []
+
+
+def _parameters(kind: type) -> str:
+    names = _parameter_names(kind)
+    return f": {kind.__name__} takes ({', '.join(names)})" if names else ""
+
+
+def _source_of_none(kind: type) -> str:
     """Return a hint that names the expression which made a message's destination None, or ""."""
-    frame: Any = sys._getframe()
-    while frame is not None and is_framework_file(frame.f_code.co_filename):
-        frame = frame.f_back
-    try:
-        nodes = [*ast.walk(ast.parse("".join(linecache.getlines(frame.f_code.co_filename))))]
-    except (SyntaxError, AttributeError):
+    frames = [
+        line for line in walk_stack(sys._getframe()) if is_students(line[0].f_code.co_filename)
+    ]
+    names = _parameter_names(kind)
+    position = names.index("destination") if "destination" in names else 1
+    if not frames:
         return ""
-    lines = range(frame.f_code.co_firstlineno, frame.f_lineno + 1)
-    functions = {node.name: node for node in nodes if isinstance(node, ast.FunctionDef)}
-    assigned = [node for node in nodes if isinstance(node, ast.Assign) and node.lineno in lines]
-    calls = [node for node in nodes if isinstance(node, ast.Call) and node.lineno in lines]
-    for call in sorted(calls, key=lambda node: -node.lineno):
-        kind = frame.f_globals.get(ast.unparse(call.func))
-        if not (isinstance(kind, type) and issubclass(kind, MessageStub) and len(call.args) > 1):
-            continue
-        value, name = call.args[1], ast.unparse(call.args[1])
-        earlier = [node for node in assigned if ast.unparse(node.targets[0]) == name]
-        value = max(earlier, key=lambda node: node.lineno).value if earlier else value
-        if isinstance(value, ast.Constant):
-            break
-        called = ast.unparse(value.func).rpartition(".")[2] if isinstance(value, ast.Call) else ""
-        where = f"the destination comes from {ast.unparse(value)} in line {value.lineno}"
-        if called in functions:
-            return f"let {called}() in line {functions[called].lineno} return an index: {where}"
-        return f"see why it is None: {where}"
-    return ""
+    line = FailingLine(frames[::-1])
+    sent = [origin for call in line.nodes(ast.Call) for origin in _first_argument(line, call)]
+    made = [origin for origin in sent if called_name(origin.node) == kind.__name__]
+    match made:
+        case [Origin(line, ast.Call(_, arguments))] if len(arguments) > position:
+            origins = line.origins(arguments[position])
+        case _:
+            return ""
+    line, node, _ = origins[0]
+    if len(origins) > 1 or isinstance(node, ast.Constant):
+        return ""
+    where = f"the destination comes from {ast.unparse(node)} in line {node.lineno}"
+    if isinstance(node, ast.Call) and (function := definition_of(line.value(node.func))):
+        return f"let {function.name}() in line {function.lineno} return an index: {where}"
+    return f"see why it is None: {where}"
 
 
-def swapped_addresses(index: int, message: object, when: Callable[[], str]) -> Iterator[Failure]:
-    """Return a warning if a device sends a message whose sender and destination are swapped."""
-    source = getattr(message, "_source", index)
-    swapped = source != index and getattr(message, "_destination", None) == index
-    if swapped and isinstance(source, int):
-        claimed = f"device {index} sent a message whose sender is device {source}"
-        yield Failure(
-            device=index,
-            when=when(),
-            problem=claimed,
-            place=location_of_frame(sys._getframe()),
-            hint=f"the sender comes first: {type(message).__name__}(self.index, destination, …)",
-            fatal=False,
-            summary=f"Warning: {claimed}, to itself",
-        )
+def _first_argument(line: FailingLine, call: ast.Call) -> list[Origin]:
+    """Return the origins of the message, if a call sends one."""
+    return line.origins(call.args[0]) if line.method_of_medium(call) == "send" and call.args else []

@@ -63,9 +63,9 @@ def run(folder, right, wrong, *options):
 SWAPPED = "GossipMessage(other, self.index"
 HIDDEN = "try: self.medium.sent(1)\n                except: pass"
 MISTAKES = [
-    (SEND, "pass", "did you forget self.medium.send(...)?"),
+    (SEND, "pass", "none has come to a self.medium.send(…)"),
     (SEND, "pass", "all 3 devices wait for a message, and none is on its way"),
-    (SEND, HIDDEN, "line 24: it hides every mistake after its try, such as a misspelt name"),
+    (SEND, HIDDEN, "after its try, such as that there is no self.medium.sent"),
     (LOOP, LOOP.replace("<", "<="), "devices 0, 1 and 2 wait for a message at "),
     (NEW, SWAPPED, "device 0 sent a message whose sender is device 1"),
     (NEW, SWAPPED, "the sender comes first: GossipMessage(self.index, destination, …)"),
@@ -81,7 +81,11 @@ MISTAKES = [
     ("self.medium.send(", "send(", "write self.medium.send"),
     (SEND, "self.medium.send(other, 1)", "send one object: "),
     (UNION, "self._secrets = self._secrets.update(message.secrets)", "leave out 'self._secrets ='"),
-    ("medium.receive()", "medium.wait_for_next_round()\n            message.secrets", "message ="),
+    (
+        "medium.receive()",
+        "medium.wait_for_next_round()\n            message.secrets",
+        "use wait_for_m",
+    ),
     (UNION, "message.value + 1", "call the method with ()"),
     (UNION, "message.secrets()", "leave out the ()"),
     (UNION, "message['secrets']", "a message has fields: write message.name"),

@@ -12,7 +12,7 @@ from tests.framework.commands import PING, ROOT, command, process, refusal, writ
 
 REFUSED = """
 --lecture 3 --algorithm Anything -> lecture 3 has no exercise in this framework
---lecture 11 --algorithm Nothing -> 'Nothing'; there are ChordNode, ChordClient, ChordNetwork
+--lecture 11 --algorithm Nothing -> 'Nothing'; there are ChordNetwork
 --lecture 0 --algorithm PinPong -> (did you mean PingPong?); there are PingPong
 --lecture 0 --algorithm pingpong -> (did you mean PingPong?); there are PingPong
 --lecture 11 --algorithm BlockchainNetwork -> : it belongs to lecture 10 (exercise10.py);
@@ -32,6 +32,15 @@ PING --stepping -> Did you mean --type stepping?
 --lecture 1 Gossip -> Did you mean --lecture 1 --algorithm Gossip?
 --grade -> Did you mean python3 exercise_runner.py grade --lecture 1?
 grade 1 -> Did you mean --lecture 1?
+PING --devices 3 10 -> unknown argument 10; python3
+PING --byzantine 0 -> unknown argument --byzantine: it belongs to explore
+PING --seeds 3 -> it belongs to grade and to sweep. Did you mean --seed?
+PING --check fifo, deadlock -> no spaces, as in --check fifo,deadlock
+grade --lecture 1 --seed=3 -> exercise_runner.py --lecture 1 --algorithm NAME --seed 3
+sweep PING --devices 3, 10, 50 -> no spaces, as in --devices 3,10,50; python3
+sweep PING --devices 3 10 -> exercise_runner.py sweep --help
+--lecture 3 -> lecture 3 has no exercise
+--lecture 99 -> there is no lecture 99
 explore -> as in: python3 exercise_runner.py explore --lecture
 PING --max-rounds 0 -> --max-rounds: 0 is not positive
 PING --latency 0.5:0.1 -> '0.5:0.1': the lowest comes first

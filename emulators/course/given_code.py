@@ -1,0 +1,112 @@
+"""Given code: the functions of an exercise file that are still as the template has them."""
+
+from __future__ import annotations
+
+import ast
+import linecache
+import os
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
+from functools import lru_cache
+from pathlib import Path
+from types import CodeType
+
+from emulators.course.catalog import current_course
+from emulators.start.course_folders import DECLARATIONS
+from emulators.usage_error import UsageError
+
+LIST = f"{DECLARATIONS}/given_functions.txt"
+"""Digests of the functions of each template, for a checkout: there students edit the templates."""
+
+
+class GivenCode:
+    """Tells given code from a student's own, in the runs of a lecture.
+
+    It reads no file before it is asked.
+    """
+
+    def __init__(self, lecture: int) -> None:
+        self._course, self._lecture = current_course(), lecture
+        self._lines: dict[str, list[range]] = {}
+
+    def is_given(self, code: CodeType) -> bool:
+        """Return whether code is, or lies in, a function that is as in a template.
+
+        Comments and docstrings make no difference. Where the template is not known, nothing is.
+        """
+        file = code.co_filename
+        if file not in self._lines:
+            lecture = self._course.get(self._lecture)
+            names = {os.path.basename(file), *([f"{lecture.file}.py"] if lecture else [])}
+            given = {digest for name in names for digest in self._digests(name, file)}
+            linecache.checkcache(file)
+            functions = _functions("".join(linecache.getlines(file))) if given else []
+            self._lines[file] = [lines for lines, digest in functions if digest in given]
+        is_function = code.co_name != "<module>"
+        return is_function and any(code.co_firstlineno in lines for lines in self._lines[file])
+
+    def _digests(self, name: str, file: str) -> list[str]:
+        """Return the digests of the functions of a template, which `file` may have overwritten."""
+        from emulators.course.given_files import RECORD, decode
+
+        with suppress(OSError, ValueError, UsageError):
+            record = Path(self._course.folder, RECORD)
+            kept = decode(record.read_bytes(), record, remedy="").files.get(f"exercises/{name}")
+            if kept is not None and (text := kept.text) is not None:
+                return _digests_in(text)
+        for home in self._course.homes:
+            with suppress(OSError, ValueError):
+                for line in Path(home, LIST).read_text(encoding="utf-8").splitlines():
+                    if line.startswith(f"{name} "):
+                        return line.split()[1:]
+            with suppress(OSError, ValueError):
+                template = Path(home, "exercises", name)
+                if not template.samefile(file):
+                    return _digests_in(template.read_bytes())
+        return []
+
+
+def list_of(templates: Iterable[Path]) -> str:
+    """Return the content of `LIST` for some templates."""
+    rows = ([template.name, *_digests_in(template.read_bytes())] for template in templates)
+    return "".join(f"{' '.join(row)}\n" for row in rows if row[1:])
+
+
+def _digests_in(source: bytes) -> list[str]:
+    return sorted({digest for _, digest in _functions(source)})
+
+
+@lru_cache(maxsize=16)
+def _functions(source: str | bytes) -> list[tuple[range, str]]:
+    """Return the lines and a digest of each function and method in a file."""
+    from hashlib import sha256
+
+    try:
+        waiting = [*ast.parse(source).body]
+    except (SyntaxError, ValueError):
+        return []
+    found = []
+    for node in waiting:
+        if isinstance(node, ast.ClassDef):
+            waiting += node.body
+        elif isinstance(node, ast.FunctionDef):
+            first = min([node.lineno, *(part.lineno for part in node.decorator_list)])
+            digest = sha256(" ".join(_words(node)).encode()).hexdigest()[:8]
+            found.append((range(first, (node.end_lineno or first) + 1), digest))
+    return found
+
+
+def _words(node: object) -> Iterator[str]:
+    """Return a syntax tree without docstrings as words, the same in every version of Python."""
+    if isinstance(node, list):
+        for part in node:
+            yield from _words(part)
+    elif isinstance(node, ast.Constant):
+        yield ascii(node.value)
+    elif not isinstance(node, ast.AST):
+        yield ascii(node)
+    elif not (isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)):
+        yield type(node).__name__
+        for name, value in sorted(ast.iter_fields(node)):
+            if value and (words := [*_words(value)]):
+                yield from (f"{name}(", *words, ")")

@@ -1,0 +1,83 @@
+"""What happens in a given function is told at the student's own line that has called it."""
+
+import pytest
+
+from emulators.course.given_code import LIST, list_of
+from tests import untouched
+from tests.framework.commands import ROOT, command, process
+
+TEMPLATE = '''
+from emulators.Device import Device
+from emulators.MessageStub import MessageStub
+
+class Note(MessageStub):
+    def __init__(self, text):
+        super().__init__(0, 0)
+
+def send_to_all(device, message):
+    """Given."""
+    message.source = device.index
+    for message.destination in device.medium.ids:
+        device.medium.send(message)
+
+class Teller(Device):
+    def run(self):
+        send_to_all(self, Note("given"))
+'''
+WRONG = TEMPLATE.replace("Given.", "Read.") + "        send_to_all(self, 5)\n"
+OWN = "line 18, in run\n      send_to_all(self, 5)\n  in given code, at "
+
+
+def run(course, source, *options, in_place=False):
+    """Run a student's version of a course's template."""
+    folder = course / ("exercises" if in_place else "mine")
+    for name, text in ((course / "exercises", TEMPLATE), (folder, source)):
+        name.mkdir(exist_ok=True)
+        (name / "exercise42.py").write_text(text, encoding="utf-8")
+    given = ("--course", course, "--exercises", folder, "--lecture", 42, "--algorithm", "Teller")
+    return command(*given, "--seed", 1, *options)
+
+
+def test_a_failure_leads_with_the_students_line_and_names_the_given_one(tmp_path):
+    report = run(tmp_path, WRONG).err
+    assert OWN in report
+    assert "line 11, in send_to_all" in report
+    assert "try: send a message: Note(value)" in report
+
+
+def test_a_function_that_the_student_has_changed_is_the_students(tmp_path):
+    report = run(tmp_path, WRONG.replace("= device.index", "= device.index + 0")).err
+    assert ("line 11, in send_to_all" in report, "given code" in report) == (True, False)
+
+
+def test_a_template_that_is_edited_in_place_is_known_from_the_list(tmp_path):
+    assert "given code" not in run(tmp_path, TEMPLATE, in_place=True).err
+    listed = list_of([tmp_path / "exercises" / "exercise42.py"])
+    assert "given code" not in run(tmp_path, WRONG, in_place=True).err
+    (tmp_path / LIST).parent.mkdir()
+    (tmp_path / LIST).write_text(listed, encoding="utf-8")
+    assert OWN in run(tmp_path, WRONG, in_place=True).err
+
+
+@pytest.mark.parametrize(("more", "line"), [("        pass\n", 17), ("", 13)])
+def test_an_event_stands_at_the_students_line_or_else_at_the_innermost(tmp_path, more, line):
+    answer = run(tmp_path, TEMPLATE + more, "--check", "message_budget=1")
+    assert f"exercise42.py, line {line})" in answer.out
+
+
+def test_the_list_is_that_of_the_published_templates():
+    if untouched.changed():
+        pytest.skip("a template has changed")
+    templates = (untouched.EXERCISES / name for name in untouched.digests())
+    is_fresh = (ROOT / LIST).read_text(encoding="utf-8") == list_of(templates)
+    assert is_fresh, "run python3 -m tests.untouched"
+
+
+@pytest.mark.slow
+def test_a_handout_knows_what_it_has_given(tmp_path):
+    assert command("handout", tmp_path / "out", "--lectures", 6, "--quiet").status == 0
+    file = tmp_path / "out" / "exercises" / "exercise6.py"
+    wrong = "\n\nclass Mine(King):\n    def run(self):\n        self.b_multicast(5)\n"
+    file.write_text(file.read_text(encoding="utf-8") + wrong, encoding="utf-8")
+    done = process(str(file.parents[1] / "exercise_runner.py"), "--lecture=6", "--algorithm=Mine")
+    assert "in run\n      self.b_multicast(5)\n  in given code" in done.stderr
