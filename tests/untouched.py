@@ -59,10 +59,18 @@ def skip_changed() -> None:
         sys.addaudithook(leave_out)
 
 
+def list_functions(course: Path) -> bool:
+    """Write down the functions that the templates of a course give; return whether they differ."""
+    from emulators.course.given_code import LIST, list_of
+
+    file, text = course / LIST, list_of(sorted((course / "exercises").glob("*.py")))
+    differ = not file.is_file() or file.read_text(encoding="utf-8") != text
+    file.parent.mkdir(exist_ok=True)
+    file.write_text(text, encoding="utf-8", newline="\n")
+    return differ
+
+
 if __name__ == "__main__":
     text = "".join(f"{digest}  {name}\n" for name, digest in digests().items())
     DIGESTS.write_text(text, encoding="utf-8", newline="\n")
-    from emulators.course.given_code import LIST, list_of
-
-    functions = list_of(EXERCISES / name for name in digests())
-    (EXERCISES.parent / LIST).write_text(functions, encoding="utf-8", newline="\n")
+    list_functions(EXERCISES.parent)

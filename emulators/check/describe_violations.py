@@ -13,7 +13,6 @@ from emulators.errors import (
     IsGiven,
     SourceLocation,
     calls_devices,
-    describe,
     devices,
     is_framework_file,
     is_library_file,

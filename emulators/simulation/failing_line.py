@@ -137,6 +137,7 @@ class FailingLine:
             if node.lineno <= self.number <= (node.end_lineno or 0)
         ]
         self.statement: ast.AST = statements[-1] if statements else ast.Pass()
+        self._beside = [node for node in statements[:-1] if node.lineno == self.number]
         self.function = self.source.function_of(self.statement)
 
     @classmethod
@@ -152,8 +153,9 @@ class FailingLine:
         return [name for scope in self._scopes for name in scope]
 
     def nodes(self, kind: type[_Node]) -> list[_Node]:
-        """Return the nodes of a kind in the statement, without the blocks that it contains."""
-        return [node for node in _own_nodes(self.statement) if isinstance(node, kind)]
+        """Return the nodes of a kind in the statements of the line, without their blocks."""
+        parts = (_own_nodes(statement) for statement in (*self._beside, self.statement))
+        return [node for nodes in parts for node in nodes if isinstance(node, kind)]
 
     @property
     def iterated(self) -> list[ast.expr]:

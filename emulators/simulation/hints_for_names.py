@@ -50,7 +50,11 @@ def hint_for_name(line: FailingLine, name: str) -> str:
         holder = line.source.function_of(node) if node.id == name else None
         if holder and holder.name == "__init__" and isinstance(node.ctx, ast.Store):
             return f"write self.{name}, here and in line {node.lineno}: that one ends with __init__"
-    return _misspelt(name, line.names)
+    is_variable = name.islower() and name not in map(called_name, line.nodes(ast.Call))
+    classes = {known for known in line.names if isinstance(line.variable(known), type)}
+    return _misspelt(
+        name, (known for known in line.names if not is_variable or known not in classes)
+    )
 
 
 def hint_for_attribute(line: FailingLine, error: AttributeError) -> str:

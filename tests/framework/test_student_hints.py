@@ -76,7 +76,7 @@ self.medium.receive().value | look whether it is None: receive() returns None
 got = self.medium.receive() / self.handle(got) | look whether it is None: receive()
 self.handle(self.medium.receive()) | look whether it is None: receive()
 self.medium().receive().value | look whether it is None: receive()
-got = self.medium.receive() / if got is None: pass / got.value | the test in line 54 lets that
+got = self.medium.receive() / if got is None: pass / got.value | the test in line 53 lets that
 self.medium.wait_for_next_round() / if self.medium.receive(): self.medium.receive().value | each rec
 self.elect() / self.medium.wait_for_message(2).value | when its timeout is over
 got = self.medium.wait_for_next_round() / got.value | use wait_for_message()
@@ -91,9 +91,9 @@ order = [2, 1].sort() / order[0] | leave out 'order ='
 order = [2, 1].sort() / order = self.best() / order[0] | see why order is None here
 """
 EMPTY = """
-self.medium.receive_all()[0] | receive_all() in line 53 found none
-votes = [vote.value for vote in self.medium.receive_all()] / max(votes) | in line 53 found none
-votes = self.medium.receive_all() / 1/len(votes) | receive_all() in line 53 found none
+self.medium.receive_all()[0] | receive_all() in line 52 found none
+votes = [vote.value for vote in self.medium.receive_all()] / max(votes) | in line 52 found none
+votes = self.medium.receive_all() / 1/len(votes) | receive_all() in line 52 found none
 self.medium.wait_for_next_round() / self.medium.receive_all()[1] | -
 self.medium.wait_for_next_round() / max([v for v in self.medium.receive_all() if v.value]) | -
 1/self._count | -
@@ -132,7 +132,7 @@ self.handle(self, 1) | leave out the argument self
 self.handle() | handle takes (message)
 Ack(0, 1, 2) | write __init__ in the message
 Ack(1) | Ack takes (sender, destination)
-Hidden(0, 1).size() | rename the attribute size: it hides the method
+got = Hidden(0, 1) / got.size() | rename the attribute size: it hides the method
 max = 1 / max(1, 2) | rename the variable max
 self.table(1) | write self.table[1]
 self._count(1) | -
@@ -189,7 +189,7 @@ WARNINGS = [
     (f"self.print_results() / {METHOD}print_results(self): pass", ""),
     ("self.medium.set_timer(5, nothing())", "set_timer takes a function, not None"),
     ("self.medium.set_timer(5, nothing)", ""),
-    ("for n in range(3): self.medium.send(Vote(self, 0, 1))", "the sender of Vote is a Voter"),
+    ("for n in range(3): self.medium.send(Vote({n}, 0, 1))", "the sender of Vote is a set"),
     ("self.medium.send(Vote(7, 0, 1))", "Vote takes (sender, destination, value, term)"),
     ("self.medium.send(Ack('0', self.index))", "is '0', which is no index of a device"),
     ("got = self.medium.wait_for_message() / self.medium.send(got)", ""),
@@ -206,7 +206,7 @@ def test_a_slip_is_warned_of_once_and_fails_no_run(tmp_path, body, words):
 
 def test_a_timer_without_a_function_fails_at_the_line_that_set_it(tmp_path):
     answer = told(tmp_path, "self.medium.set_timer(1, nothing()) / self.elect() / self.elect()")
-    assert "line 53, in run\n      self.medium.set_timer(1, nothing())" in answer.err
+    assert "line 52, in run\n      self.medium.set_timer(1, nothing())" in answer.err
     assert (answer.status, "Warning" in answer.err) == (1, False)
 
 
@@ -217,7 +217,7 @@ def test_an_except_that_hid_nothing_is_not_blamed_for_a_deadlock(tmp_path):
 
 
 def test_a_search_names_the_line_of_an_exception(tmp_path):
-    assert "demo.py, line 53, in run\n      1/0\n" in told(tmp_path, "1/0", "explore").out
+    assert "demo.py, line 52, in run\n      1/0\n" in told(tmp_path, "1/0", "explore").out
 
 
 # -- what the lecture declares

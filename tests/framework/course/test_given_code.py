@@ -1,8 +1,9 @@
 """What happens in a given function is told at the student's own line that has called it."""
 
+import shutil
+
 import pytest
 
-from emulators.course.given_code import LIST, list_of
 from tests import untouched
 from tests.framework.commands import ROOT, command, process
 
@@ -51,11 +52,9 @@ def test_a_function_that_the_student_has_changed_is_the_students(tmp_path):
 
 
 def test_a_template_that_is_edited_in_place_is_known_from_the_list(tmp_path):
-    assert "given code" not in run(tmp_path, TEMPLATE, in_place=True).err
-    listed = list_of([tmp_path / "exercises" / "exercise42.py"])
     assert "given code" not in run(tmp_path, WRONG, in_place=True).err
-    (tmp_path / LIST).parent.mkdir()
-    (tmp_path / LIST).write_text(listed, encoding="utf-8")
+    run(tmp_path, TEMPLATE, in_place=True)
+    untouched.list_functions(tmp_path)
     assert OWN in run(tmp_path, WRONG, in_place=True).err
 
 
@@ -65,12 +64,14 @@ def test_an_event_stands_at_the_students_line_or_else_at_the_innermost(tmp_path,
     assert f"exercise42.py, line {line})" in answer.out
 
 
-def test_the_list_is_that_of_the_published_templates():
+@pytest.mark.slow
+def test_the_list_is_that_of_the_published_templates(tmp_path):
     if untouched.changed():
         pytest.skip("a template has changed")
-    templates = (untouched.EXERCISES / name for name in untouched.digests())
-    is_fresh = (ROOT / LIST).read_text(encoding="utf-8") == list_of(templates)
-    assert is_fresh, "run python3 -m tests.untouched"
+    shutil.copytree(ROOT / "exercises", tmp_path / "exercises")
+    (tmp_path / "lectures").mkdir()
+    shutil.copy(ROOT / "lectures" / "given_functions.txt", tmp_path / "lectures")
+    assert not untouched.list_functions(tmp_path), "run python3 -m tests.untouched"
 
 
 @pytest.mark.slow
