@@ -109,12 +109,12 @@ def _parts(lecture: Lecture, classes: list[str], bases: dict[str, list[str]]) ->
 def _print_declared(config: RunConfig) -> None:
     """Print what a lecture says about one algorithm."""
     from emulators.runs.config import check
-    from emulators.runs.unsuitable_runs import whole_of
+    from emulators.runs.unsuitable_runs import only_a_role
 
     check(config)
     lecture, known = config.declaration, config.declared
-    if whole := whole_of(config):
-        print(f"{config.heading}\n    a role: run {whole}")
+    if role := only_a_role(config):
+        print(f"{config.heading}\n    {role}")
         return
     rounds, seconds, messages = lecture.limits
     rows = {

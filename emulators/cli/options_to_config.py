@@ -16,7 +16,7 @@ from emulators.input_limits import read_text
 from emulators.network.scenario import Network, network_from_options
 from emulators.runs.config import REAL, exercise_file, usual_devices
 from emulators.runs.run import RunConfig, config_of, digest
-from emulators.runs.unsuitable_runs import lack_of_rounds, whole_of
+from emulators.runs.unsuitable_runs import lack_of_rounds, only_a_role
 from emulators.start.file_locations import command
 from emulators.usage_error import warn
 
@@ -76,8 +76,8 @@ def config_from(
     _check_complete(given, called)
     given.setdefault("type", "sync")
     config = RunConfig(**given, checks=checks)
-    if whole := whole_of(config):
-        warn(f"{config.algorithm} is a role: run {whole}, which has the devices that it talks to")
+    if role := only_a_role(config):
+        warn(f"{config.algorithm} is {role}")
     if (called or config.type in REAL) and (lack := lack_of_rounds(config)):
         warn(lack)  # a single simulated run says so in its report
     return config if "devices" in given else replace(config, devices=usual_devices(config))

@@ -10,8 +10,8 @@ from emulators.runs.config import REAL, RunConfig, exercise_file
 from emulators.usage_error import UsageError
 
 
-def whole_of(config: RunConfig) -> str:
-    """Return the algorithm in which the class of a run is only a role, or an empty text."""
+def only_a_role(config: RunConfig) -> str:
+    """Return in words that the class of a run is a role and what to run, or an empty text."""
     lecture = current_course().get(config.lecture, Lecture())
     if not any(known.roles for known in lecture.algorithms.values()):
         return ""
@@ -19,7 +19,11 @@ def whole_of(config: RunConfig) -> str:
         bases = find_bases(exercise_file(config))
     except (OSError, SyntaxError, ValueError, UsageError):  # said when it is loaded
         return ""
-    return roles_in(lecture, bases).get(config.algorithm, "")
+    whole = roles_in(lecture, bases).get(config.algorithm)
+    if whole is None:
+        return ""
+    is_given = config.algorithm in lecture.algorithms[whole].roles
+    return f"a role: run {whole if is_given else f'the class that makes it, as {whole} does'}"
 
 
 def lack_of_rounds(config: RunConfig) -> str:
