@@ -9,7 +9,6 @@ import ast
 import builtins
 import os
 import re
-from collections.abc import Collection
 from pathlib import Path
 from traceback import walk_tb
 from types import FunctionType, MethodType, ModuleType
@@ -64,9 +63,16 @@ def _of_code(error: BaseException) -> str:
     if innermost is not line.frame:
         if isinstance(error, AttributeError) and isinstance(error.obj, MessageStub):
             return hint_for_attribute(line, error)
-        return _of_arguments_of_medium(line) if isinstance(error, TypeError) else ""
+        return _of_arguments_of_medium(line, text) if isinstance(error, TypeError) else ""
+    if "object is not iterable" in text and (hint := _of_loop_over_one_message(line)):
+        return hint
     if isinstance(error, (AttributeError, TypeError)) and "NoneType" in text:
         return hint_for_none(line, text)
+    return _of_kind(line, error, text)
+
+
+def _of_kind(line: FailingLine, error: BaseException, text: str) -> str:
+    """Return the hint for an exception that a line has raised itself, by its class."""
     if isinstance(error, AttributeError):
         return hint_for_attribute(line, error)
     if isinstance(error, NameError):
@@ -77,15 +83,25 @@ def _of_code(error: BaseException) -> str:
     return hint_for_no_messages(line, error) or _of_index(line, error)
 
 
-def _of_arguments_of_medium(line: FailingLine) -> str:
-    """Return a hint for one index where the medium takes several."""
+def _of_arguments_of_medium(line: FailingLine, text: str) -> str:
+    """Return a hint for an argument that a method of the medium cannot use."""
     for call in line.nodes(ast.Call):
         method = line.method_of_medium(call)
-        if method.endswith("_from") and len(call.args) == 1:
-            value, typed = line.value(call.args[0]), ast.unparse(call.args[0])
-            is_several = isinstance(call.args[0], (ast.List, ast.Set, ast.Tuple))
-            if not is_several and not isinstance(value, Collection):
-                return f"write [{typed}]: {method} takes a list of devices"
+        first = call.args[0] if call.args else None
+        is_one = "'int'" in text and not isinstance(first, (ast.List, ast.Set, ast.Tuple))
+        if first is not None and method.endswith("_from") and is_one:
+            return f"write [{ast.unparse(first)}]: {method} takes a list of devices"
+        if first is not None and method == "set_timer" and callable(line.value(first)):
+            return "the delay comes first: set_timer(delay, function)"
+    return ""
+
+
+def _of_loop_over_one_message(line: FailingLine) -> str:
+    """Return a hint for a loop that goes through what `receive` has returned."""
+    for node in line.iterated:
+        methods = {origin.line.method_of_medium(origin.node) for origin in line.origins(node)}
+        if methods in ({"receive"}, {"wait_for_message"}):
+            return f"use receive_all() for a list: {methods.pop()}() returns one message at most"
     return ""
 
 

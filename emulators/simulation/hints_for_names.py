@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from types import BuiltinFunctionType, FunctionType, MethodType
 
 from emulators.Device import Device
-from emulators.errors import kind_of
+from emulators.errors import kind_of, listed
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.simulation.failing_line import (
@@ -74,8 +74,8 @@ def hint_for_attribute(line: FailingLine, error: AttributeError) -> str:
         return ""
     if isinstance(owner, (MethodType, FunctionType, BuiltinFunctionType)):
         return f"call the method {owner.__name__} with (), to get its value"
-    if isinstance(owner, Medium) and has(Device, name):
-        return f"write self.{name}"
+    if isinstance(owner, Medium):
+        return _of_medium(name)
     if isinstance(owner, list) and _are_messages(line, owner, uses[0].value):
         return f"{ast.unparse(uses[0].value)} is a list of messages: go through it with for"
     is_called = any(call.func is uses[0] for call in line.nodes(ast.Call))
@@ -129,6 +129,15 @@ def is_misspelt_constructor(name: str) -> bool:
     """Return whether a method is called like ``__init__``, but not quite."""
     is_special = name != "__init__" and name.startswith("_") and name.endswith("_")
     return is_special and bool(closest_match(name.strip("_"), ["init"], 0.75))
+
+
+def _of_medium(name: str) -> str:
+    """Return a hint for an attribute that a medium does not have."""
+    if has(Device, name):
+        return f"write self.{name}"
+    known = [other for other in vars(Medium) if other[0] != "_"]
+    alike = [other for other in known if other[:3] == name[:3]]
+    return _misspelt(name, known) or (f"the medium has {listed(alike)}" if alike else "")
 
 
 def _of_device(line: FailingLine, name: str, is_called: bool) -> str:

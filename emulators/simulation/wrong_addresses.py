@@ -114,6 +114,8 @@ class WrongAddresses:
         hint = f"there are devices 0 to {len(self._ports) - 1}"
         if isinstance(envelope.destination, str):
             hint += ", and their indices are numbers, not texts"
+        elif isinstance(envelope.destination, (list, set, tuple, range)):
+            hint = "a destination is one index: send a message to each device, in a loop"
         return f"does not exist: {safe_str(envelope.open())}", hint
 
     def _no_channel(self, envelope: Envelope) -> tuple[str, str]:
@@ -150,11 +152,13 @@ def _source_of_none(kind: type) -> str:
     made = [origin for origin in sent if called_name(origin.node) == kind.__name__]
     match made:
         case [Origin(line, ast.Call(_, arguments))] if len(arguments) > position:
-            origins = line.origins(arguments[position])
+            node = arguments[position]
         case _:
             return ""
-    line, node, _ = origins[0]
-    if len(origins) > 1 or isinstance(node, ast.Constant):
+    match line.origins(node):
+        case [origin] if not isinstance(origin.node, ast.Constant):
+            line, node, _ = origin
+    if isinstance(node, ast.Constant):
         return ""
     where = f"the destination comes from {ast.unparse(node)} in line {node.lineno}"
     if isinstance(node, ast.Call) and (function := definition_of(line.value(node.func))):

@@ -85,6 +85,8 @@ got = self.medium.receive() / got = self.table.get(1) / got.value | see why got 
 self.medium.wait_for_message().value.real | -
 self.table.get(1).value | -
 self.best() + 1 | -
+for got in self.medium.receive(): pass | use receive_all() for a list
+self.medium.send(Vote(self.index, self.leader, 1)) | the destination comes from self.leader
 max([self.leader, 1]) | -
 self.total() + 1 | return a value in total()
 order = [2, 1].sort() / order[0] | leave out 'order ='
@@ -112,6 +114,7 @@ self.id | self.index
 self.neighbors | write self.medium.neighbors
 self.medium.index | write self.index
 self.medium.sned(1) | did you mean send?
+self.medium.wait() | the medium has wait_for_next_round, wait_for_message and
 self.has_work | extend WorkerDevice
 time.sleep(1) | import time
 limit + 1 | write self.limit, here and in line 32
@@ -140,14 +143,25 @@ self.medium.now() | leave out the (): self.medium.now is a value
 self.handle[1] | call the method with ()
 self.medium.wait_for_next_round() / self.medium.receive_from(1 - self.index) | write [1 - self.in
 for other in self.number_of_devices: pass | range(self.number_of_devices) counts
+self.medium.wait_for_next_round() / self.medium.receive_from(self.leader) | -
+self.medium.set_timer(self.total, 5) | the delay comes first
+self.medium.send(Ack(self.index, self.medium.ids)) | a destination is one index
 [1].pop([0]) | -
 mine, theirs = {1}, {2} / mine.add(theirs) | |= all values
 self.medium.broadcast({1}) | put it into an object of a class that extends MessageStub
 """
 
 
+MORE = [*NAMES.splitlines()[1:], *CALLS.splitlines()[1:]]
+
+
 @pytest.mark.parametrize(
-    "row", [row for rows in (NONE, EMPTY, NAMES, CALLS) for row in rows.splitlines()[1:]]
+    "row",
+    [
+        *NONE.splitlines()[1:],
+        *EMPTY.splitlines()[1:],
+        *(pytest.param(row, marks=pytest.mark.slow) for row in MORE),
+    ],
 )
 def test_a_hint_is_the_cause_or_there_is_none(tmp_path, row):
     body, words = row.split(" | ", 1)
@@ -173,6 +187,7 @@ def test_a_hint_is_the_cause_or_there_is_none(tmp_path, row):
         ("    def run(self):", "def run(self):", "indent def run: it stands outside the class"),
     ],
 )
+@pytest.mark.slow
 def test_a_slip_in_a_definition_is_named(tmp_path, right, wrong, words):
     assert words in told(tmp_path, "self.table", program=PROGRAM.replace(right, wrong, 1)).err
 
@@ -216,6 +231,7 @@ def test_an_except_that_hid_nothing_is_not_blamed_for_a_deadlock(tmp_path):
     assert (answer.status, "hides" in answer.err) == (1, False)
 
 
+@pytest.mark.slow
 def test_a_search_names_the_line_of_an_exception(tmp_path):
     assert "demo.py, line 52, in run\n      1/0\n" in told(tmp_path, "1/0", "explore").out
 
