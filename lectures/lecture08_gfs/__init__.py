@@ -39,5 +39,9 @@ LECTURE = Lecture(
     survives=("delay",),
     limits=Limits(rounds=10_000, time=1000.0, messages=1_000_000),
     properties=_properties,
-    reads=("localchunks", "chunkservers"),
+    reads=(
+        *("localchunks", "NUMBER_OF_MASTERS", "NUMBER_OF_CHUNKSERVERS", "ATTEMPTS"),
+        *("File2ChunkReqMessage", "File2ChunkRspMessage", "AllocateChunkReqMessage"),
+        *("RecordAppendReqMessage", "RecordAppendRspMessage", "QuitMessage"),
+    ),
 )

@@ -1,18 +1,30 @@
 """Properties of replicated chunks: all replicas have the same records in the same order.
 
 After Ghemawat, Gobioff and Leung, "The Google File System", SOSP 2003, sections 3.1 and 3.3. The
-published messages and the attributes ``localchunks`` and ``chunkservers`` are looked at.
+replicas of a chunk are those that the master names when it asks for space, and their copies are in
+``localchunks``.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
-from itertools import pairwise
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import combinations, pairwise, product
 from typing import TYPE_CHECKING, Any
 
-from emulators.check.describe_violations import devices
-from emulators.check.property import Property, carried, field, is_a, parts, table
+from emulators.check.deadlock_and_termination import QUIET
+from emulators.check.property import (
+    Property,
+    attribute,
+    carried,
+    field,
+    is_a,
+    parts,
+    required_field,
+    table,
+)
+from emulators.kernel.time_units import ROUND
 from emulators.trace.events import RawEvent
 
 if TYPE_CHECKING:
@@ -21,28 +33,8 @@ if TYPE_CHECKING:
 
 Content = Sequence[Any]
 """What a chunk holds: a text, as published, or the texts of its records."""
-
-
-def chunks(server: Any) -> dict[Any, Any]:
-    """Return the chunks of a server by their handles: ``localchunks``, or texts named alike."""
-    alike = (table(server, name) for name in vars(server) if "chunk" in name.lower())
-    texts = (one for one in alike if {*map(type, one.values())} == {str})
-    is_server = table(server, "chunkservers")
-    return table(server, "localchunks") or (next(texts, {}) if is_server else {})
-
-
-def replicas(run: Simulation) -> Iterator[tuple[Any, dict[int, Content]]]:
-    """Return the content of each chunk on each server, that of the primary first."""
-    servers = {device._id: device for device in run.devices}
-    handles = {handle for device in run.devices for handle in chunks(device)}
-    for handle in sorted(handles, key=str):
-        holders = [one for one in servers if handle in chunks(servers[one])]
-        order = (
-            next((table(servers[one], "chunkservers").get(handle) for one in holders), None)
-            or holders
-        )
-        holders.sort(key=lambda one: order.index(one) if one in order else len(order))
-        yield handle, {one: content(chunks(servers[one])[handle]) for one in holders}
+Request = tuple[int, str, Any]
+"""A client, its record, and the handle of the chunk."""
 
 
 def content(found: Any) -> Content:
@@ -55,54 +47,14 @@ def content(found: Any) -> Content:
     return [part for part in parts(found) if isinstance(part, str)]
 
 
+def as_text(copy: Content) -> str:
+    """Return the content of a chunk as one text."""
+    return copy if isinstance(copy, str) else "\n".join(copy)
+
+
 def in_one_line(record: Any) -> str:
     """Return a record as a sentence can name it."""
     return " ".join(str(record).split())
-
-
-class SameRecords(Property):
-    """Property that all replicas of a chunk have the same records in the same order."""
-
-    name = "same_records"
-    sentence = "All replicas of a chunk hold the same records in the primary's order."
-
-    def end(self, run: Simulation) -> None:
-        """Compare each replica with that of the primary."""
-        for handle, contents in replicas(run):
-            (primary, model), *others = contents.items()
-            for server, content in others:
-                short = min(len(model), len(content))
-                if model[:short] != content[:short]:
-                    self._report(handle, primary, model, server, content)
-
-    def _report(
-        self, handle: Any, primary: int, model: Content, server: int, content: Content
-    ) -> None:
-        place = next(
-            number for number, (a, b) in enumerate(zip(model, content, strict=False)) if a != b
-        )
-        start = max(0, place - 8)
-        unit = "character" if isinstance(model, str) else "record"
-        self.violated(
-            f"chunk {handle} differs from {unit} {place + 1} on: the primary {primary} holds "
-            f"…{model[start : start + 24]!r}, device {server} …{content[start : start + 24]!r}",
-            hint="the primary decides the order; a replica waits for what comes before",
-        )
-
-
-def is_heartbeat(event: RawEvent) -> bool:
-    """Return whether a message is a heartbeat, by the name of its class."""
-    return "heartbeat" in event[3][4].__name__.lower()
-
-
-def silent_servers(heartbeats: dict[int, list[int]], now: int) -> set[int]:
-    """Return the devices whose heartbeats have stopped: for twice the longest pause so far.
-
-    `heartbeats` are the times at which each device has sent one.
-    """
-    pauses = [after - before for times in heartbeats.values() for before, after in pairwise(times)]
-    longest = max(pauses, default=now)
-    return {one for one, times in heartbeats.items() if now - times[-1] > 2 * longest}
 
 
 def wording(result: Any) -> str:
@@ -110,155 +62,372 @@ def wording(result: Any) -> str:
     return re.sub(r"\d+", "", result) if isinstance(result, str) else repr(result)
 
 
-def _is_ok(result: Any) -> bool:
-    """Return whether an answer says that a record is stored, in whichever words."""
-    text = str(result).lower()
-    yes = r"\b(ok|suc+es|done|true|appended|stored|saved|written|complete|commit|ack|good|200)"
-    yes += r"|\b(added|replicated|updated|recorded|finished|yes)\b"
-    return bool(re.search(yes, text)) and not re.search(r"\b(no|not|fail\w*|error)\b", text)
+def silent_servers(heartbeats: Mapping[int, Sequence[int]], now: int) -> set[int]:
+    """Return the devices whose heartbeats have stopped: for twice the longest pause so far.
+
+    `heartbeats` are the times at which each device has sent one.
+    """
+    pauses = [after - before for times in heartbeats.values() for before, after in pairwise(times)]
+    longest = max(pauses, default=now)
+    return {server for server, times in heartbeats.items() if now - times[-1] > 2 * longest}
 
 
-class Acknowledged(Property):
+def _count(number: int, noun: str) -> str:
+    return f"{number} {noun}{'s' * (number != 1)}"
+
+
+class Replicas(Property):
+    """Base class for properties of chunks: notes their replicas, and what clients ask of them."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.servers: dict[Any, tuple[int, ...]] = {}  # handle -> replicas, the primary first
+        self.replicas: set[int] = set()  # of any chunk, at any time
+        self.crashed: set[int] = set()
+        self._asked: dict[Request, RawEvent] = {}
+
+    def asks(self, request: Request) -> None:
+        """Note that a client asks for a record to be appended. Subclasses override this."""
+
+    def failed(self) -> Mapping[int, str]:
+        """Return the devices that have failed, each with the reason to say so."""
+        return dict.fromkeys(self.crashed, "it has crashed")
+
+    def chunks_of(self, server: Any) -> dict[Any, Any]:
+        """Return the chunks of a server by their handles. Raises `Missing`."""
+        return table(server, "localchunks")
+
+    def exempt(self) -> Mapping[int, str]:
+        """Return the replicas that have failed."""
+        return {server: why for server, why in self.failed().items() if server in self.replicas}
+
+    def copies(self, run: Simulation) -> Iterator[tuple[Any, dict[int, Content]]]:
+        """Return each chunk with the copies of the replicas that are left, in their order."""
+        failed = self.failed()
+        left = {device._id: device for device in run.devices if device._id not in failed}
+        for handle, servers in self.servers.items():
+            held = {server: self.chunks_of(left[server]) for server in servers if server in left}
+            yield handle, {server: content(held[server].get(handle, "")) for server in held}
+
+    def violated_in_the_end(self, reason: str, *events: RawEvent, hint: str) -> None:
+        """Store a violation that only the end shows: a device that has raised may be its cause."""
+        if self.violation is None:
+            self.violated(reason, *events, hint=hint)
+            self.violation = self.violation and replace(self.violation, at_end=True)
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note the replicas of a chunk, or the request of a client."""
+        device, envelope = event[2], event[3]
+        if is_a(envelope, "AllocateChunkReqMessage"):
+            servers = tuple(required_field(envelope, "chunkservers") or ())
+            self.servers[required_field(envelope, "chunkhandle")] = servers
+            self.replicas.update(servers)
+        elif device not in self.replicas and is_a(envelope, "RecordAppendReqMessage"):
+            record = str(required_field(envelope, "data")).strip()
+            request = (device, record, required_field(envelope, "chunkhandle"))
+            self.asks(request)
+            self._asked.setdefault(request, event)
+
+    def on_crash(self, event: RawEvent) -> None:
+        """Note that a device has crashed."""
+        self.crashed.add(event[2])
+
+    def on_restart(self, event: RawEvent) -> None:
+        """Note that a device is back."""
+        self.crashed.discard(event[2])
+
+
+class SameRecords(Replicas):
+    """Property that all replicas of a chunk have the same records in the same order.
+
+    A copy may lack the last records until the replicas have settled: they have handled all that
+    they sent each other, and have ended or keep quiet. After a failure it may lack them for good,
+    and the order is judged once those that are left have settled.
+    """
+
+    name = "same_records"
+    sentence = "All replicas of a chunk hold the same records in the primary's order."
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.unhandled: dict[tuple[int, int], int] = {}  # from one replica to another
+        self.told_to_quit: set[int] = set()
+        self._last = 0
+        self._compared = 0
+        self._records = 0
+        self._behind = 0
+
+    def on_send(self, event: RawEvent) -> None:
+        """Count a message from one replica to another."""
+        super().on_send(event)
+        self._note(event, 1)
+
+    def on_duplicate(self, event: RawEvent) -> None:
+        """Count a second copy of such a message."""
+        self._note(event, 1)
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Count such a message as handled, unless it comes behind the order to quit."""
+        if event[2] not in self.replicas or event[2] in self.told_to_quit:
+            return
+        self._note(event, -1)
+        if is_a(event[3], "QuitMessage"):
+            self.told_to_quit.add(event[2])
+        elif is_a(event[3], "RecordAppendReqMessage"):
+            self._last = event[1]
+
+    def _note(self, event: RawEvent, change: int) -> None:
+        channel = event[3][2], event[3][3]
+        if all(isinstance(end, int) and end in self.replicas for end in channel):
+            self.unhandled[channel] = self.unhandled.get(channel, 0) + change
+            self._last = event[1]
+
+    def has_settled(self, run: Simulation, servers: Sequence[int]) -> bool:
+        """Return whether nothing more is to be expected of some replicas."""
+        if any(self.unhandled.get(channel, 0) > 0 for channel in product(servers, servers)):
+            return False
+        is_quiet = run.scheduler.now - self._last >= QUIET * ROUND
+        return is_quiet or not any(server in run.standing for server in servers)
+
+    def end(self, run: Simulation) -> None:
+        """Compare the copies of each chunk."""
+        self._compared = self._records = self._behind = 0
+        for handle, copies in self.copies(run):
+            is_whole = len(copies) == len(self.servers[handle]) and not self.exempt()
+            has_settled = self.has_settled(run, [*copies])
+            if len(copies) > 1 and any(copies.values()) and (is_whole or has_settled):
+                self._compare(handle, copies, is_whole and has_settled)
+
+    def _compare(self, handle: Any, copies: dict[int, Content], is_final: bool) -> None:
+        longest, *_, shortest = sorted(copies, key=lambda server: -len(copies[server]))
+        for pair in combinations(copies.items(), 2):
+            self._compare_order(handle, *pair[0], *pair[1])
+        common = len(copies[shortest])
+        rest = as_text(copies[longest][common:])
+        if rest.strip() and is_final:
+            self._report_lack(handle, longest, shortest, rest)
+        text = as_text(copies[shortest])
+        self._compared += len(copies) if common else 0
+        self._records += sum(chunk == handle and record in text for _, record, chunk in self._asked)
+        self._behind += sum(len(copy) < len(copies[longest]) for copy in copies.values())
+
+    def _compare_order(
+        self, handle: Any, first: int, model: Content, second: int, copy: Content
+    ) -> None:
+        differences = (n for n, (a, b) in enumerate(zip(model, copy, strict=False)) if a != b)
+        if self.violation is not None or (place := next(differences, None)) is None:
+            return
+        start = max(0, place - 8)
+        unit = "character" if isinstance(model, str) else "record"
+        self.violated_in_the_end(
+            f"chunk {handle} differs from {unit} {place + 1} on: "
+            f"{self._named(handle, first)} holds …{model[start : start + 24]!r}, "
+            f"device {second} …{copy[start : start + 24]!r}",
+            *self._requests_at(handle, place, model, copy),
+            hint="the primary decides the order; a replica waits for what comes before",
+        )
+
+    def _requests_at(self, handle: Any, place: int, *copies: Content) -> list[RawEvent]:
+        """Return the requests for the records that some copies have at a place."""
+
+        def is_there(record: str, copy: Content) -> bool:
+            if isinstance(copy, str):
+                return record in copy[max(0, place - len(record) + 1) : place + len(record)]
+            return record in copy[place]
+
+        return [
+            event
+            for (_, record, chunk), event in self._asked.items()
+            if chunk == handle and any(is_there(record, copy) for copy in copies)
+        ]
+
+    def _report_lack(self, handle: Any, holder: int, server: int, rest: str) -> None:
+        lacking = [request for request in self._asked if request[2] == handle and request[1] in rest]
+        first = min(lacking, key=lambda request: rest.index(request[1]), default=None)
+        record = in_one_line(first[1]) if first else repr(rest[:24])
+        was_told = any(to == server for _, to in self.unhandled)
+        self.violated_in_the_end(
+            f"device {server} lacks {record} in chunk {handle}, "
+            f"which {self._named(handle, holder)} holds",
+            *([self._asked[first]] if first else []),
+            hint=f"all that the other replicas sent to device {server} has arrived"
+            if was_told
+            else f"no other replica has sent anything to device {server}",
+        )
+
+    def _named(self, handle: Any, server: int) -> str:
+        return f"{'the primary' if server == self.servers[handle][0] else 'device'} {server}"
+
+    def not_judged(self) -> str:
+        """Return why no copies were compared."""
+        if not self.servers:
+            return "no chunk was created"
+        return "" if self._compared else "no two replicas had records to compare"
+
+    def looked_at(self) -> str:
+        """Return how many copies were compared, and how many records are in all of them."""
+        behind = f"; {self._behind} had not caught up yet" if self._behind else ""
+        return (
+            f"{self._records} of {_count(len(self._asked), 'record')} "
+            f"on all {self._compared} replicas{behind}"
+        )
+
+
+class Acknowledged(Replicas):
     """Property that a record is on all replicas when its client receives ``ok``.
 
-    At that moment all replicas must have got it, and the primary must have heard so: the clocks of
-    Fidge and Mattern say whether it can know. In the end it must be in every replica. An ``ok``
-    that names no record answers a request of its client that is stored, if there is one, or else
-    the oldest. A server that has failed is no replica any more: one that has crashed, or whose
-    heartbeats have stopped, or that has returned though nobody told it to quit. `also_ok` has the
-    `wording` of other answers that mean ok.
+    At that moment all replicas must have got it, and the primary must have heard so: vector clocks
+    that count the records of each replica say whether it can know. In the end it must be in every
+    replica. An ``ok`` that names no record answers a request of its client that is stored, if there
+    is one, or else the oldest. A server that has failed is no replica any more.
+
+    An answer that is neither ``ok`` nor ``fail`` means ok if no client asks again after it, or if
+    its `wording` is in `also_ok`.
     """
 
     name = "acknowledged_stored"
     sentence = "A client is told ok only when every replica has its record."
-    vacuous = ("stored", "no client was told ok")
     safety = True
 
     def __init__(self, also_ok: Sequence[str] = ()) -> None:
         super().__init__()
-        self._also_ok = also_ok
-        self.servers: dict[Any, tuple[int, ...]] = {}
-        self.open: dict[int, list[tuple[Any, Any]]] = {}
-        self.records: set[Any] = set()
-        self.stored: list[tuple[Any, Any, int]] = []
+        self._ok = {"ok", *also_ok}
+        self.open: dict[int, list[Request]] = {}
+        self.records: set[str] = set()
+        self.has: dict[int, dict[str, int]] = {}  # replica -> record -> how many it had then
         self.clocks: dict[int, dict[int, int]] = {}
-        self.has: dict[tuple[int, Any], int] = {}
         self.stamps: dict[int, dict[int, int]] = {}
-        self.told_to_quit: set[int] = set()
-        self.failed: set[int] = set()
-        self.heartbeats: dict[int, list[int]] = {}
-        self._events: dict[tuple[Any, Any, int], tuple[RawEvent, RawEvent]] = {}
-        self._asked: dict[tuple[int, Any], RawEvent] = {}
+        self.answers: dict[tuple[Request, str], str] = {}  # with its wording -> what is in doubt
+        self.last_heard: dict[int, str] = {}
+        self.refusals = {"fail"}
+        self._told: dict[tuple[Request, str], tuple[RawEvent, str]] = {}
+
+    def asks(self, request: Request) -> None:
+        """Note an open request; who asks again took the last answer for a refusal."""
+        client, record, _ = request
+        heard = self.last_heard.pop(client, "ok")
+        if request in self._asked and heard not in self._ok:
+            self.refusals.add(heard)
+        self.records.add(record)
+        self.open.setdefault(client, []).append(request)
 
     def on_send(self, event: RawEvent) -> None:
-        """Note requests of clients, and check the responses to them."""
-        device, envelope = event[2], event[3]
-        self._step(device)
-        if is_heartbeat(event):
-            self.heartbeats.setdefault(device, []).append(event[1])
-            self.failed.discard(device)
-        self.stamps[envelope[1]] = dict(self.clocks[device])
-        if is_a(envelope, "AllocateChunkReqMessage"):
-            servers = field(envelope, "chunkservers") or ()
-            self.servers[field(envelope, "chunkhandle")] = tuple(servers)
-        elif is_a(envelope, "RecordAppendReqMessage"):
-            self._ask(event)
-        elif is_a(envelope, "RecordAppendRspMessage"):
-            result = field(envelope, "result")
-            if _is_ok(result) or wording(result) in self._also_ok:
-                self._answer(event)
+        """Stamp a message with what its sender knows, and check an answer to a client."""
+        super().on_send(event)
+        if clock := self.clocks.get(event[2]):
+            self.stamps[event[3][1]] = dict(clock)
+        if is_a(event[3], "RecordAppendRspMessage"):
+            self._answer(event)
 
-    def on_crash(self, event: RawEvent) -> None:
-        """Note that a server has failed."""
-        self.failed.add(event[2])
-
-    def on_restart(self, event: RawEvent) -> None:
-        """Note that a server is back."""
-        self.failed.discard(event[2])
-
-    def on_end(self, event: RawEvent) -> None:
-        """Note that a server has failed, unless it was told to quit."""
-        if event[2] not in self.told_to_quit:
-            self.failed.add(event[2])
+    def on_duplicate(self, event: RawEvent) -> None:
+        """Give a second copy the stamp of its message."""
+        copy = event[3]
+        if stamp := self.stamps.get(getattr(copy, "original", copy[1])):
+            self.stamps[copy[1]] = stamp
 
     def on_receive(self, event: RawEvent) -> None:
-        """Note which servers have a record, and which of them know that."""
+        """Note which replicas have a record, and who knows that."""
         device, envelope = event[2], event[3]
-        if is_a(envelope, "QuitMessage"):
-            self.told_to_quit.add(device)
-        clock = self._step(device)
-        for other, steps in self.stamps.get(envelope[1], {}).items():
-            clock[other] = max(steps, clock.get(other, 0))
-        texts = [part for part in carried(envelope) if isinstance(part, str)]
-        for record in self.records:  # alone, or within the whole chunk
-            if any(str(record).strip() in text for text in texts):
-                self.has.setdefault((device, record), clock[device])
-
-    def _step(self, device: int) -> dict[int, int]:
         clock = self.clocks.setdefault(device, {})
-        clock[device] = clock.get(device, 0) + 1
-        return clock
-
-    def _ask(self, event: RawEvent) -> None:
-        envelope = event[3]
-        record, handle = field(envelope, "data"), field(envelope, "chunkhandle")
-        client = event[2]
-        if event[2] in self.servers.get(handle, ()):  # a server that passes a request on
-            return
-        self.records.add(record)
-        self.open.setdefault(client, []).append((handle, record))
-        self._asked.setdefault((client, record), event)
+        for replica, records in self.stamps.pop(envelope[1], {}).items():
+            clock[replica] = max(records, clock.get(replica, 0))
+        if device in self.replicas:
+            has = self.has.setdefault(device, {})
+            for text in (part.strip() for part in carried(envelope) if isinstance(part, str)):
+                possible = [text] if text in self.records else self.records - has.keys()
+                for record in sorted(new for new in possible if new in text and new not in has):
+                    has[record] = clock[device] = len(has) + 1
+        elif is_a(envelope, "RecordAppendRspMessage"):
+            self.last_heard[device] = wording(field(envelope, "result"))
 
     def _answer(self, event: RawEvent) -> None:
         server, envelope = event[2], event[3]
-        self.failed |= silent_servers(self.heartbeats, event[1])
-        client, named = envelope[3], field(envelope, "data")
-        waiting = self.open.get(client, [])
-        possible = [one for one in waiting if named in (None, one[1])]
-        if not possible:
+        words, named = wording(field(envelope, "result")), field(envelope, "data")
+        waiting = self.open.get(envelope[3], [])
+        possible = [asked for asked in waiting if named is None or str(named).strip() == asked[1]]
+        if not possible or words == "fail":
             return
-        stored = (one for one in possible if not self._reason_for_doubt(server, *one))
-        handle, record = request = next(stored, possible[0])
+        request = next((asked for asked in possible if not self._doubt(server, asked)), possible[0])
         waiting.remove(request)
-        self.stored.append((handle, record, client))
-        asked = self._asked[client, record]
-        self._events[handle, record, client] = (asked, event)
-        doubt = self._reason_for_doubt(server, handle, record)
-        if doubt:
-            said = f"device {server} tells client {client} ok for {in_one_line(record)}"
+        answer = (request, words)
+        if not self.answers.get(answer):
+            self.answers[answer] = self._doubt(server, request)
+            self._told[answer] = (event, self.when(event))
+        if words in self._ok:
+            self._check_moment(answer)
+
+    def _doubt(self, server: int, request: Request) -> str:
+        """Return why a server cannot know that all replicas have a record, or an empty text."""
+        _, record, handle = request
+        clock = self.clocks.get(server, {})
+        for replica in self.servers.get(handle, ()):
+            got = self.has.get(replica, {}).get(record)
+            if (got is None or clock.get(replica, 0) < got) and replica not in self.failed():
+                if got is None:
+                    return f"device {replica} has not received it"
+                return f"it has not heard that device {replica} has it"
+        return ""
+
+    def _check_moment(self, answer: tuple[Request, str]) -> None:
+        if doubt := self.answers[answer]:
+            client, record, _ = request = answer[0]
+            event, moment = self._told[answer]
             self.violated(
-                f"{said} {self.when(event)}; {doubt}",
-                asked,
+                f"device {event[2]} tells client {client} ok for {in_one_line(record)} "
+                f"{moment}; {doubt}",
+                self._asked[request],
                 event,
                 hint="count the confirmations before the answer; who must confirm?",
             )
 
-    def _reason_for_doubt(self, server: int, handle: Any, record: Any) -> str:
-        """Return why a server cannot know that all replicas have a record, or an empty text."""
-        clock = self.clocks[server]
-        for replica in self.servers.get(handle, ()):
-            if replica in self.failed:
-                continue
-            got = self.has.get((replica, record))
-            if got is None:
-                return f"device {replica} has not received it"
-            if clock.get(replica, 0) < got:
-                return f"it has not heard that device {replica} has it"
-        return ""
+    def _promises(self) -> list[tuple[Request, str]]:
+        """Return the answers that mean ok."""
+        return [answer for answer in self.answers if answer[1] not in self.refusals]
 
     def end(self, run: Simulation) -> None:
         """Report an acknowledged record that is missing in a replica."""
-        contents = dict(replicas(run))
-        latest = max((times[-1] for times in self.heartbeats.values()), default=0)
-        self.failed |= silent_servers(self.heartbeats, latest)
-        for handle, record, client in self.stored:
-            for server, content in contents.get(handle, {}).items():
-                if server not in self.failed and not (
-                    record in content or str(record).strip() in str(content)
-                ):
-                    self.violated(
-                        f"client {client} was told ok for {in_one_line(record)}, "
-                        f"but {devices([server])} does not hold it in chunk {handle}",
-                        *self._events[handle, record, client],
-                        hint=f"what did device {server} do when the record reached it?",
-                    )
+        promises = self._promises()
+        for answer in promises:
+            self._check_moment(answer)
+        if not promises or self.violation is not None:
+            return
+        for handle, copies in self.copies(run):
+            for server, copy in copies.items():
+                text = as_text(copy)
+                for answer in promises:
+                    client, record, chunk = answer[0]
+                    if chunk == handle and record not in text:
+                        self.violated_in_the_end(
+                            f"client {client} was told ok for {in_one_line(record)}, "
+                            f"but device {server} does not hold it in chunk {handle}",
+                            self._asked[answer[0]],
+                            self._told[answer][0],
+                            hint=f"what did device {server} do when the record reached it?",
+                        )
+
+    def not_judged(self) -> str:
+        """Return why no answer was judged."""
+        handles = {request[2] for request, _ in self._promises()}
+        if not handles:
+            return "no client was told ok"
+        failed = self.failed().keys()
+        is_left = any({*self.servers.get(handle, ())} - failed for handle in handles)
+        return "" if is_left else "the chunk has no replica that has not failed"
+
+    def looked_at(self) -> str:
+        """Return for how many records a client was told ok."""
+        told = {request for request, _ in self._promises()}
+        return f"ok for {len(told)} of {_count(len(self._asked), 'record')}"
+
+
+# -- for the suites of releases
+
+
+def chunks(server: Any) -> dict[Any, Any]:
+    """Return the chunks of a device by their handles; none if it is no chunk server."""
+    return attribute(server, "localchunks") or {}
+
+
+def is_heartbeat(event: RawEvent) -> bool:
+    """Return whether a message is the heartbeat of the template."""
+    return is_a(event[3], "HeartbeatMessage")

@@ -6,26 +6,20 @@ How a primary tells the others is not judged: by record, by the whole chunk, one
 
 import re
 from collections import Counter, defaultdict
+from dataclasses import replace
 from itertools import combinations
 
 from emulators.check.describe_violations import devices as named
-from emulators.check.property import attribute, carried, field, is_a
+from emulators.check.property import attribute, carried, field, is_a, required, table
+from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading import case
-from emulators.grading.verdict import Failed
+from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
 from emulators.network.byzantine import Liar
-from lectures.lecture08_gfs.properties import (
-    Acknowledged,
-    chunks,
-    content,
-    in_one_line,
-    is_heartbeat,
-    silent_servers,
-    wording,
-)
+from lectures.lecture08_gfs import original
+from lectures.lecture08_gfs.properties import as_text, content, in_one_line
 
 MASTER = 0
 LONG = {"max_rounds": 1000, "max_time": 100, "max_messages": 20_000}  # for servers that stay
-ENOUGH = 400  # rounds, where nobody tells the servers to quit
 SOME = {"devices": (7, 10), **LONG}
 MANY = {"devices": (20, 50), "seeds": 2, **LONG, "max_messages": 100_000}
 OVERTAKING = {"types": ("async",), "latency": (0, 0.3), **LONG}
@@ -39,16 +33,47 @@ LOSSY = {"network": {"loss": 0.05}, "max_rounds": 200, "max_time": 20}
 def servers(run):
     """All chunk servers, with and without a chunk."""
     asked = {message.destination for _, message in run.messages(of="AllocateChunkReqMessage")}
-    return asked | {one._id for one in run.devices if attribute(one, "localchunks") is not None}
+    return asked | {device._id for device in run.devices if attribute(device, "localchunks") is not None}
 
 
 def asked(run, chunk=None):
     """What each client asks to append: the records in their order, with how often it asks."""
     found, others = {}, servers(run)
     for event, message in run.messages(of="RecordAppendReqMessage"):
-        if event.device not in others and chunk in (None, message.chunkhandle):
-            found.setdefault(event.device, Counter())[str(message.data).strip()] += 1
+        if event.device not in others and chunk in (None, required(message, "chunkhandle")):
+            found.setdefault(event.device, Counter())[record_in(message)] += 1
     return found
+
+
+def record_in(request):
+    """The record that a client asks to append."""
+    return str(required(request, "data")).strip()
+
+
+def way_of(run, record, server=None):
+    """The first request for a record, and the first message that brings it to a server."""
+    requests = run.messages(of="RecordAppendReqMessage")
+    asking = [event for event, request in requests if record_in(request) == record]
+    arriving = [
+        event
+        for event in run.trace.of("receive")
+        if event.device == server and any(record in text for text in texts(event))
+    ]
+    return asking[:1] + arriving[:1]
+
+
+def texts(event):
+    """All texts in a message."""
+    return (part for part in carried(event.subject) if isinstance(part, str))
+
+
+def without_record(run, server, record, reason):
+    """The violation that a server does not have a record, with the way that the record took."""
+    way = way_of(run, record, server)
+    hint = f"no message has brought it to chunk server {server}: who should have sent it there?"
+    if way[1:]:
+        hint = f"it has reached chunk server {server}: what became of it there?"
+    return run.wrong(reason, *way, *run.trace.of("crash"), hint=hint, at_end=True)
 
 
 def answered(run):
@@ -61,21 +86,28 @@ def answered(run):
 
 
 def failed(run):
-    """The devices that crashed, fell silent, or returned though nobody had told them to quit."""
-    quits = {event.device for event, _ in run.messages("receive", of="QuitMessage")}
-    returned = {event.device for event in run.trace.of("end")}
-    heartbeats = {}
-    for event in filter(is_heartbeat, run.trace.of("send")):
-        heartbeats.setdefault(event.device, []).append(event.time)
-    silent = silent_servers(heartbeats, max((one[-1] for one in heartbeats.values()), default=0))
-    return {event.device for event in run.trace.of("crash")} | silent | returned - quits
+    """The devices that have failed. Chunk servers among them are not judged."""
+    found = {}
+    if run.config.template == ORIGINAL:
+        found = original.Failures(run.trace.of('send', 'receive', 'end')).reasons()
+    found |= {event.device: "it has crashed" for event in run.trace.of("crash")}
+    for server in found.keys() & servers(run) if found else ():
+        run.exempt(server, found[server])
+    return set(found)
+
+
+def chunks(run, server):
+    """The chunks of a server by their handles."""
+    if run.config.template == ORIGINAL:
+        return original.chunks_of(run.devices[server])
+    return table(run.devices[server], "localchunks")
 
 
 def replicas(run):
     """The chunk servers that were asked for space, and have not failed, by chunk."""
     found = {}
     for _, message in run.messages(of="AllocateChunkReqMessage"):
-        found.setdefault(message.chunkhandle, {})[message.destination] = True
+        found.setdefault(required(message, "chunkhandle"), {})[message.destination] = True
     gone = failed(run)
     return {handle: [one for one in places if one not in gone] for handle, places in found.items()}
 
@@ -86,12 +118,8 @@ def contents(run):
     pattern = "|".join(map(re.escape, reversed(known)))
     for handle, places in replicas(run).items():
         for place in places:
-            chunk = content(chunks(run.devices[place]).get(handle, ""))
-            text = chunk if isinstance(chunk, str) else "\n".join(chunk)
+            text = as_text(content(chunks(run, place).get(handle, "")))
             yield place, handle, re.findall(pattern, text) if pattern else []
-
-
-# -- clients that end the run
 
 
 class StaysUntilAllAreServed(Liar):
@@ -102,26 +130,13 @@ class StaysUntilAllAreServed(Liar):
         return [] if type(message).__name__ == "QuitMessage" else [message]
 
 
-def runs(submission, *, network=None, **options):
-    """Runs of a submission in which servers stay until all clients are served.
-
-    The client of the first generation tells every server to quit as soon as it is answered itself.
-    """
+def runs(submission, *, devices, **options):
+    """Runs of a submission with as many clients as the template has among so many devices."""
     more = more_servers(submission)
-    options["devices"] = [size + more for size in options["devices"]]
-    first = first_hasty_client(submission, 8 + more)
-    if first is None:
-        return submission.runs(network=network, **options)
-
-    def staying(devices, seed):
-        clients = range(first, devices)
-        stay = [{"device": one, "class": StaysUntilAllAreServed} for one in clients]
-        given = network(devices, seed) if callable(network) else network or {}
-        others = [one for one in given.get("byzantine", ()) if one["device"] not in clients]
-        return {**given, "byzantine": others + stay}
-
-    options |= {"max_rounds": ENOUGH, "max_time": ENOUGH / 10}
-    return submission.runs(network=staying, **options)
+    options["devices"] = [size + more for size in devices]
+    if submission.is_original:
+        options = original.until_all_are_served(submission, 8 + more, StaysUntilAllAreServed, options)
+    return submission.runs(**options)
 
 
 def more_servers(submission):
@@ -130,41 +145,34 @@ def more_servers(submission):
     return sum(max(0, submission.constant(name, number) - number) for name, number in usual.items())
 
 
-def first_hasty_client(submission, size):
-    """The first of all clients, where one of several tells a chunk server to quit: or None."""
-    try:
-        run = next(iter(submission.runs(types=("async",), devices=(size,), seeds=1, **LONG)))
-    except Failed:  # the case says so, if it is about that
-        return None
-    is_hasty = any(
-        event.device in asked(run) and message.destination in servers(run)
-        for event, message in run.messages(of="QuitMessage")
-    )
-    return min(asked(run)) if is_hasty else None
-
-
 # -- given: the master
 
 
 def there_is_one_chunk(run):
     """The master asks several chunk servers for space, and tells every client the same chunk."""
     places = replicas(run)
-    wanted = {(one.filename, one.chunkindex) for _, one in run.messages(of="File2ChunkReqMessage")}
+    wanted = {
+        (required(request, "filename"), required(request, "chunkindex"))
+        for _, request in run.messages(of="File2ChunkReqMessage")
+    }
+    if not wanted:
+        return "no client asks the master for a chunk"
     if not 0 < len(places) <= len(wanted):
         return f"chunk servers are asked for space for {len(places)} chunks, not for {len(wanted)}"
     for planned in places.values():
         if len(planned) < 2:
             return f"only {named(planned)} gets the chunk: one copy is no replica"
     told = {
-        event.device: message.locations
+        event.device: required(message, "locations")
         for event, message in run.messages("receive", of="File2ChunkRspMessage")
     }
     for event, _ in run.messages(of="File2ChunkReqMessage"):
         there = told.get(event.device)
         if there is None:
-            return f"client {event.device} asks for the chunk, and the master does not answer"
+            reason = f"client {event.device} asks for the chunk, and the master does not answer"
+            return run.wrong(reason, event, at_end=True)
         if {*there} - failed(run) not in map(set, places.values()):
-            return f"client {event.device} is told {there}"
+            return f"client {event.device} is told {there}, which are not the replicas of a chunk"
     return None
 
 
@@ -189,9 +197,12 @@ def everyone_is_answered(run):
         return "no client asks for a record to be appended"
     for client, own in records.items():
         if answers[client] < len(own):
-            return (
+            return run.wrong(
                 f"client {client} has {answers[client]} answers when the run ends; "
-                f"it has asked for {', '.join(map(in_one_line, own))}"
+                f"it has asked for {', '.join(map(in_one_line, own))}",
+                *way_of(run, list(own)[answers[client]]),
+                *run.trace.of("crash"),
+                at_end=True,
             )
     return None
 
@@ -204,23 +215,33 @@ def test_every_record_is_answered(submission):
 
 def every_replica_has_all(run):
     """Every replica has every record, once unless its client has asked twice."""
-    if any(len(places) < 2 for places in replicas(run).values()):
-        return "there is one copy only: the master gives the chunk to one chunk server"
-    for one, other in combinations(sorted(set().union(*replicas(run).values())), 2):
-        memory = attribute(run.devices[one], "localchunks")
-        if memory is not None and memory is attribute(run.devices[other], "localchunks"):
-            return f"chunk servers {one} and {other} share one localchunks: that is no second copy"
+    places = replicas(run)
+    if not asked(run):
+        return run.nothing_to_judge("no client asks for a record to be appended")
+    if not any(places.values()):
+        return run.nothing_to_judge("there is no replica, or all have failed")
+    if any(len(left) < 2 for left in places.values()):
+        cause = "the others have failed" if failed(run) else "the master asks for no more"
+        return run.wrong(f"there is one copy only: {cause}", hint="one copy is no replica")
+    for first, second in combinations(sorted(set().union(*places.values())), 2):
+        if chunks(run, first) is chunks(run, second):
+            return run.wrong(
+                f"chunk servers {first} and {second} share one localchunks: that is no second copy",
+                hint="each chunk server makes its own in __init__",
+            )
     for place, handle, found in contents(run):
         there, records = Counter(found), asked(run, handle)
         for record, times in sum(records.values(), Counter()).items():
             clients = [client for client, own in records.items() if record in own]
             what = in_one_line(record)
             if not there[record]:
-                return f"chunk server {place} does not have {what} of client {clients[0]}"
+                reason = f"chunk server {place} does not have {what} of client {clients[0]}"
+                return without_record(run, place, record, reason)
             if not len(clients) <= there[record] <= times:
                 who = f"{len(clients)} clients have" if clients[1:] else f"client {clients[0]} has"
                 has = f"chunk server {place} has {what} {there[record]} times"
-                return f"{has}; {who} asked {times} times"
+                way = way_of(run, record, place)
+                return run.wrong(f"{has}; {who} asked {times} times", *way, at_end=True)
     return None
 
 
@@ -232,7 +253,7 @@ def records_are_appended(run):
         if event.kind == "send" and is_a(event.subject, "RecordAppendReqMessage"):
             record = str(field(event.subject, "data")).strip()
             if record in before:
-                return None  # it was asked for twice, and either place is right
+                return run.nothing_to_judge("a record is asked for twice: either place is right")
             before[record] = set(stored)
             waiting[client].append(record)
         elif event.kind == "receive" and is_a(event.subject, "RecordAppendRspMessage"):
@@ -244,28 +265,15 @@ def records_are_appended(run):
             for late in found[number:]:
                 if late in before[record]:
                     first, then = in_one_line(record), in_one_line(late)
-                    return (
+                    return run.wrong(
                         f"chunk server {place} has {first} before {then}, "
-                        f"which was stored when {first} was asked for"
+                        f"which was stored when {first} was asked for",
+                        *way_of(run, late, place),
+                        *way_of(run, record, place),
+                        hint="a record is appended: it goes behind all that are there",
+                        at_end=True,
                     )
-    return None
-
-
-def acknowledged_stored(submission):
-    """That property, for a file's own ok: the only answer that clients get where all goes well."""
-    run = next(iter(runs(submission, types=("sync",), devices=(7,), seeds=1, **LONG)))
-    answers = {
-        wording(attribute(message, "result"))
-        for _, message in run.messages(of="RecordAppendRspMessage")
-        if message.destination in asked(run)
-    }
-    goes_well = len(answers) == 1 and not every_replica_has_all(run)
-    return Acknowledged(also_ok=[*answers] if goes_well else [])
-
-
-def something_is_stored(run):
-    """The records of the clients are on the replicas."""
-    return None if any(found for *_, found in contents(run)) else "no replica has any record"
+    return None if stored else run.nothing_to_judge("no client is answered")
 
 
 @case(
@@ -275,7 +283,7 @@ def something_is_stored(run):
     hint="who tells the replicas of a record, and where do they append it?",
 )
 def test_all_replicas_have_all_records(submission):
-    """In the end all replicas have all records, and none of them twice."""
+    """In the end all replicas have all records, and none more often than it was asked for."""
     runs(submission, **SOME, seeds=5).satisfy(every_replica_has_all)
 
 
@@ -286,15 +294,8 @@ def test_all_replicas_have_all_records(submission):
     hint="two records are on their way to a replica: which one comes first, and how does it know?",
 )
 def test_all_replicas_have_the_same_order(submission):
-    """All replicas have the records in the same order, that of the primary."""
-    stored = []
-    runs(submission, **SOME, seeds=8).satisfy(
-        "same_records",
-        records_are_appended,
-        lambda run: stored.extend(found for *_, found in contents(run)),
-    )
-    if not any(stored):  # by no server in any run: copies without a record are in no order
-        runs(submission, **SOME, seeds=1).satisfy(something_is_stored)
+    """All replicas have the same records in the same order, that of the primary."""
+    runs(submission, **SOME, seeds=8).satisfy("same_records", records_are_appended)
     runs(submission, devices=(10,), seeds=5, **OVERTAKING).satisfy("same_records")
 
 
@@ -307,9 +308,8 @@ def test_all_replicas_have_the_same_order(submission):
 )
 def test_ok_means_stored_everywhere(submission):
     """A client is told ok when all replicas have its record, and not before."""
-    stored = acknowledged_stored(submission)
-    runs(submission, **SOME, seeds=5).satisfy(stored, who_is_left_has_all)
-    runs(submission, devices=(10,), seeds=5, **OVERTAKING).satisfy(stored)
+    runs(submission, **SOME, seeds=5).satisfy("acknowledged_stored", who_is_left_has_all, each=True)
+    runs(submission, devices=(10,), seeds=5, **OVERTAKING).satisfy("acknowledged_stored")
 
 
 @case(
@@ -319,7 +319,7 @@ def test_ok_means_stored_everywhere(submission):
     hint="who keeps silent may be alive, and may have nothing",
 )
 def test_ok_means_stored_though_messages_are_lost(submission):
-    """Whatever is lost: what a client was told to be stored is on all replicas."""
+    """Though one message in 20 is lost: what a client was told to be stored is on all replicas."""
     runs(submission, devices=(9,), seeds=5, **LOSSY).satisfy("acknowledged_stored")
 
 
@@ -364,15 +364,24 @@ def first_answers_are_lost(devices, seed):
 def who_asks_again_is_answered(run):
     """A client that hears nothing, and asks again, is answered."""
     if failed(run) & servers(run):
-        return None  # it asks again because a server has failed, and this answer is the first
+        return run.nothing_to_judge("a chunk server fails, so the first answer may be a late one")
     moments = {(event.device, event.time) for event, _ in run.messages(of="RecordAppendReqMessage")}
     attempts = Counter(client for client, _ in moments)  # one may go to all replicas
+    is_repeated = False
     for client, own in asked(run).items():
         record, times = own.most_common(1)[0]
-        what = in_one_line(record)
-        if min(times, attempts[client]) > 1 and not answered(run)[client]:
-            return f"client {client} asks {times} times for {what}, and is not answered again"
-    return None
+        if min(times, attempts[client]) > 1:
+            is_repeated = True
+            if not answered(run)[client]:
+                requests = run.messages(of="RecordAppendReqMessage")
+                return run.wrong(
+                    f"client {client} asks {times} times for {in_one_line(record)}, "
+                    "and is not answered again",
+                    *[event for event, _ in requests if event.device == client][:2],
+                    hint="the first answer was lost: a repeated request needs an answer, too",
+                    at_end=True,
+                )
+    return None if is_repeated else run.nothing_to_judge("no client asks again")
 
 
 @case(
@@ -387,7 +396,7 @@ def test_impatient_clients_do_no_harm(submission):
         "same_records", "acknowledged_stored"
     )
     runs(submission, devices=(7,), seeds=3, network=first_answers_are_lost, **LONG).satisfy(
-        who_asks_again_is_answered
+        who_asks_again_is_answered, "acknowledged_stored"
     )
 
 
@@ -409,9 +418,9 @@ def clients_read(run):
         return "no client asks for a record to be appended"
     for client, own in asked(run).items():
         shown = [
-            (event, message.locations)
+            (event, places)
             for event, message in run.messages("receive", of="File2ChunkRspMessage")
-            if event.device == client and message.source != MASTER and message.locations
+            if event.device == client and message.source != MASTER and (places := required(message, "locations"))
         ]
         if not shown:
             return f"no shadow has told client {client} where the chunk is"
@@ -421,7 +430,8 @@ def clients_read(run):
         text = "\n".join(received(run, client, first.time))
         missing = [record for record in list(own)[: answered(run)[client]] if record not in text]
         if missing:
-            return f"client {client} has stored {in_one_line(missing[0])}, and has not read it"
+            reason = f"client {client} has stored {in_one_line(missing[0])}, and has not read it"
+            return run.wrong(reason, *way_of(run, missing[0]), first, at_end=True)
     return None
 
 
@@ -429,7 +439,7 @@ def received(run, client, since):
     """All texts in the messages that a client has received since a moment."""
     for event, _ in run.messages("receive"):
         if event.device == client and event.time >= since:
-            yield from (part for part in carried(event.subject) if isinstance(part, str))
+            yield from texts(event)
 
 
 def only_the_master_creates(run):
@@ -440,11 +450,17 @@ def only_the_master_creates(run):
     return None
 
 
+def there_is_a_shadow(run):
+    """One device is neither the first master, nor a chunk server, nor a client."""
+    others = {*range(run.config.devices)} - {MASTER, *servers(run), *asked(run)}
+    return None if others else "every device but the master is a chunk server or a client"
+
+
 @case(SHADOW, bonus=True, task="6", hint="do all devices have the role that their index says?")
 def test_records_are_stored_as_before(submission):
     """With a shadow master the records are stored as without it."""
     runs(submission, devices=(8, 10), seeds=3, **LONG).satisfy(
-        "same_records", "acknowledged_stored", everyone_is_answered
+        "same_records", "acknowledged_stored", everyone_is_answered, there_is_a_shadow, each=True
     )
 
 
@@ -484,7 +500,7 @@ def test_clients_read_while_the_master_is_down(submission):
     hint="a client asks the shadow for a chunk that is not there, or not there yet",
 )
 def test_the_shadow_is_read_only(submission):
-    """The shadow creates no chunks, whatever it is asked."""
+    """The shadow creates no chunk when the clients ask it."""
     runs(submission, devices=(8, 10), seeds=4, **LONG).satisfy(only_the_master_creates)
 
 
@@ -498,25 +514,29 @@ def one_fails(devices, seed):
     return {"crash": [{"device": 1 + seed % 4, "at": f"{0.3 + seed % 9 / 10:.1f}s"}]}
 
 
-def everyone_is_served(run):
-    """Every client hears of each of its records that it is stored, also after a failure."""
-    wrong = everyone_is_answered(run)
-    return wrong and run.wrong(wrong, *run.trace.of("crash"), at_end=True)
-
-
 def who_is_left_has_all(run):
     """Every replica that has not failed has all records for which a client was told ok."""
-    for place, handle, found in contents(run):
+    answers, copies = answered(run), list(contents(run))
+    for place, handle, found in copies:
         for client, own in asked(run, handle).items():
-            stored = list(own)[: answered(run)[client]]
-            missing = [record for record in stored if record not in found]
-            if missing:
-                return run.wrong(
-                    f"chunk server {place} does not have {in_one_line(missing[0])}, which client "
-                    f"{client} was told to be stored",
-                    *run.trace.of("crash"),
-                )
-    return None
+            for record in list(own)[: answers[client]]:
+                if record not in found:
+                    reason = (
+                        f"chunk server {place} does not have {in_one_line(record)}, "
+                        f"which client {client} was told to be stored"
+                    )
+                    return without_record(run, place, record, reason)
+    if not answers:
+        return run.nothing_to_judge("no client is answered")
+    return None if copies else run.nothing_to_judge("there is no replica, or all have failed")
+
+
+def serves(submission, seeds, network=None):
+    """Demand that all clients are served, and that the replicas which are left have all."""
+    options = {"devices": (7, 9), "seeds": seeds, "network": network, **LONG}
+    if submission.constant("ATTEMPTS", 0):
+        options["settings"] = {"ATTEMPTS": 20}  # a master may take its time before it is sure
+    runs(submission, **options).satisfy(everyone_is_answered, who_is_left_has_all, each=True)
 
 
 @case(
@@ -528,10 +548,16 @@ def who_is_left_has_all(run):
 )
 def test_clients_are_served_though_a_chunk_server_fails(submission):
     """GfsFailoverNetwork: a chunk server fails, and the others store what clients append."""
-    options = {"devices": (7, 9), **LONG}
-    if re.search(r"^ATTEMPTS = ", submission.text, re.MULTILINE):
-        options["settings"] = {"ATTEMPTS": 20}  # a master may take its time before it is sure
-    served = (everyone_is_served, who_is_left_has_all)
-    with submission.or_built_into("GfsNetwork", "heartbeat") as own:
-        runs(own, seeds=2, **options).satisfy(*served)
-        runs(own, seeds=12, network=one_fails, **options).satisfy(*served)
+    own = submission.or_improved("GfsNetwork")
+    try:
+        for seed in range(1, 5) if own is not submission else ():  # each server fails once
+            serves(replace(own, seeds=1, first=seed, in_turns=True, evidence=False), 1, one_fails)
+        serves(own, 2)
+        serves(own, 12, one_fails)
+    except (Failed, CouldNotRun) as verdict:
+        if own is submission:
+            raise
+        raise NotYetImplemented(
+            f"{own.file.name} has no class {FAILOVER}; "
+            f"with GfsNetwork in its place, {verdict.happened}"
+        ) from None
