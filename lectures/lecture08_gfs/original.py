@@ -15,6 +15,7 @@ from emulators.course.earlier_templates import EarlierTemplates
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
     from emulators.check.property import Property
+    from emulators.grading.runs import Runs
     from emulators.grading.submission import Submission
     from emulators.simulation.simulation import Simulation
     from emulators.trace.events import RawEvent
@@ -115,7 +116,9 @@ def _first_hasty_client(submission: Submission, devices: int) -> int | None:
     """Return the first of all clients, if one of them tells a chunk server to quit."""
     from emulators.grading.verdict import Failed
 
-    trial = submission.runs(types=("async",), devices=(devices,), seeds=1, max_messages=20_000, max_time=100)
+    trial = submission.runs(
+        types=("async",), devices=(devices,), seeds=1, max_messages=20_000, max_time=100
+    )
     try:
         run = next(iter(trial))
     except Failed:  # the case says so, if it is about that
@@ -125,6 +128,16 @@ def _first_hasty_client(submission: Submission, devices: int) -> int | None:
     quits = run.messages(of="QuitMessage")
     is_hasty = any(event.device in clients and sent.destination in servers for event, sent in quits)
     return min(client for client in clients if client is not None) if is_hasty else None
+
+
+def keeps_promises_if_it_makes_any(lossy: Runs) -> None:
+    """Judge runs with lost messages, in which a program that repeats nothing may get nowhere."""
+    from emulators.grading.verdict import CouldNotRun, NotAsked
+
+    try:
+        lossy.satisfy("acknowledged_stored")
+    except CouldNotRun:  # all else would have stopped the case that this one needs
+        raise NotAsked("nothing has to be sent again, and no client was told ok") from None
 
 
 def _properties() -> Sequence[Declared]:

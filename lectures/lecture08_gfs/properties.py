@@ -111,9 +111,10 @@ class Replicas(Property):
 
     def violated_in_the_end(self, reason: str, *events: RawEvent, hint: str) -> None:
         """Store a violation that only the end shows: a device that has raised may be its cause."""
-        if self.violation is None:
-            self.violated(reason, *events, hint=hint)
-            self.violation = self.violation and replace(self.violation, at_end=True)
+        is_first = self.violation is None
+        self.violated(reason, *events, hint=hint)
+        if is_first and self.violation is not None:
+            self.violation = replace(self.violation, at_end=True)
 
     def on_send(self, event: RawEvent) -> None:
         """Note the replicas of a chunk, or the request of a client."""
@@ -242,7 +243,9 @@ class SameRecords(Replicas):
         ]
 
     def _report_lack(self, handle: Any, holder: int, server: int, rest: str) -> None:
-        lacking = [request for request in self._asked if request[2] == handle and request[1] in rest]
+        lacking = [
+            request for request in self._asked if request[2] == handle and request[1] in rest
+        ]
         first = min(lacking, key=lambda request: rest.index(request[1]), default=None)
         record = in_one_line(first[1]) if first else repr(rest[:24])
         was_told = any(to == server for _, to in self.unhandled)

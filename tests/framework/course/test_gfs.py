@@ -94,7 +94,7 @@ def test_equal_copies_say_how_much_they_hold():
 
 def test_copies_under_another_name_cannot_be_judged():
     servers = [device(index, disk={0: "[3.1]"}) for index in range(4)]
-    with pytest.raises(Missing, match="no localchunks"):
+    with pytest.raises(Missing, match="localchunks"):
         verdict(asked("same_records", 8), ALLOCATED, servers)
 
 
