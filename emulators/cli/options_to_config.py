@@ -14,7 +14,7 @@ from emulators.course.declaration import NO_LECTURE
 from emulators.errors import UsageError
 from emulators.input_limits import read_text
 from emulators.network.scenario import Network, network_from_options
-from emulators.runs.config import REAL, exercise_file, usual_devices
+from emulators.runs.config import exercise_file, usual_devices
 from emulators.runs.run import RunConfig, config_of, digest
 from emulators.runs.unsuitable_runs import lack_of_rounds, only_a_role
 from emulators.start.file_locations import command
@@ -78,8 +78,8 @@ def config_from(
     config = RunConfig(**given, checks=checks)
     if role := only_a_role(config):
         warn(f"{config.algorithm} is {role}")
-    if (called or config.type in REAL) and (lack := lack_of_rounds(config)):
-        warn(lack)  # a single simulated run says so in its report
+    if lack := lack_of_rounds(config):
+        warn(lack)
     return config if "devices" in given else replace(config, devices=usual_devices(config))
 
 

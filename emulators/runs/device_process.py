@@ -18,6 +18,7 @@ from pathlib import Path
 from typing import Any, BinaryIO
 
 from emulators.blame import fault
+from emulators.course.given_code import GivenCode
 from emulators.errors import (
     Failure,
     SourceLocation,
@@ -169,6 +170,7 @@ class DeviceProcess:
             observers=[Reporter(self._reports)],
             console=QuietConsole(not job.quiet, reports=False, logs=not job.quiet),
             limits=Limits(messages=job.most_messages),
+            is_given=GivenCode(job.config["lecture"]).is_given,
         )
 
     def _publish(self, records: bytes) -> None:

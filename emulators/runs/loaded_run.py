@@ -11,13 +11,11 @@ from emulators.check.factories import exempt_byzantine, make_properties
 from emulators.check.method_calls import report_method_calls
 from emulators.check.property import Property, SafeProperty
 from emulators.course.given_code import GivenCode
-from emulators.errors import warning
 from emulators.kernel.decisions import draw_seed
 from emulators.kernel.scheduler import Scheduler, active
 from emulators.network.scenario import byzantine_devices
 from emulators.runs.config import RunConfig, load, network_of
 from emulators.runs.unasked import PATIENCE, FirstSourceLocations, promised_properties
-from emulators.runs.unsuitable_runs import lack_of_rounds
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import Loader, Program
 from emulators.trace.console_and_log_files import Console
@@ -79,8 +77,6 @@ class LoadedRun:
             console=console,
         )
         emulator.deadlock_detector.must_end = config.must_end or "termination" in config.promises
-        if lack := lack_of_rounds(config):
-            emulator.warnings.append(warning(lack, None))
         return emulator
 
 

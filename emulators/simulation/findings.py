@@ -71,8 +71,7 @@ class Findings:
 
     def warn(self, warning: Failure) -> None:
         """Add a warning, unless its line has one already."""
-        places = {known.place for known in self.warnings} - {None}
-        if warning not in self.warnings and warning.place not in places:
+        if all(known.place != warning.place for known in self.warnings):
             self.warnings.append(warning)
 
     def present_line(self) -> SourceLocation | None:
