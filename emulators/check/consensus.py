@@ -8,16 +8,22 @@ that crashes.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Hashable
+from collections.abc import Callable, Collection, Hashable, Mapping
+from types import MethodType
 from typing import TYPE_CHECKING, Any
 
 from emulators.check.describe_violations import devices, listed
 from emulators.check.property import Property, frozen
-from emulators.check.readers import field, is_a
+from emulators.check.readers import is_a, required_field
+from emulators.kernel.time_units import Limits
+from emulators.MessageStub import MessageStub
 from emulators.trace.events import RawEvent
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
+
+_MOST_LIES = 8
+"""So many messages of liars are shown with a violation."""
 
 
 class Consensus(Property):
@@ -41,12 +47,50 @@ class Consensus(Property):
         self.proposals: dict[int, Hashable] = {}
         self.decisions: dict[int, list[Hashable]] = {}
         self._events: dict[tuple[int, Hashable], RawEvent] = {}
+        self._reasons: dict[int, str] = {}
+        self._lies: list[RawEvent] = []
+        self._slip = ""
+
+    def hears(self, kind: str) -> bool:
+        """Return whether events of a kind matter; messages are only kept to be shown."""
+        only_shown = kind == "send" and type(self).on_send is Consensus.on_send
+        return not only_shown and super().hears(kind)
+
+    def on_send(self, event: RawEvent) -> None:
+        """Keep what a liar sends."""
+        if event[2] in self.faulty and event[2] not in self._reasons:
+            self._lies.append(event)
 
     def on_crash(self, event: RawEvent) -> None:
         """Leave a crashed device out of the check."""
-        self.faulty.add(event[2])
-        self.decisions.pop(event[2], None)
+        self.leave_out(event[2], "crashed")
+
+    def leave_out(self, device: int, reason: str) -> None:
+        """Count a device as faulty from now on, for a reason that the report gives."""
+        if device not in self.faulty:
+            self._reasons[device] = reason
+            self.faulty.add(device)
+        self.decisions.pop(device, None)
         self._judge()
+
+    def exempt(self) -> Mapping[int, str]:
+        """Return the faulty devices, each with the reason."""
+        return {device: self._reasons.get(device, "byzantine") for device in sorted(self.faulty)}
+
+    def not_judged(self) -> str:
+        """Return that no device is correct or that none has decided, where that is so."""
+        is_nobody_left = self.number_of_devices and not self.correct
+        return "no correct device is left" if is_nobody_left else super().not_judged()
+
+    def looked_at(self) -> str:
+        """Return how many devices have decided."""
+        who = "correct devices" if self.faulty else "devices"
+        return f"{len(self.decisions)} of {len(self.correct)} {who} decided"
+
+    @property
+    def correct(self) -> set[int]:
+        """The devices that are judged."""
+        return set(range(self.number_of_devices)) - self.faulty
 
     def on_call(self, event: RawEvent) -> None:
         """Note that a device proposes or decides a value."""
@@ -55,6 +99,7 @@ class Consensus(Property):
             self.proposals[device] = frozen(value)
             self._judge()
         elif name == "consensus_reached":
+            self._slip = self._slip or _slip(value)
             self._decide(device, frozen(value), event)
 
     def _decide(self, device: int, value: Hashable, *event: RawEvent) -> None:
@@ -73,8 +118,15 @@ class Consensus(Property):
             self.judge(decided)
 
     def told(self, *decisions: tuple[int, Hashable]) -> list[RawEvent]:
-        """Return the events in which devices decided."""
-        return [self._events[one] for one in decisions if one in self._events]
+        """Return what liars told some devices last, and the events in which these decided."""
+        deciders = {device for device, _ in decisions}
+        lies = [event for event in self._lies if event[3][3] in deciders]
+        decided = [self._events[decision] for decision in decisions if decision in self._events]
+        return [*lies[-_MOST_LIES:], *decided]
+
+    def violated(self, reason: str, *events: RawEvent, hint: str = "") -> None:
+        """Store a violation. If something was decided that is no value, that is its cause."""
+        super().violated(reason, *events, hint=self._slip or hint)
 
     def judge(self, decided: list[tuple[int, Hashable]]) -> None:
         """Check all decisions of correct devices. Subclasses override this."""
@@ -85,6 +137,16 @@ class Consensus(Property):
             value = self._decided(device) if self._decided else None
             if value is not None:
                 self._decide(device._id, frozen(value))
+
+
+def _slip(decision: object) -> str:
+    """Return a hint if a decision is a message or a method and not a value, or an empty text."""
+    if isinstance(decision, MessageStub):
+        return "a whole message was decided: take the value out of it"
+    if isinstance(decision, MethodType):
+        name = decision.__name__
+        return f"the method {name} was decided, and not its result: write {name}()"
+    return ""
 
 
 class Agreement(Consensus):
@@ -110,6 +172,12 @@ class Agreement(Consensus):
                     *self.told(decided[0], (device, value)),
                     hint=self._hint(device, other),
                 )
+                return
+
+    def not_judged(self) -> str:
+        """Return that there are no two decisions to compare, where that is so."""
+        is_alone = len(self.decisions) == 1 < len(self.correct)
+        return "only one device has decided" if is_alone else super().not_judged()
 
     def _hint(self, device: int, other: int) -> str:
         if not self.faulty:
@@ -148,7 +216,7 @@ class Validity(Consensus):
             return f"{devices(self.faulty)} may lie, or say nothing"
         if self._or_default:
             return "where votes are split, a default value may be decided"
-        return super().not_judged()
+        return super().not_judged() or ("" if self.proposals else "nobody has proposed a value")
 
     def judge(self, decided: list[tuple[int, Hashable]]) -> None:
         """Report a decided value that no device has proposed."""
@@ -160,8 +228,9 @@ class Validity(Consensus):
                     f"device {device} decides {value!r}; proposed were "
                     f"{listed(sorted(map(repr, proposed)))}",
                     *self.told((device, value)),
-                    hint="a value that stands for nothing, such as a default, was decided",
+                    hint=f"where does {value!r} come from? See what the messages carry",
                 )
+                return
 
 
 class ByzantineIntegrity(Consensus):
@@ -195,10 +264,11 @@ class ByzantineIntegrity(Consensus):
                     hint=f"count the votes that device {device} had: "
                     + ("how many lies outweigh the rest?" if self.faulty else "for which values?"),
                 )
+                return
 
     def _proposed(self) -> tuple[set[int], set[Hashable]]:
         """Return who proposes, and the values; none where a faulty or silent device proposes."""
-        proposers = set(self._proposers or set(range(self.number_of_devices)) - self.faulty)
+        proposers = set(self._proposers or self.correct)
         if self.faulty & proposers or not proposers <= self.proposals.keys():
             return proposers, set()
         return proposers, {self.proposals[one] for one in proposers}
@@ -224,9 +294,11 @@ class Decision(Consensus):
         silent = set(run.ids) - self.decisions.keys() - self.faulty
         if silent:
             stood = run.standing.get(min(silent))
+            is_cut = getattr(run, "stopped_by", "") in Limits._fields and not run.standstill
+            question = "Does it need longer?" if is_cut else "For which message did it wait?"
             self.violated(
                 f"{devices(silent)} had not decided when the run was over",
-                hint=f"device {min(silent)} stood at {stood}. For which message did it wait?"
+                hint=f"device {min(silent)} stood at {stood}. {question}"
                 if stood
                 else f"device {min(silent)} returned without a decision",
             )
@@ -254,7 +326,7 @@ class OneChosen(Property):
         """Note which acceptor accepts which proposal; a majority chooses the value."""
         if not is_a(event[3], "AcceptMessage"):
             return
-        number, value = (frozen(field(event[3], name)) for name in ("uid", "value"))
+        number, value = (frozen(required_field(event[3], name)) for name in ("uid", "value"))
         said = self.accepted.setdefault((number, value), set())
         if event[2] in said:
             return
@@ -263,6 +335,10 @@ class OneChosen(Property):
         acceptors = self._acceptors or range(self.number_of_devices)
         if len(said) == len(acceptors) // 2 + 1:
             self._choose(number, value)
+
+    def looked_at(self) -> str:
+        """Return under how many numbers a value was chosen."""
+        return f"{len(self.chosen)} of {len(self.accepted)} accepted proposals had a majority"
 
     def _choose(self, number: Hashable, value: Hashable) -> None:
         for before, other in self.chosen:
@@ -295,7 +371,7 @@ class OwnNumbers(Property):
         """Report a violation if two devices use the same proposal number."""
         if not is_a(event[3], "PrepareMessage"):
             return
-        number, device = frozen(field(event[3], "uid")), event[2]
+        number, device = frozen(required_field(event[3], "uid")), event[2]
         owner = self.owners.setdefault(number, device)
         self._events.setdefault(number, event)
         if owner != device:
@@ -305,3 +381,12 @@ class OwnNumbers(Property):
                 event,
                 hint="let the number say whose it is, as in round * number_of_devices + index",
             )
+
+    def not_judged(self) -> str:
+        """Return that there are no two proposers to compare, where that is so."""
+        is_alone = len({*self.owners.values()}) == 1
+        return "only one device has proposed" if is_alone else super().not_judged()
+
+    def looked_at(self) -> str:
+        """Return how many numbers were used."""
+        return f"{len(self.owners)} numbers of {len({*self.owners.values()})} proposers"

@@ -573,6 +573,23 @@ class Linearizable(Property):
             if not verdict.linearizable:
                 self.violated(explain(verdict.conflict), *events, hint=HINT)
 
+    def not_judged(self) -> str:
+        """Return that nothing was answered that could contradict anything, where that is so."""
+        answered = self._answered()
+        if not answered:
+            return super().not_judged() or "no operation was answered"
+        is_unread = type(self._specification) is Register and "read" not in answered
+        return "no read was answered" if is_unread else ""
+
+    def looked_at(self) -> str:
+        """Return how many operations were answered."""
+        return f"{len(self._answered()):,} of {len(self._history):,} operations answered"
+
+    def _answered(self) -> list[str]:
+        """Return the names of the operations that were answered."""
+        operations = self._history.operations
+        return [operation.name for operation in operations if operation.end is not None]
+
     def fork(self) -> Property:
         """Return an independent copy, for another continuation of the run."""
         copied = super().fork()

@@ -65,7 +65,9 @@ def search_by_default(
             return Answer(UNKNOWN, ["what a walk has found does not happen once more"])
         answer, example = first, run.counterexample(violation)
         if not options.in_rounds:
-            answer = search(replace(options, states=SHORTER, jobs=1))
+            answer = search(
+                replace(options, states=min(SHORTER, options.states or SHORTER), jobs=1)
+            )
         example = shortest(name, answer.counterexample, example)
         answer = replace(answer, verdict=VIOLATED, because=[], counterexample=example)
         return replace(answer, strategy="bfs and walks", walks=first.walks)

@@ -133,7 +133,7 @@ class Byzantine(ConfigTable):
     The class `kind` is written ``module:Class``; the module is an exercise file, or can be
     imported. A class that extends `Device` runs in place of the student's; one that extends `Liar`
     changes what the student's device sends. The behaviour ``anything`` puts `values` into fields,
-    which are named ``Class.field``.
+    which are named ``Class.field``; a class may read them too.
     """
 
     device: DeviceChoice = config_field(read_device)
@@ -146,8 +146,8 @@ class Byzantine(ConfigTable):
         """Return an error if the table does not say how the device fails, or an empty text."""
         if bool(self.behaviour) == bool(self.kind):
             return "it needs either the key behaviour or the key class"
-        if self.values and self.behaviour != ANYTHING:
-            return f"the key values belongs to the behaviour {ANYTHING}"
+        if self.values and self.behaviour not in (ANYTHING, ""):
+            return f"the key values belongs to the behaviour {ANYTHING}, or to a class"
         return ""
 
     def plain(self) -> dict[str, Any]:
@@ -185,12 +185,20 @@ _NO_CONTENT = re.compile(
 _PATIENCE = 3
 
 
-def put(message: MessageStub, word: int) -> MessageStub:
-    """Set the number that a message is about, such as its vote, to `word`.
+def put(
+    message: MessageStub, word: int, values: Mapping[str, tuple[Any, ...]] = Liar.values
+) -> MessageStub:
+    """Set what a message is about, such as its vote, to `word`, which is 0 or 1.
 
-    That is its field `value`, or else its only number that does not say where it belongs.
+    With `values`, each field that they name gets the first or the last of its values. Otherwise it
+    is the field `value`, or else the only number that does not say where the message belongs.
     """
     fields = vars(message)
+    if values:
+        for name, value in fields.items():
+            if known := values.get(f"{type(message).__name__}.{name}"):
+                fields[name] = _replaced(value, known[-word])
+        return message
     names = [name for name in _NAMES if name in fields]
     if not names and not repeats_first_release():
         numbers = [
@@ -202,11 +210,11 @@ def put(message: MessageStub, word: int) -> MessageStub:
     return message
 
 
-def _replaced(value: Any, word: int) -> Any:
-    """Return `word` in place of a number; in a list or tuple, replace the last item."""
+def _replaced(value: Any, word: Any) -> Any:
+    """Return `word` in place of a value of its type; in a list or tuple, replace the last item."""
     if isinstance(value, (list, tuple)) and value:
         return type(value)((*value[:-1], _replaced(value[-1], word)))
-    return word if type(value) is int else value
+    return word if type(value) is type(word) else value
 
 
 class TwoFaced(Liar):
@@ -215,7 +223,7 @@ class TwoFaced(Liar):
     def sends(self, message: MessageStub) -> list[MessageStub]:
         """Return the message; for other devices, its value may become a random 0 or 1."""
         if message.destination != self.index and self.choices.random() < self.probability:
-            put(message, self.choices.below(2))
+            put(message, self.choices.below(2), self.values)
         return [message]
 
 
@@ -224,7 +232,25 @@ class Stubborn(Liar):
 
     def sends(self, message: MessageStub) -> list[MessageStub]:
         """Return the message with the value 1."""
-        return [message if message.destination == self.index else put(message, 1)]
+        return [message if message.destination == self.index else put(message, 1, self.values)]
+
+
+class Divider(Liar):
+    """Byzantine device that sends 0 to the even devices and 1 to the odd ones."""
+
+    def sends(self, message: MessageStub) -> list[MessageStub]:
+        """Return the message with the value that its destination is to hear."""
+        to = message.destination
+        is_other = isinstance(to, int) and to != self.index
+        return [put(message, to % 2, self.values) if is_other else message]
+
+
+class DoubleVoter(Divider):
+    """Byzantine device that sends each of its lies twice."""
+
+    def sends(self, message: MessageStub) -> list[MessageStub]:
+        """Return the lie of a `Divider` twice."""
+        return super().sends(message) * (1 if message.destination == self.index else 2)
 
 
 class Pretender(Device):
@@ -244,4 +270,11 @@ class Pretender(Device):
     def lie_to(self, other: int, message: MessageStub) -> None:
         """Send a copy of a received message with this device as its source and a random value."""
         message.source, message.destination = self.index, other
-        self.medium.send(put(message, self.medium._emulator.draw(2)))
+        self.medium.send(put(message, self.medium._emulator.draw(2), self._values()))
+
+    def _values(self) -> dict[str, tuple[Any, ...]]:
+        """Return the `values` that the scenario has for this class."""
+        injector = getattr(self.medium._emulator, "fault_injector", None)
+        failures = injector.network.byzantine if injector is not None else ()
+        own = (failure for failure in failures if failure.kind is type(self))
+        return {name: known for failure in own for name, known in failure.values}

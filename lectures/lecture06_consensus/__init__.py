@@ -29,12 +29,18 @@ def _of_kings() -> Sequence[Declared]:
     return OF_KINGS
 
 
+def _of_a_faulty_first_king() -> Sequence[Declared]:
+    from lectures.lecture06_consensus.properties import OF_A_FAULTY_FIRST_KING
+
+    return OF_A_FAULTY_FIRST_KING
+
+
 _CONSENSUS = ("agreement", "validity", "termination")
 _LOYAL = ("agreement", "byzantine_integrity")
 _KING = Algorithm(
     (*_LOYAL, "termination", "validity"), ("byzantine",), in_rounds=True, properties=_of_kings
 )
-_ASYNC_KING = _KING._replace(in_rounds=False)
+_FAULTY_KING = _KING._replace(promises=(*_LOYAL, "termination"), properties=_of_a_faulty_first_king)
 
 LECTURE = Lecture(
     "Consensus",
@@ -45,13 +51,18 @@ LECTURE = Lecture(
             (*_LOYAL, "termination"), ("byzantine",), in_rounds=True, properties=_of_generals
         ),
         "King": _KING,
-        "ByzantineKing": _KING._replace(promises=_LOYAL),
-        "AsyncKing": _ASYNC_KING,
-        "ByzantineAsyncKing": _ASYNC_KING._replace(promises=_LOYAL),
-        "SlowByzantineAsyncKing": _ASYNC_KING._replace(promises=_LOYAL),
+        "ByzantineKing": _FAULTY_KING,
+        "SlowKing": _FAULTY_KING,
+        "AsyncKing": _KING._replace(in_rounds=False),
+        "ByzantineAsyncKing": _FAULTY_KING._replace(in_rounds=False),
+        "SlowByzantineAsyncKing": _FAULTY_KING._replace(in_rounds=False),
         "PAXOS": Algorithm((*_CONSENSUS, "one_value_chosen", "own_numbers"), ("delay", "crash")),
     },
     devices=(3, 13),
     limits=Limits(rounds=200, time=100.0, messages=1_000_000),
     properties=_properties,
+    reads=(
+        *("initial_value", "consensus_reached", "value", "NUMBER_OF_VALUES", "TRAITOR"),
+        *("PrepareMessage", "PromiseMessage", "RequestAcceptMessage", "AcceptMessage"),
+    ),
 )

@@ -1,6 +1,24 @@
 """What is special about files that rest on the original course or on an earlier release."""
 
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
 from emulators.course.earlier_templates import EarlierTemplates
+
+if TYPE_CHECKING:
+    from emulators.check.factories import Declared
+
+
+def _properties() -> Sequence[Declared]:
+    from lectures.lecture06_consensus.original_properties import OF_ALL
+
+    return OF_ALL
+
+
+_ODD = "with an odd number of devices"
+_ALIKE = "if all propose the same value"
 
 EARLIER = EarlierTemplates(
     left_open={
@@ -15,4 +33,19 @@ EARLIER = EarlierTemplates(
     mistaken={
         "SingleByzantine.run_commander": "617afb4f",
     },
+    sentences={
+        "only_the_king_is_heard_in_its_round": (
+            "King: no two honest devices decide differently though a liar speaks in the round of "
+            "another king."
+        ),
+        "paxos_chooses_one_value": (
+            f"PAXOS: only one value is ever accepted by a majority, {_ODD}."
+        ),
+        "paxos_decides": f"PAXOS: every device decides in the end, {_ALIKE}.",
+        "paxos_decides_among_many": f"PAXOS: 20 and 30 devices in async decide, {_ALIKE}.",
+        "paxos_survives_a_crash": (
+            f"PAXOS: when one device of five fails, at any time, the others decide, {_ALIKE}."
+        ),
+    },
+    properties=_properties,
 )

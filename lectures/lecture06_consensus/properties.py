@@ -16,15 +16,11 @@ def _traitors(constants: Constants) -> set[int]:
     return {traitor} if isinstance(traitor, int) and traitor >= 0 else set()
 
 
-def _of_the_loyal(kind: type[Property], **options: Any) -> PropertyFactory:
+def _of_the_loyal(kind: type[Property], *liars: int, **options: Any) -> PropertyFactory:
     make: Callable[..., Property] = kind
-    return PropertyFactory(kind, lambda constants: make(faulty=_traitors(constants), **options))
-
-
-def _validity_of_kings(constants: Constants) -> Property:
-    """Return the validity of the King algorithm; that of the original course knows a default."""
-    or_default = "DEFAULT_VALUE" not in constants
-    return consensus.Validity(faulty=_traitors(constants), of_correct=True, or_default=or_default)
+    return PropertyFactory(
+        kind, lambda constants: make(faulty={*liars, *_traitors(constants)}, **options)
+    )
 
 
 _KINDS = (consensus.Agreement, consensus.Validity, consensus.Decision, consensus.ByzantineIntegrity)
@@ -34,4 +30,8 @@ OF_ALL: tuple[Declared, ...] = (
     consensus.OwnNumbers,
 )
 OF_GENERALS = (_of_the_loyal(consensus.ByzantineIntegrity, proposers=(0,)),)
-OF_KINGS = (PropertyFactory(consensus.Validity, _validity_of_kings),)
+OF_KINGS = (_of_the_loyal(consensus.Validity, of_correct=True),)
+OF_A_FAULTY_FIRST_KING = (
+    *(_of_the_loyal(kind, 0) for kind in _KINDS if kind is not consensus.Validity),
+    _of_the_loyal(consensus.Validity, 0, of_correct=True),
+)

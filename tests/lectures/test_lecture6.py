@@ -1,19 +1,15 @@
 """Lecture 6: consensus. The King algorithm is the task; kings that lie and Paxos go further."""
 
-import re
-import sys
-from contextlib import redirect_stdout
 from dataclasses import replace
 from functools import partial
-from io import StringIO
 from random import Random
 
 from emulators.check import consensus
-from emulators.check.property import field, frozen, has_flag, is_a
+from emulators.check.property import Missing, frozen, is_a, required
 from emulators.grading import case
-from emulators.grading.graded_run import result_in
-from emulators.grading.verdict import Failed, NotYetImplemented
-from emulators.network.byzantine import Pretender, Stubborn, TwoFaced
+from emulators.grading.verdict import CouldNotRun, Failed, NotAsked, NotYetImplemented
+from emulators.network.byzantine import Divider, DoubleVoter, Pretender, Stubborn, TwoFaced
+from lectures.lecture06_consensus import original_properties as original
 
 APART = {"judged_apart": "consensus_reached"}  # it raises where two decide differently
 LONG = {"types": ("async",), "max_time": 60, **APART}
@@ -28,124 +24,104 @@ ROLES = (
 )
 
 
-def liar(king):
-    """A scenario: this device tells each device 0 or 1, whatever it should say."""
-    return {"byzantine": [{"device": king, "class": TwoFaced, "probability": 0.7}]}
-
-
-STUBBORN = {"byzantine": [{"device": king, "class": Stubborn} for king in (0, 1)]}
-"""Two kings say 1 in each round."""
-
-
-def pretender(device):
-    """A scenario: this device speaks in every round, as if it were the king."""
-    return {"byzantine": [{"device": device, "class": Pretender}]}
-
-
-def is_on_our_template(submission):
-    """Whether a file is on the template of this course, and not of the original one."""
-    return re.search(r"^NUMBER_OF_VALUES\b|exercises\.exercise6", submission.text, re.MULTILINE)
-
-
 def few_values(submission, number=2):
-    """Options: so many values are proposed only, so that votes are close.
-
-    Where that cannot be set, the random numbers are chosen that devices draw first.
-    """
-    if is_on_our_template(submission):
-        return {"settings": {"NUMBER_OF_VALUES": number}}
-    return {"decisions": lambda devices, seed: Random(seed).choices(range(number), k=2 * devices)}
+    """Options: so many values are proposed only, so that votes are close."""
+    if submission.is_original:  # it has no constant for that
+        return {"decisions": lambda size, seed: Random(seed).choices(range(number), k=2 * size)}
+    return {"settings": {"NUMBER_OF_VALUES": number}}
 
 
-def all_propose_three(devices, seed):
-    """The first random numbers: twice, in case `run` draws a value of its own."""
-    return [3] * 2 * devices
+def all_propose(number):
+    """The first random numbers: twice for each device, in case `run` draws a value of its own."""
+    return lambda devices, seed: [number] * 2 * devices
+
+
+def all_propose_alike(devices, seed):
+    """The same with 0 or 1, which a liar says too."""
+    return all_propose(seed % 2)(devices, seed)
 
 
 def only_threes(devices, seed):
-    """The same, also where a liar draws many numbers."""
+    """The same with 3, also where a liar draws many numbers."""
     return [3] * 10 * devices
 
 
-class Observed:
-    """Part of a property for files on the template of the original course.
-
-    Devices that do not ask the application propose what they send first, and those that do not tell
-    it print their decision. One may be a liar: the text asks to try that, in the same class.
-    """
-
-    def __init__(self, liars, *, asks, tells):
-        super().__init__(faulty=liars)
-        self.asks, self.tells = asks, tells
-        self.said = {}
-
-    def on_call(self, event):
-        """Note a decision, or a proposal unless the device draws another one."""
-        if self.asks or event[3][0] != "initial_value":
-            super().on_call(event)
-
-    def on_send(self, event):
-        """Note the first value that a device sends: at all, and to each device in each round."""
-        if is_a(event[3], "Propose"):
-            value = frozen(field(event[3], "value"))
-            self.said.setdefault((event[2], event[1]), {}).setdefault(event[3][3], value)
-            if not self.asks:
-                self.proposals.setdefault(event[2], value)
-
-    def end(self, run):
-        """Leave out the liars of the file, and read the decisions that are printed."""
-        own = {device for (device, _), told in self.said.items() if len({*told.values()}) > 1}
-        own |= {one._id for one in run.devices if has_flag(one, "byzantine traitor faulty evil")}
-        most = (len(run.devices) - 1) // 4
-        if 0 < len(own - self.faulty) <= most:
-            too_many = len(own | self.faulty) > most  # with ours: then nothing is promised
-            for device in run.ids if too_many else own:
-                self.on_crash(("crash", 0, device, None))
-        values = {str(value): value for told in self.said.values() for value in told.values()}
-        for device in () if self.tells else run.devices:
-            try:
-                decided = printed(device, values)
-            except Exception:
-                if not run.failures:
-                    raise
-                continue  # it has no result to print, and the failure says why
-            for value in decided:
-                self._decide(device._id, value)
-        super().end(run)
-        if self.violation and not self.tells and not self.decisions:
-            hint = "call self._application.consensus_reached(value), or print it in print_result"
-            self.violation = replace(self.violation, hint=hint)
+def half_and_half(devices, seed):
+    """The even devices propose 0, and the odd ones 1."""
+    return [device % 2 for device in range(devices)]
 
 
-def printed(device, values):
-    """The decision that a device prints, in a list: a number, or a word among the `values`.
-
-    It stands in `print_result`, or else in a line of the run that begins with the device's index.
-    """
-    decides = rf"(?im)^[^\d\n]*{device._id}\b.*(?:deci[ds]|agree|consensus|final|result|chose).*"
-    during = re.findall(decides, getattr(sys.stdout, "getvalue", str)())
-    result = StringIO()
-    with redirect_stdout(result):
-        device.print_result()
-    for text in (result.getvalue(), *during[-1:]):
-        rest = re.sub(rf"\b{device._id}\b", "", text, count=1)
-        if re.search(r"\d", rest) and (number := result_in(text, device._id)) is not None:
-            return [number]
-        if words := [values[word] for word in re.findall("[A-Za-z]+", rest) if word in values]:
-            return words[-1:]
-    return []
-
-
-def honest(submission, kind, *liars):
-    """A property of consensus among all but the liars; the application tells, or the devices."""
-    text = submission.source(only_bases=True)
-    if "def run" not in text:  # it is that of our template
-        return kind(faulty=liars)
-    observed = type(kind.__name__, (Observed, kind), {})
-    draws = re.search(r"^ {8}v = random\.randint\(1, 100\)", text, re.MULTILINE)  # a given line
-    return observed(
-        liars, asks="initial_value" in text and not draws, tells="consensus_reached" in text
+def trial(submission, devices, number):
+    """A run that is only looked at, in which all propose one value."""
+    runs = replace(submission, seeds=1).runs(
+        devices=(devices,), decisions=all_propose(number), **ROUNDS
     )
+    return next(iter(runs))
+
+
+def lies(submission):
+    """The fields in which the votes travel, each with two values for a liar to put there.
+
+    Such a field is called `value`, or else it is seen to change with what the devices propose.
+    """
+    sent = [{}, {}]
+    for number, fields in enumerate(sent):
+        for _, message in trial(submission, 5, number).messages():
+            for name, value in content(message).items():
+                last = value[-1] if isinstance(value, (list, tuple)) and value else value
+                if type(last) in (bool, int, float, str):
+                    fields.setdefault(f"{type(message).__name__}.{name}", set()).add(last)
+    found = {}
+    for name in sorted(sent[0].keys() & sent[1].keys()):
+        if name.endswith((".value", "._value")) or sent[0][name] != sent[1][name]:
+            first, *others = sorted(sent[0][name] | sent[1][name], key=repr)
+            other = others[-1] if others else f"not {first}"
+            found[name] = [first, other] if type(first) is str else [*map(type(first), (0, 1))]
+    if not found:
+        raise Missing("the message with a vote", "value", "number or text in a field value")
+    return found
+
+
+def content(message):
+    """What a message says, whoever it is from and for."""
+    fields = vars(message).items()
+    return {name: value for name, value in fields if name not in ("_source", "_destination")}
+
+
+def liars(kind, values, *devices, **options):
+    """A scenario: these devices are liars of a class, who say the `values`."""
+    return {
+        "byzantine": [
+            {"device": device, "class": kind, "values": values, **options} for device in devices
+        ]
+    }
+
+
+def among_the_honest(submission, *kinds, faulty=(), devices, also=(), **options):
+    """Judge runs in rounds by properties of consensus; return whether they had anything to judge.
+
+    Only the original template can leave nothing: its devices may choose their values as they like,
+    and one of them may be a liar already.
+    """
+    runs = partial(submission.runs, **ROUNDS, **options)
+    if not submission.is_original:
+        runs(devices=devices).satisfy(*also, *(kind(faulty=faulty) for kind in kinds))
+        return True
+    is_judged = False
+    for size in devices:
+        own = original.seen_to_lie(trial(submission, size, 1))
+        observed = (getattr(original, kind.__name__)(faulty, own, True) for kind in kinds)
+        try:
+            runs(devices=(size,)).satisfy(*also, *observed)
+            is_judged = True
+        except CouldNotRun as idle:
+            if not idle.happened.startswith("nothing to judge"):
+                raise
+    return is_judged
+
+
+AGREE = (consensus.Agreement, consensus.Decision)
+HAS_A_LIAR = "the original course asks for one liar, and this file has one already"
 
 
 # -- given
@@ -157,7 +133,7 @@ def honest(submission, kind, *liars):
     hint="the rules stand in the docstring of the class",
 )
 def test_what_is_given_decides(submission):
-    """{algorithm}: all devices decide the same value, one that was proposed."""
+    """{algorithm}: without faults, all devices decide the same value."""
     names = ("agreement", "termination")
     submission.runs(devices=(4, 5, 7), seeds=5, **ROUNDS).satisfy(*names)
 
@@ -167,20 +143,26 @@ def test_what_is_given_decides(submission):
 
 @case("King", task="1.2", hint="tell the application: consensus_reached(value)")
 def test_king_decides(submission):
-    """King: every device decides."""
-    submission.runs(devices=(5, 6, 9), seeds=5, **ROUNDS).satisfy(
-        everybody_listens, honest(submission, consensus.Decision)
+    """King: every device hears the others, and decides."""
+    among_the_honest(
+        submission, consensus.Decision, also=[everybody_listens], devices=(5, 6, 9), seeds=5
     )
 
 
 def everybody_listens(run):
-    """Every device hears what the others propose."""
-    heard = {event.device for event, _ in run.messages("receive")}
-    deaf = [index for index in range(run.config.devices) if index not in heard]
-    if deaf:
-        hint = "wait for the next round, and take what has come: self.medium.receive_all()"
-        return run.wrong(f"device {deaf[0]} never receives a message", hint=hint)
-    return None
+    """Every device hears what most of the others propose."""
+    heard = {device: {device} for device in range(run.config.devices)}
+    for event in run.trace.of("receive"):
+        heard[event.device].add(event.subject[2])
+    deaf = [device for device, others in heard.items() if 2 * len(others) <= len(heard)]
+    if not deaf:
+        return None
+    others = len(heard[deaf[0]]) - 1
+    return run.wrong(
+        f"device {deaf[0]} receives messages from {others} of the {len(heard) - 1} others",
+        hint="all send to all, wait for the next round, and take all that has come: receive_all()",
+        at_end=True,
+    )
 
 
 @case(
@@ -192,11 +174,9 @@ def everybody_listens(run):
 )
 def test_king_agrees(submission):
     """King: all devices decide the same value, and if all propose one, it is that."""
-    submission.runs(devices=(5, 6, 9, 13), seeds=10, **ROUNDS).satisfy(
-        honest(submission, consensus.Agreement)
-    )
-    submission.runs(devices=(5, 9), seeds=2, decisions=all_propose_three, **ROUNDS).satisfy(
-        honest(submission, consensus.ByzantineIntegrity)
+    among_the_honest(submission, *AGREE, devices=(5, 6, 9, 13), seeds=10)
+    among_the_honest(
+        submission, consensus.ByzantineIntegrity, devices=(5, 9), seeds=2, decisions=all_propose(3)
     )
 
 
@@ -208,15 +188,19 @@ def test_king_agrees(submission):
 )
 def test_king_keeps_what_all_propose(submission):
     """King: what all propose, they decide, though some devices lie."""
-    few = few_values(submission)
-    for king in (0, 1, 4):
-        submission.runs(devices=(5, 9), seeds=20, network=liar(king), **few, **ROUNDS).satisfy(
-            honest(submission, consensus.ByzantineIntegrity, king)
+    kept = partial(among_the_honest, submission, consensus.ByzantineIntegrity)
+    values = lies(submission)
+    alike = {"devices": (5, 9), "seeds": 4, "decisions": all_propose_alike}
+    judged = [
+        kept(faulty=[king], network=liars(Divider, values, king), **alike) for king in (0, 1, 4)
+    ]
+    two = {"faulty": (0, 1), "network": liars(Stubborn, values, 0, 1)}
+    judged.append(kept(devices=(10,), seeds=2, **two, **few_values(submission, 1)))
+    if not any(judged):
+        raise NotAsked(
+            "the original course lets the devices choose their values, and these are never "
+            "seen to propose the same"
         )
-    zero = few_values(submission, 1)
-    submission.runs(devices=(10,), seeds=2, network=STUBBORN, **zero, **ROUNDS).satisfy(
-        honest(submission, consensus.ByzantineIntegrity, 0, 1)
-    )
 
 
 @case(
@@ -224,35 +208,55 @@ def test_king_keeps_what_all_propose(submission):
     points=2,
     task="1.3",
     needs=[test_king_agrees],
-    hint="n/2 + f: how many of the votes for a value may be lies? At most one vote of each counts",
+    hint="n/2 + f: how many of the votes for a value may be lies?",
 )
 def test_king_agrees_though_a_device_lies(submission):
     """King: the honest devices decide the same value, whoever lies, the king too."""
-    few = few_values(submission)
-    for king in (0, 1, 3):
-        submission.runs(devices=(5, 6, 9), seeds=40, network=liar(king), **few, **ROUNDS).satisfy(
-            honest(submission, consensus.Agreement, king),
-            honest(submission, consensus.Decision, king),
-        )
+    values = lies(submission)
+    options = {"devices": (5, 6, 9), "seeds": 40, **few_values(submission)}
+    agree = partial(among_the_honest, submission, *AGREE, **options)
+    judged = [
+        agree(faulty=[king], network=liars(TwoFaced, values, king, probability=0.7))
+        for king in (0, 1, 3)
+    ]
+    if not any(judged):
+        raise NotAsked(HAS_A_LIAR)
 
 
 @case("King", task="1.3", needs=[test_king_agrees_though_a_device_lies])
 def test_only_the_king_is_heard_in_its_round(submission):
-    """King: the honest devices agree though a liar speaks in the round of another king."""
-    few = few_values(submission)
-    try:
-        submission.runs(devices=(5, 6), seeds=20, network=pretender(4), **few, **ROUNDS).satisfy(
-            honest(submission, consensus.Agreement, 4), honest(submission, consensus.Decision, 4)
-        )
-    except Failed as failed:
-        if failed.expected != consensus.Agreement.sentence and not is_on_our_template(submission):
-            return  # there a vote of each device is awaited, and may have a form of its own
-        raise Failed(
-            f"device 4 lies, and also sends in the round of another king: {failed.happened}",
-            failed.expected,
-            "in round 2 only the message whose `source` is the king counts",
-            failed.evidence,
-        ) from None
+    """King: the honest devices agree though a liar votes twice, or speaks out of turn."""
+    values = lies(submission)
+
+    def against(kind, device, does, hint, **options):
+        try:
+            network = liars(kind, values, device)
+            return among_the_honest(submission, *AGREE, faulty=[device], network=network, **options)
+        except Failed as failed:
+            is_split = failed.expected == consensus.Agreement.sentence
+            if submission.is_original and not is_split:
+                raise NotAsked(
+                    "the original course awaits one vote of each device, and these devices do "
+                    "not go on after other messages"
+                ) from None
+            happened = f"device {device} lies, and {does}: {failed.happened}"
+            hint = hint if is_split else failed.hint
+            raise Failed(happened, failed.expected, hint, failed.evidence) from None
+
+    own = original.seen_to_lie(trial(submission, 5, 1)) if submission.is_original else ()
+    if not against(
+        Pretender,
+        min(own, default=4),
+        "also sends in the round of another king",
+        "in round 2 only the message whose `source` is the king counts",
+        devices=(5, 6),
+        seeds=20,
+        **few_values(submission),
+    ):
+        raise NotAsked(HAS_A_LIAR)
+    if not submission.is_original:
+        hint = "count at most one vote of each device: see `source`"
+        against(DoubleVoter, 4, "votes twice", hint, devices=(5,), seeds=2, decisions=half_and_half)
 
 
 @case(
@@ -263,14 +267,9 @@ def test_only_the_king_is_heard_in_its_round(submission):
 )
 def test_a_byzantine_king(submission):
     """ByzantineKing: device 0 lies, and the others decide the same value all the same."""
-    submission.runs(devices=(5, 6, 9), seeds=10, **ROUNDS).satisfy(
-        device_0_lies,
-        honest(submission, consensus.Agreement, 0),
-        honest(submission, consensus.Decision, 0),
-    )
-    submission.runs(devices=(5, 9), seeds=2, decisions=only_threes, **ROUNDS).satisfy(
-        honest(submission, consensus.ByzantineIntegrity, 0)
-    )
+    others = partial(among_the_honest, submission, faulty=[0])
+    others(*AGREE, also=[device_0_lies], devices=(5, 6, 9), seeds=10)
+    others(consensus.ByzantineIntegrity, devices=(5, 9), seeds=2, decisions=only_threes)
 
 
 def device_0_lies(run):
@@ -278,19 +277,11 @@ def device_0_lies(run):
     told = {}
     for event, message in run.messages():
         if event.device == 0:
-            told.setdefault(event.time, {})[message.destination] = content(message)
+            told.setdefault(event.time, {})[message.destination] = frozen(content(message))
     for words in told.values():
         if len(set(words.values())) > 1 or len(words) < run.config.devices - 1:
             return None
     return "device 0 tells all devices the same"
-
-
-def content(message):
-    """What a message says, whoever it is from and for."""
-    fields = vars(message).items()
-    return frozen(
-        {name: value for name, value in fields if name not in ("_source", "_destination")}
-    )
 
 
 @case(
@@ -301,7 +292,7 @@ def content(message):
     hint="say in each message to which phase and round it belongs; keep what comes too early",
 )
 def test_a_king_without_rounds(submission):
-    """AsyncKing: in async all devices decide the same value, however late messages are."""
+    """AsyncKing: in async all devices decide the same value, also if messages are late."""
     names = ("agreement", "validity", "termination")
     submission.runs(devices=(4, 5, 9), seeds=8, **LATE).satisfy(*names)
     slow = {"pause": [{"device": 0, "from": "0s", "to": "60s", "factor": 5}]}
@@ -311,21 +302,15 @@ def test_a_king_without_rounds(submission):
 # -- bonus: Paxos
 
 
-def is_original(submission):
-    """Whether Paxos is given as in the original course.
-
-    There half of the acceptors are a majority, which is wrong for an even number of them, and a
-    learner believes the first of them: neither is a mistake of who writes the other roles.
-    """
-    text = submission.text
-    return "ceil(len(acceptors) / 2" in text
-
-
 def paxos_runs(submission, devices, decide=False, **options):
-    """Runs of Paxos in which it can do right; `decide`: it matters who decides what."""
-    if is_original(submission):
+    """Runs of Paxos in which it can do right; `decide`: it matters who decides what.
+
+    On the original template half of the acceptors are a majority, which is wrong for an even number
+    of them, and a learner believes the first of them: neither is the student's mistake.
+    """
+    if submission.is_original:
         devices = [size for size in devices if size % 2] or devices
-        options |= {"decisions": all_propose_three} if decide else {}
+        options |= {"decisions": all_propose(3)} if decide else {}
     return submission.runs(devices=devices, **options)
 
 
@@ -349,7 +334,7 @@ def test_paxos_numbers_are_unique(submission):
 
 def proposals_are_made(run):
     """Somebody asks for promises."""
-    return None if run.statistics.sent else "nobody asks for a promise"
+    return None if any(run.messages(of="PrepareMessage")) else "nobody asks for a promise"
 
 
 @case(
@@ -369,51 +354,65 @@ def test_paxos_proposers_follow_the_rules(submission):
         paxos_runs(submission, (2, 3, 4, 5), seeds=12, **options).satisfy(
             a_majority_has_promised, the_newest_value_is_proposed, a_value_is_proposed
         )
-    if is_original(submission):  # there nobody stays to tell a late proposer what was accepted
+    if submission.is_original:  # there nobody stays to tell a late proposer what was accepted
         submission.runs(devices=(5,), seeds=120, **LATE).satisfy(the_newest_value_is_proposed)
+    else:  # 0 is a value, too
+        submission.runs(devices=(3,), seeds=30, **few_values(submission), **LATE).satisfy(
+            the_newest_value_is_proposed
+        )
 
 
 def a_value_is_proposed(run):
     """Somebody asks to accept a value."""
-    return None if any(attempts(run)) else "nobody asks to accept a value"
+    asks = any(run.messages(of="RequestAcceptMessage"))
+    return None if asks else "nobody asks to accept a value"
 
 
 def attempts(run):
     """For each number under which a value was proposed first: event, message, promises before."""
+    any(run.messages(of="PromiseMessage"))  # without this class nothing can be told
     promises, done = {}, set()
     for event in run.trace.of("send", "receive"):
-        message = event.message
-        name, uid = type(message).__name__, frozen(getattr(message, "uid", None))
-        if name == "PromiseMessage" and event.kind == "receive":
-            promises.setdefault((event.device, uid), {}).setdefault(message.source, message)
-        elif name == "RequestAcceptMessage" and event.kind == "send" and uid not in done:
-            done.add(uid)
-            yield event, message, list(promises.get((event.device, uid), {}).values())
+        if is_a(
+            event.subject, "PromiseMessage" if event.kind == "receive" else "RequestAcceptMessage"
+        ):
+            message = event.message
+            uid = frozen(required(message, "uid"))
+            heard = promises.setdefault((event.device, uid), {})
+            if event.kind == "receive":
+                heard.setdefault(message.source, event)
+            elif uid not in done:
+                done.add(uid)
+                yield event, message, list(heard.values())
 
 
 def a_majority_has_promised(run):
     """Before a proposer asks to accept, more than half of the acceptors have promised."""
     for event, message, promises in attempts(run):
-        voters = {promise.source for promise in promises} | {event.device}
+        voters = {promise.message.source for promise in promises} | {event.device}
         if 2 * len(voters) <= run.config.devices:
             return run.wrong(
                 f"device {event.device} asks to accept number {message.uid} "
                 f"after promises of {len(promises)} of {run.config.devices} acceptors",
+                *promises,
                 event,
+                hint="count each acceptor once, and only its promise for the present number",
             )
     return None
 
 
 def the_newest_value_is_proposed(run):
     """If a promise tells of an accepted value, the newest of these is proposed."""
-    for event, message, promises in attempts(run):
+    for event, message, heard in attempts(run):
         majority = run.config.devices // 2 + 1
+        promises = [promise.message for promise in heard]
         allowed = [newest(promises[:k]) for k in range(majority, len(promises) + 1)]
-        values = [one.prev_value for one in allowed if one is not None]
-        if values and None not in allowed and message.value not in values:
+        values = [promise.prev_value for promise in allowed if promise is not None]
+        if values and None not in allowed and required(message, "value") not in values:
             return run.wrong(
                 f"device {event.device} proposes {message.value} under number {message.uid}, "
                 f"though it was told of {values[-1]}, accepted under {allowed[-1].prev_uid}",
+                *heard,
                 event,
             )
     return None
@@ -427,8 +426,8 @@ def newest(promises):
 
 def has_accepted(promise):
     """Whether a promise tells of an accepted value; numbers may be of any kind that compares."""
-    uid = promise.prev_uid
-    return None not in (uid, promise.prev_value) and not (isinstance(uid, int) and uid < 0)
+    uid, value = required(promise, "prev_uid"), required(promise, "prev_value")
+    return None not in (uid, value) and not (isinstance(uid, int) and uid < 0)
 
 
 @case(
@@ -437,12 +436,12 @@ def has_accepted(promise):
     points=2,
     task="2.2",
     parts=ROLES,
-    hint="an acceptor never goes back: neither behind a promise nor behind what it has accepted",
+    hint="follow one try: who promises, who asks to accept, and who accepts?",
 )
 def test_paxos_chooses_one_value(submission):
     """PAXOS: only one value is ever accepted by a majority, and it was proposed."""
     rules = (something_is_accepted, promises_are_kept, promises_tell_all)
-    learnt = () if is_original(submission) else ("agreement", "validity")
+    learnt = () if submission.is_original else ("agreement", "validity")
     for options in (LONG, LATE):
         paxos_runs(submission, (2, 3, 4, 5), seeds=12, **options).satisfy(
             "one_value_chosen", *learnt, *rules
@@ -459,36 +458,43 @@ def test_paxos_chooses_one_value(submission):
 
 def promises_are_kept(run):
     """An acceptor that has promised or accepted a number accepts nothing below it."""
-    largest = {"promised": {}, "accepted": {}}
-    for event, message in run.messages():
-        name = type(message).__name__
-        if name == "AcceptMessage":
-            for did, numbers in largest.items():
-                if message.uid < numbers.get(event.device, message.uid):
-                    return run.wrong(
-                        f"device {event.device} accepts number {message.uid} "
-                        f"after it has {did} number {numbers[event.device]}",
-                        event,
-                    )
-        did = {"PromiseMessage": "promised", "AcceptMessage": "accepted"}.get(name)
-        if did is not None:
-            before = largest[did].get(event.device, message.uid)
-            largest[did][event.device] = max(before, message.uid)
+    largest = {}  # acceptor -> its largest number, what it did with it, and when
+    for event, message in answers(run):
+        accepts = is_a(event.subject, "AcceptMessage")
+        uid, before = required(message, "uid"), largest.get(event.device)
+        if before is None or uid > before[0]:
+            largest[event.device] = uid, "accepted" if accepts else "promised", event
+        elif accepts and uid < before[0]:
+            return run.wrong(
+                f"device {event.device} accepts number {uid} "
+                f"after it has {before[1]} number {before[0]}",
+                before[2],
+                event,
+                hint="who promises or accepts a number ignores all below it from then on",
+            )
     return None
+
+
+def answers(run):
+    """What the acceptors send: events and messages."""
+    for event in run.trace.of("send"):
+        if is_a(event.subject, "PromiseMessage", "AcceptMessage"):
+            yield event, event.message
 
 
 def promises_tell_all(run):
     """With a promise an acceptor tells what it has accepted, each time."""
     accepted = {}
-    for event, message in run.messages():
-        name = type(message).__name__
-        if name == "AcceptMessage":
-            accepted[event.device] = message.uid
-        elif name == "PromiseMessage" and event.device in accepted and not has_accepted(message):
+    for event, message in answers(run):
+        if is_a(event.subject, "AcceptMessage"):
+            accepted[event.device] = event
+        elif event.device in accepted and not has_accepted(message):
             return run.wrong(
                 f"device {event.device} promises number {message.uid} and does not tell "
-                f"that it has accepted number {accepted[event.device]}",
+                f"that it has accepted number {accepted[event.device].message.uid}",
+                accepted[event.device],
                 event,
+                hint="keep the number and the value that were accepted, and tell both",
             )
     return None
 
@@ -544,7 +550,7 @@ def test_paxos_survives_a_crash(submission):
         for network in (any_crashes, the_largest_crashes_early):
             runs(network=network).satisfy(*promised)
     except Failed as failed:
-        if failed.expected != consensus.Decision.sentence or not is_original(submission):
+        if failed.expected != consensus.Decision.sentence or not submission.is_original:
             raise
         runs(network={"crash": [{"device": 2, "at": "0r"}]}).satisfy(*promised)  # needs one try
         raise NotYetImplemented(

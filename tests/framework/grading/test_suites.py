@@ -196,10 +196,9 @@ def test_a_routing_table_may_be_private(tmp_path):
 )
 def test_the_original_paxos_needs_a_majority_but_no_second_try(name, outcome, tmp_path):
     folder = next(one for one in mutants(6) if name in str(one)).write(tmp_path)
-    with (folder / "exercise6.py").open("a", encoding="utf-8") as file:
-        file.write("# a majority, as the original has it: ceil(len(acceptors) / 2)\n")
     (case,) = (one for one in suite(6) if one.name == "paxos_survives_a_crash")
-    assert judged(case, Submission(6, folder, evidence=False)).outcome is outcome
+    submission = Submission(6, folder, evidence=False, rests_on="original")
+    assert judged(case, submission).outcome is outcome
 
 
 @pytest.mark.slow

@@ -37,7 +37,6 @@ GIVEN_ELSEWHERE = {
 """Templates with an algorithm that does the task of another lecture, and a case that shows it:
 Bully is the bonus task of lecture 7, and a reliable multicast spreads secrets as gossip does."""
 FOR_ANY_PROGRAM = {
-    6: {"king_decides"},
     8: {"all_replicas_have_all_records"},
     9: {
         "the_shuffle_gives_each_word_its_partition",
