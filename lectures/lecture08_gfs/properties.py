@@ -253,9 +253,9 @@ class SameRecords(Replicas):
             f"device {server} lacks {record} in chunk {handle}, "
             f"which {self._named(handle, holder)} holds",
             *([self._asked[first]] if first else []),
-            hint=f"all that the other replicas sent to device {server} has arrived"
+            hint=f"follow the record: all that other replicas sent to device {server} has arrived"
             if was_told
-            else f"no other replica has sent anything to device {server}",
+            else f"pass the record on: no other replica has sent anything to device {server}",
         )
 
     def _named(self, handle: Any, server: int) -> str:

@@ -12,20 +12,13 @@ from emulators.usage_error import UsageError
 if TYPE_CHECKING:
     from pathlib import Path
 
-    from emulators.check.factories import Constants, Declared
-    from emulators.check.property import Property
+    from emulators.check.factories import Declared
 
 
 def _properties() -> Sequence[Declared]:
-    from emulators.check.factories import PropertyFactory
-    from lectures.lecture09_mapreduce.properties import WordCounts
+    from lectures.lecture09_mapreduce.properties import WordCounts, with_folders
 
-    def word_counts(constants: Constants) -> Property:
-        named = {"books": constants.get("BOOKS_FOLDER"), "results": constants.get("RESULTS_FOLDER")}
-        folders = {name: folder for name, folder in named.items() if isinstance(folder, str)}
-        return WordCounts(exact=True, **folders)
-
-    return (PropertyFactory(WordCounts, word_counts),)
+    return (with_folders(WordCounts),)
 
 
 def _requires(devices: int, module: ModuleType) -> str:
@@ -64,7 +57,11 @@ LECTURE = Lecture(
     survives=("delay",),
     limits=Limits(rounds=500, time=50.0, messages=1_000_000),
     properties=_properties,
-    reads=("result_files", "M_stored_results"),
+    reads=(
+        *("result_files", "M_stored_results"),
+        *("NUMBER_OF_PARTITIONS", "NUMBER_OF_BOOKS", "BOOKS_FOLDER", "RESULTS_FOLDER"),
+        *("ClientJobStartMessage", "MapTaskMessage", "ReduceTaskMessage", "ReducingDoneMessage"),
+    ),
     data=("ex9data/*", "tests/lectures/books/**/*"),
     prepare=_unpack_books,
 )

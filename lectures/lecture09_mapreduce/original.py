@@ -1,10 +1,135 @@
-"""What is special about files that rest on the original course or on an earlier release."""
+"""What is special about files that rest on the original course or on an earlier release.
 
+The original template has no constants: it opens ex9data/books, and the number of reducers stands
+in the client. Its master deals out the first few books only, and a mapper without a book never
+reports. The shuffle is given. In the first edition the client is not told where the results are.
+"""
+
+from __future__ import annotations
+
+import json
+import time
+from collections import Counter
+from collections.abc import Container, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any
+
+from emulators.check.readers import attribute
 from emulators.course.earlier_templates import EarlierTemplates
+
+if TYPE_CHECKING:
+    from emulators.check.factories import Declared
+    from emulators.grading.submission import Submission
+    from emulators.simulation.simulation import Simulation
+    from lectures.lecture09_mapreduce.properties import Counts, WordCounts
+
+_FEW = 2
+"""Seeds, where every run counts real books."""
+
+
+def with_few_seeds(submission: Submission) -> Submission:
+    """Return the submission with as many seeds as there is time for."""
+    return replace(submission, seeds=min(submission.seeds or _FEW, _FEW))
+
+
+def size_of_job(submission: Submission) -> tuple[int, int]:
+    """Return how many reducers a program has, and how many books its master deals out."""
+    from emulators.grading.verdict import Failed
+
+    try:
+        run = next(iter(submission.runs(types=("sync",), devices=(20,), seeds=1, max_rounds=2)))
+    except Failed:  # the case says so, if it is about that
+        return 2, 20
+    reducers = {task.destination for _, task in run.messages(of="ReduceTaskMessage")}
+    shares = (attribute(task, "filenames") for _, task in run.messages(of="MapTaskMessage"))
+    books = {book for share in shares for book in share or ()}
+    jobs = (job for _, job in run.messages(of="ClientJobStartMessage"))
+    asked = next((attribute(job, "number_partitions") for job in jobs), None)
+    return len(reducers) or asked or 2, len(books) or 20
+
+
+def first_books(books: Sequence[str], dealt: Container[str]) -> Sequence[str]:
+    """Return the books of a job up to the last one that is dealt out."""
+    return books[: max((n for n, book in enumerate(books, start=1) if book in dealt), default=1)]
+
+
+def require_some_work(submission: Submission) -> None:
+    """Raise `NotYetImplemented` for the template itself: a given shuffle earns nothing."""
+    from emulators.course.unfinished import UNTOUCHED, open_parts
+    from emulators.grading.verdict import NotYetImplemented
+
+    parts = open_parts(submission.file, submission.name_of(submission.algorithm))
+    if sum(UNTOUCHED in part for part in parts) > 1:
+        raise NotYetImplemented("; ".join(parts))
+
+
+def word_counts() -> type[WordCounts]:
+    """Return the property `word_counts` for such a file."""
+    from ex9data.files import results_folder
+    from lectures.lecture09_mapreduce.properties import WordCounts, written_counts
+
+    def in_memory(reducer: Any) -> Counts:
+        """Return the counts in the largest dictionary of words and numbers that a reducer has."""
+        tables = (table for table in vars(reducer).values() if isinstance(table, dict))
+        counts = [
+            table
+            for table in tables
+            if {(type(word), type(count)) for word, count in table.items()} == {(str, int)}
+        ]
+        return written_counts(json.dumps(max(counts, key=len, default={})))
+
+    class OriginalWordCounts(WordCounts):
+        """Word counts of the books that are dealt out, wherever the reducers have put them."""
+
+        sentence = "Every word of the books that the master deals out is counted, and counted once."
+
+        def __init__(self, *folders: Any, **options: Any) -> None:
+            super().__init__(*folders, **options)
+            self._began = time.time() - 0.01  # the clock of a file system is coarse
+
+        def books(self) -> list[str]:
+            return [book for book in self.job if book in self.dealt or not self.dealt]
+
+        def _is_told_of_files(self, run: Simulation) -> bool:
+            clients = (device for device in run.devices if device._id == self.client)
+            return any(attribute(client, "result_files") is not None for client in clients)
+
+        def result_files(self, run: Simulation) -> list[str]:
+            if self._is_told_of_files(run):
+                return super().result_files(run)
+            there = results_folder(self._results).glob("[!.]*")
+            return [file.name for file in there if file.stat().st_mtime >= self._began]
+
+        def without_files(self, run: Simulation) -> Counts:
+            if self._is_told_of_files(run):
+                return Counter()
+            reducers = (device for device in run.devices if device._id in self.reducers)
+            return sum(map(in_memory, reducers), Counter())
+
+    return OriginalWordCounts
+
+
+def _properties() -> Sequence[Declared]:
+    from lectures.lecture09_mapreduce.properties import with_folders
+
+    return (with_folders(word_counts()),)
+
 
 EARLIER = EarlierTemplates(
     left_open={
         "MapReduceMaster.handle_ingoing": "e5b081bf e56324ff e91f527f",
         "MapReduceWorker.handle_ingoing": "294608ed",
     },
+    sentences={
+        "the_master_deals_out_the_tasks": "The first books go to mappers, every partition to one "
+        "reducer.",
+        "every_word_is_counted_once": "Every word of the books that the master deals out is "
+        "counted, and counted once.",
+        "messages_may_overtake_each_other": "It does the job no harm when messages of different "
+        "senders overtake each other by far.",
+        "the_books_are_counted": "The words of the books of ex9data/books that the master deals "
+        "out are counted right.",
+        "any_number_of_mappers_and_reducers": "Other numbers of mappers do the job no harm.",
+    },
+    properties=_properties,
 )

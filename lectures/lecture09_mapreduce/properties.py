@@ -9,15 +9,18 @@ from __future__ import annotations
 
 import json
 import re
-import time
 from collections import Counter
+from dataclasses import replace
 from functools import lru_cache
 from itertools import takewhile
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
-from emulators.check.property import Property, attribute, field, is_a, table
-from emulators.errors import describe
+from emulators.check.deadlock_and_termination import QUIET
+from emulators.check.factories import Constants, PropertyFactory
+from emulators.check.property import CannotTell, Property, is_a, required, required_field
+from emulators.errors import describe, devices
+from emulators.kernel.time_units import ROUND
 from emulators.trace.events import RawEvent
 
 if TYPE_CHECKING:
@@ -25,6 +28,7 @@ if TYPE_CHECKING:
 
 
 Counts = Counter[str]
+UNDER_WAY = "the run was stopped before the job was done"
 _WORD_FIRST = re.compile(r"([^\W\d_][^\s(){}\[\]]*?)[^\w\n]+(\d+)")
 _HEADING = re.compile(r"[A-Z#=-](?i:.*(artition|educer|esults|otal\b.*[a-z]))")
 _MANY = 5
@@ -38,14 +42,18 @@ def independent_count(folder: str, names: list[str]) -> Counts:
 
     counts: Counts = Counter()
     for name in names:
-        text, _ = read_text(books_folder(folder) / Path(name).name)
+        text, _ = read_text(books_folder(folder) / Path(str(name)).name)
         counts.update(_counted(text))
     return counts
 
 
 @lru_cache(maxsize=64)  # of a book, which many runs count
 def _counted(text: str) -> Counts:
-    return Counter(words_of(text))
+    counts: Counts = Counter()
+    for piece, times in Counter(text.split()).items():
+        for word in words_of(piece):
+            counts[word] += times
+    return counts
 
 
 def words_of(text: str) -> list[str]:
@@ -92,14 +100,7 @@ def _without_labels(text: str) -> str:
 
 def _common_start(texts: list[str]) -> str:
     pairs = zip(min(texts), max(texts), strict=False)
-    return "".join(one for one, _ in takewhile(lambda pair: pair[0] == pair[1], pairs))
-
-
-def _in_memory(reducer: Any) -> Counts:
-    """Return the counts in the largest dictionary of words and numbers that a reducer has."""
-    tables = (table(reducer, name) for name in vars(reducer))
-    counts = [one for one in tables if {(type(k), type(v)) for k, v in one.items()} == {(str, int)}]
-    return written_counts(json.dumps(max(counts, key=len, default={})))
+    return "".join(letter for letter, _ in takewhile(lambda pair: pair[0] == pair[1], pairs))
 
 
 class WordCounts(Property):
@@ -107,6 +108,7 @@ class WordCounts(Property):
 
     `books` and `results` are folders relative to the project. Reads files, writes none. Unless
     it is `exact`, any number will do for a word of the books, and those in `excused` may lack.
+    A job that is still under way when the run is cut off is not judged.
     """
 
     name = "word_counts"
@@ -119,56 +121,118 @@ class WordCounts(Property):
         self._exact = exact
         self._folder = books
         self._results = results
-        self._began = time.time() - 0.01  # the clock of a file system is coarse
         self.excused: set[str] = set()
+        self.client: int | None = None
         self.job: list[str] = []
         self.dealt: set[str] = set()
-        self.reducers: set[int] = set()
+        self.mapping: set[int] = set()  # mappers that have sent nothing since their task
+        self.reducing: set[int] = set()
+        self.reducers: set[int] = set()  # those that have reported
+        self._reports: list[RawEvent] = []
+        self._last = 0
+        self._unjudged = "no job was started"
+        self._looked_at = ""
 
     def on_send(self, event: RawEvent) -> None:
-        """Note which books are to be counted, and which reducers are done."""
-        if is_a(event[3], "ClientJobStartMessage"):
-            self.job = list(field(event[3], "filenames") or ())
-        elif is_a(event[3], "MapTaskMessage"):
-            self.dealt |= {*(field(event[3], "filenames") or ())}
-        elif is_a(event[3], "ReducingDoneMessage"):
-            self.reducers.add(event[2])
+        """Note which books are to be counted, and who is at work."""
+        sender, envelope = event[2], event[3]
+        self._last = event[1]
+        self.mapping.discard(sender)
+        if is_a(envelope, "ClientJobStartMessage"):
+            self.client = sender
+            self.job = list(required_field(envelope, "filenames") or ())
+        elif is_a(envelope, "MapTaskMessage"):
+            self.dealt.update(required_field(envelope, "filenames") or ())
+            self.mapping.add(envelope[3])
+        elif is_a(envelope, "ReduceTaskMessage"):
+            self.reducing.add(envelope[3])
+        elif is_a(envelope, "ReducingDoneMessage"):
+            self.reducers.add(sender)
+            self._reports.append(event)
+
+    def books(self) -> list[str]:
+        """Return the books that have to be counted."""
+        return self.job
+
+    def result_files(self, run: Simulation) -> list[str]:
+        """Return the names of the result files that the client has. Raises `Missing`."""
+        clients = (device for device in run.devices if device._id == self.client)
+        files = next((required(client, "result_files") for client in clients), None) or []
+        return [*map(str, files)] if isinstance(files, (list, tuple, set, dict)) else [str(files)]
+
+    def without_files(self, run: Simulation) -> Counts:
+        """Return the results of a job that has written no files. Here there are none."""
+        return Counter()
 
     def end(self, run: Simulation) -> None:
         """Compare the counts in the result files with an independent count."""
-        files = next((attribute(one, "result_files") for one in run.devices), None)
-        kept: Counts = Counter()
-        if files is None:  # the first template let reducers store them anywhere
-            files = self._written()
-            kept = sum((_in_memory(run.devices[one]) for one in self.reducers if not files), kept)
-        if not files and not kept:
-            self.violated(
-                "the client has no results when the run is over",
-                hint="who has not finished: the mappers, the reducers, or the master?",
-            )
+        if self.client is None:
             return
+        self._unjudged = ""
+        files = self.result_files(run)
         try:
-            counted = kept or self._counted(files)
+            counted = self._counted(files) if files else self.without_files(run)
         except (OSError, ValueError) as error:
-            self.violated(
-                f"the results {', '.join(map(str, files))} cannot be read: {describe(error)}",
-                hint="write a word and its count on each line, and report the name of the file",
+            self._report(
+                f"the results {', '.join(files)} cannot be read: {describe(error)}",
+                "write a word and its count on each line, and report the name of the file",
             )
             return
-        books = [book for book in self.job if book in self.dealt or not self.dealt]
-        self._compare(counted, independent_count(self._folder, books))
+        if files or counted:
+            self._compare(counted, self._expected())
+        elif self._exact and self._is_under_way(run):
+            self._unjudged = UNDER_WAY
+        else:
+            self._report("the client has no results when the run is over", self.what_is_open())
 
-    def _written(self) -> list[str]:
-        """Return the names of all result files of this run."""
-        from ex9data.files import results_folder
+    def _is_under_way(self, run: Simulation) -> bool:
+        if not run.standing or run.deadlocked:
+            return False
+        is_recent = run.scheduler.now - self._last < QUIET * ROUND
+        return is_recent or bool(self.mapping & run.standing.keys() or run.in_transit())
 
-        there = results_folder(self._results).glob("[!.]*")
-        return [file.name for file in there if file.stat().st_mtime >= self._began]
+    def what_is_open(self) -> str:
+        """Return in words where a job without results has stopped."""
+        if self.mapping:
+            return f"look at the mappers: nothing has come from {devices(self.mapping)}"
+        if late := self.reducing - self.reducers:
+            return f"look at the reducers: no ReducingDoneMessage has come from {devices(late)}"
+        if self.reducing:
+            return "look at master and client: every reducer has reported"
+        return "look at the master: it has given no reducer a task"
+
+    def _report(self, reason: str, hint: str) -> None:
+        self.violated(reason, *self._reports, hint=hint)
+        if self.violation is not None:  # a device that has raised may be the cause
+            self.violation = replace(self.violation, at_end=True)
+
+    def _expected(self) -> Counts:
+        from ex9data.unpack import BooksError
+
+        try:
+            return independent_count(self._folder, self.books())
+        except BooksError:
+            reason = f"the books in {self._folder} cannot be read"
+            raise CannotTell(reason, "BOOKS_FOLDER names the folder of the books") from None
+
+    def not_judged(self) -> str:
+        """Return why no counts were compared."""
+        return self._unjudged
+
+    def looked_at(self) -> str:
+        """Return how many words and books were counted."""
+        return self._looked_at
+
+    def texts(self, files: list[str]) -> list[str]:
+        """Return what some result files hold. Raises `OSError` and `ValueError`."""
+        places = dict.fromkeys(self._place(str(file)) for file in files)
+        return [place.read_text("utf-8") for place in places]
 
     def _counted(self, files: list[str]) -> Counts:
-        places = dict.fromkeys(self._place(str(file)) for file in files)
-        texts = (place.read_text("utf-8") for place in places)
-        return sum(map(written_counts, texts), Counter())
+        counts: Counts = Counter()
+        for text in self.texts(files):
+            counts.update(written_counts(text))
+        return counts
 
     def _place(self, file: str) -> Path:
         """Return the path of a result file, given with or without its folder.
@@ -189,11 +253,27 @@ class WordCounts(Property):
         if not self._exact:
             wrong = sorted((expected.keys() ^ counted.keys()) - self.excused)
         if wrong:
-            word = max(wrong, key=lambda one: abs(counted[one] - expected[one]))
-            self.violated(
+            word = max(wrong, key=lambda word: abs(counted[word] - expected[word]))
+            self._report(
                 f"the word {word!r} is counted {counted[word]} times, and is there "
                 f"{expected[word]} times; "
                 f"{len(wrong)} of {len(expected | counted)} words are wrong",
-                hint="too few: is a mapper, a file or a partition left out? "
-                "Too many: does something come twice, or from the run before?",
+                "too few: is a mapper, a book or a partition left out, or a count replaced?"
+                if counted[word] < expected[word]
+                else "too many: does something come twice, or from the run before?",
             )
+        elif not expected:
+            self._unjudged = "the books have no words"
+        books = len(self.books())
+        self._looked_at = f"{expected.total():,} words of {books} book{'s' * (books != 1)}"
+
+
+def with_folders(kind: type[WordCounts]) -> PropertyFactory:
+    """Return a factory that tells the property the folders of the exercise."""
+
+    def make(constants: Constants) -> Property:
+        named = {"books": constants.get("BOOKS_FOLDER"), "results": constants.get("RESULTS_FOLDER")}
+        folders = {name: folder for name, folder in named.items() if isinstance(folder, str)}
+        return kind(exact=True, **folders)
+
+    return PropertyFactory(kind, make)

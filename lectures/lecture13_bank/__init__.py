@@ -44,6 +44,7 @@ LECTURE = Lecture(
     survives=("delay",),
     limits=Limits(rounds=20_000, time=2000.0, messages=1_000_000),
     properties=_properties,
+    reads=("Transfer", "SNAPSHOTS", "SCRIPT", "FIFO"),
     network=_channels,
     data=("exercises/bank.txt",),
     script=_devices_of_script,

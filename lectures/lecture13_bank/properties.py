@@ -7,19 +7,27 @@ from 0, so that two of the same amount are two.
 
 from __future__ import annotations
 
+from collections import Counter
+from functools import lru_cache
+from numbers import Number
 from typing import Any
 
-from emulators.check.property import Property
+from emulators.check.property import Missing, Property, required_field
 from emulators.trace.events import RawEvent
 
 Channel = tuple[int, int]
 """From this device to that one."""
 
 
+@lru_cache(maxsize=32)
+def role_of(kind: type) -> str:
+    """Return what a class of messages is: ``Transfer``, ``Command``, ``Reply``, or ``token``."""
+    names = (base.__name__ for base in kind.__mro__)
+    return next((name for name in names if name in ("Transfer", "Command", "Reply")), "token")
+
+
 class Snapshots(Property):
     """Base class for properties of snapshots: notes all transfers of money, and all cuts."""
-
-    vacuous = ("cuts", "no node has recorded its state")
 
     def __init__(self) -> None:
         super().__init__()
@@ -30,6 +38,8 @@ class Snapshots(Property):
         self.taken: dict[Channel, tuple[int, ...]] = {}
         self.cuts: dict[tuple[int, int], tuple[dict[int, int], dict[int, int]]] = {}
         """Snapshot and node -> how many were sent to, and taken from, each other node before."""
+        self.money: dict[int, dict[int, int]] = {}  # snapshot -> balances when it began
+        self._transfers: dict[Channel, tuple[RawEvent, ...]] = {}
 
     def cut(self, event: RawEvent, snapshot: int, node: int) -> None:
         """Check the cut of a snapshot at a node. Subclasses override this."""
@@ -37,13 +47,13 @@ class Snapshots(Property):
     def recorded(self, event: RawEvent, snapshot: int, node: int, values: list[Any]) -> None:
         """Check the complete record of a node. Subclasses override this."""
 
+    def not_judged(self) -> str:
+        """Return why there is no snapshot to judge."""
+        return "" if self.cuts else "no node has recorded its state"
+
     def named(self, node: int) -> str:
         """Return the name of a node in the script."""
         return f"node {self.numbers.get(node, node)}"
-
-    def nodes_with(self, snapshot: int) -> list[int]:
-        """Return the nodes that have recorded their state for a snapshot."""
-        return sorted(node for number, node in self.cuts if number == snapshot)
 
     def before(self, snapshot: int, channel: Channel) -> tuple[int, tuple[int, ...]]:
         """Return how many messages a channel had sent, and received, before the cuts of its ends.
@@ -60,26 +70,43 @@ class Snapshots(Property):
     def on_cut(self, event: RawEvent) -> None:
         """Note when a node records its state for a snapshot."""
         node, snapshot = event[2], event[3]
-        sent = {to: len(all_) for (one, to), all_ in self.sent.items() if one == node}
-        taken = {one: len(all_) for (one, to), all_ in self.taken.items() if to == node}
+        sent = {to: len(self.sent[node, to]) for to in self.numbers if (node, to) in self.sent}
+        taken = {by: len(self.taken[by, node]) for by in self.numbers if (by, node) in self.taken}
+        if snapshot not in self.money:
+            self.money[snapshot] = dict(self.balances)
         self.cuts[snapshot, node] = sent, taken
         self.cut(event, snapshot, node)
 
     def on_send(self, event: RawEvent) -> None:
         """Note a transfer of money, a new node or a reply."""
         _, serial, source, destination, cls, fields, _, _ = event[3]
-        name = fields.get("name")
-        if cls.__name__ == "Transfer":
+        role, name = role_of(cls), fields.get("name")
+        if role == "Transfer":
             channel = (source, destination)
             amounts = self.sent.get(channel, ())
             self.places[serial] = len(amounts)
-            self.sent[channel] = (*amounts, fields["amount"])
-        elif cls.__name__ == "Command" and name == "Create":
+            self.sent[channel] = (*amounts, required_field(event[3], "amount"))
+            self._transfers[channel] = (*self._transfers.get(channel, ()), event)
+        elif role == "Command" and name == "Create":
             self.numbers[destination], self.balances[destination] = fields["arguments"][:2]
-        elif cls.__name__ == "Reply" and name == "Collect" and source in self.numbers:
+        elif role == "Reply" and name == "Collect" and source in self.numbers:
             snapshot, is_there, *values, still_open = fields["values"]
             if is_there and not still_open:
                 self.recorded(event, snapshot, source, values)
+
+    def has_amounts(self, event: RawEvent, snapshot: int, node: int, values: list[Any]) -> bool:
+        """Return whether a record consists of numbers, and report it if not."""
+        held = (values[0], *(amount for _, *amounts in values[1] for amount in amounts))
+        for value in held:
+            if not isinstance(value, Number):
+                self.violated(
+                    f"snapshot {snapshot}: {self.named(node)} has recorded a value of the type "
+                    f"{type(value).__name__}, which is no amount",
+                    event,
+                    hint="record the amount of a transfer, not the message",
+                )
+                return False
+        return True
 
     def on_duplicate(self, event: RawEvent) -> None:
         """Give a second copy the place of the transfer: the first that is received counts."""
@@ -105,8 +132,8 @@ class ConsistentCut(Snapshots):
 
     def cut(self, event: RawEvent, snapshot: int, node: int) -> None:
         """Report a message that was received before the cut, but sent after it."""
-        for source in self.nodes_with(snapshot):
-            if source == node:
+        for source in sorted(self.cuts[snapshot, node][1]):  # from whom it has received money
+            if source == node or (snapshot, source) not in self.cuts:
                 continue
             sent, taken = self.before(snapshot, (source, node))
             early = [place for place in taken if place >= sent]
@@ -115,10 +142,25 @@ class ConsistentCut(Snapshots):
                 self.violated(
                     f"snapshot {snapshot}: {self.named(source)} sent {amount} after "
                     f"its record, and {self.named(node)} received it before its own",
+                    self._transfers[source, node][early[0]],
                     event,
-                    hint="a node records at the first token, before it handles anything else; "
-                    "and the channels have to be FIFO",
+                    hint="a node sends its tokens as soon as it has recorded, and records at the "
+                    "first token; and the channels have to be FIFO",
                 )
+
+    def not_judged(self) -> str:
+        """Return why no transfer could have crossed a cut."""
+        if self.cuts and not self._with_several_nodes():
+            return "no two nodes have recorded for the same snapshot"
+        return super().not_judged() or ("" if self.sent else "no Transfer was sent")
+
+    def _with_several_nodes(self) -> int:
+        return sum(nodes > 1 for nodes in Counter(number for number, _ in self.cuts).values())
+
+    def looked_at(self) -> str:
+        """Return how many transfers and cuts there were."""
+        transfers = _count(sum(map(len, self.sent.values())), "transfer")
+        return f"{transfers}, {_count(self._with_several_nodes(), 'cut')}"
 
 
 class ChannelStates(Snapshots):
@@ -127,12 +169,36 @@ class ChannelStates(Snapshots):
     name = "channel_states"
     sentence = "The state of a channel is exactly the money that was on its way."
 
+    def __init__(self) -> None:
+        super().__init__()
+        self._judged: dict[tuple[int, int], tuple[int, int]] = {}  # a record -> channels, amounts
+
     def recorded(self, event: RawEvent, snapshot: int, node: int, values: list[Any]) -> None:
         """Report a channel whose record differs from the messages in transit."""
+        if not self.has_amounts(event, snapshot, node, values):
+            return
         found = {source: sorted(amounts) for source, *amounts in values[1]}
-        for source in self.numbers:
-            if source != node and source in found:
-                self._compare(event, snapshot, (source, node), found[source])
+        if any(found.values()) and not self.sent:
+            raise Missing("the program", "Transfer", "message of the class Transfer")
+        sources = sorted({*found, *self.money.get(snapshot, ())} & self.numbers.keys() - {node})
+        for source in sources:
+            self._compare(event, snapshot, (source, node), found.get(source, []))
+        self._judged[snapshot, node] = len(sources), sum(map(len, found.values()))
+
+    def not_judged(self) -> str:
+        """Return why no channel was judged."""
+        if self.cuts and not any(channels for channels, _ in self._judged.values()):
+            return "no complete record of a channel was collected"
+        return super().not_judged() or ("" if self.sent else "no Transfer was sent")
+
+    def looked_at(self) -> str:
+        """Return how many records were complete, and what they had found on its way."""
+        amounts = sum(amounts for _, amounts in self._judged.values())
+        records = sum(map(len, self.money.values()))
+        return (
+            f"{len(self._judged)} of {max(records, len(self.cuts))} records, "
+            f"{_count(amounts, 'amount')} in transit"
+        )
 
     def _compare(self, event: RawEvent, snapshot: int, channel: Channel, found: list[int]) -> None:
         name = f"channel {self.numbers[channel[0]]} -> {self.numbers[channel[1]]}"
@@ -145,11 +211,17 @@ class ChannelStates(Snapshots):
             return
         sent, taken = self.before(snapshot, channel)
         amounts = self.sent.get(channel, ())[:sent]
-        expected = sorted(one for place, one in enumerate(amounts) if place not in taken)
+        places = [place for place in range(len(amounts)) if place not in taken]
+        expected = sorted(amounts[place] for place in places)
         if found != expected:
+            later = enumerate(self.sent.get(channel, ()))
+            places += [
+                place for place, amount in later if amount in found and amount not in expected
+            ]
             self.violated(
                 f"snapshot {snapshot}: the state of {name} is {_list(found)}, "
                 f"but {_list(expected)} was on its way",
+                *(self._transfers[channel][place] for place in sorted(places)),
                 event,
                 hint="record what comes on a channel after the own record and before the token",
             )
@@ -163,15 +235,12 @@ class Conservation(Snapshots):
 
     def __init__(self) -> None:
         super().__init__()
-        self.money: dict[int, dict[int, int]] = {}  # snapshot -> balances when it began
         self.found: dict[int, dict[int, int]] = {}  # snapshot -> money in the record of each node
-
-    def cut(self, event: RawEvent, snapshot: int, node: int) -> None:
-        """Note which nodes exist when a snapshot begins."""
-        self.money.setdefault(snapshot, dict(self.balances))
 
     def recorded(self, event: RawEvent, snapshot: int, node: int, values: list[Any]) -> None:
         """Add up the money when all nodes have recorded; report a wrong sum."""
+        if not self.has_amounts(event, snapshot, node, values):
+            return
         expected = self.money.get(snapshot)
         found = self.found.setdefault(snapshot, {})
         found[node] = values[0] + sum(sum(amounts) for _, *amounts in values[1])
@@ -186,6 +255,24 @@ class Conservation(Snapshots):
                 event,
                 hint="see whether an amount is in a balance and in a channel, or in neither",
             )
+
+    def _complete(self) -> int:
+        return sum(
+            self.found.get(number, {}).keys() == nodes.keys()
+            for number, nodes in self.money.items()
+        )
+
+    def not_judged(self) -> str:
+        """Return why no snapshot was added up."""
+        return super().not_judged() or ("" if self._complete() else "no snapshot is complete")
+
+    def looked_at(self) -> str:
+        """Return how many snapshots were complete, and so were added up."""
+        return f"{self._complete()} of {_count(len(self.money), 'snapshot')} complete"
+
+
+def _count(number: int, noun: str) -> str:
+    return f"{number} {noun}{'s' * (number != 1)}"
 
 
 def _list(amounts: list[int]) -> str:

@@ -4,7 +4,10 @@ The bank is given, and so is who begins a snapshot and who collects it: `Command
 its messages, and everything else that is no `Transfer` is a token.
 """
 
+import re
+
 from emulators.grading import case
+from lectures.lecture13_bank.properties import role_of
 
 BANK = "Bank"
 START = ("begin_snapshot",)
@@ -15,13 +18,14 @@ SLOW = {"types": ("async",), "latency": (0, 2.0), **LONG}
 
 def role(event):
     """What a message is: a transfer, a token, or one of those that are given."""
-    name = event.subject[4].__name__
-    return name if name in ("Transfer", "Command", "Reply") else "token"
+    return role_of(event.subject[4])
 
 
 def who_begins_sends_tokens_first(run):
     """Who begins records its balance, and sends a token to each other node before any money."""
     nodes = set(range(run.config.devices - 2))
+    if not any(run.messages(of="Transfer")):
+        return run.nothing_to_judge("no money is sent")
     missing = {}  # who begins at present -> the nodes without a token, and None without a record
     begun = {}
     for event in run.trace.of("receive", "send", "cut"):
@@ -35,6 +39,8 @@ def who_begins_sends_tokens_first(run):
                 return begins_badly(run, begun[me], missing[me])
             if is_begin(event, nodes):
                 missing[me], begun[me] = (nodes - {me}) | {None}, event
+    if not begun:
+        return run.nothing_to_judge("no node is told to begin a snapshot")
     late = [me for me in sorted(missing) if missing[me]]
     return begins_badly(run, begun[late[0]], missing[late[0]]) if late else None
 
@@ -71,13 +77,28 @@ def every_record_is_complete(run):
                 f"snapshot {snapshot} is never complete",
                 event,
             )
-    return None if last else "no snapshot is collected before the run ends"
+    if not last:
+        return "no snapshot is collected before the run ends"
+    begun = (
+        event for event in run.trace.of("receive") if is_begin(event, range(run.config.devices - 2))
+    )
+    for event in begun:
+        snapshot = event.message.arguments[0]
+        if any((snapshot, node) not in last for node in range(run.config.devices - 2)):
+            reason = f"snapshot {snapshot} is not collected from all nodes before the run ends"
+            return run.wrong(reason, event, at_end=True)
+    return None
 
 
 # -- task 2: the marker rules
 
 
-@case(BANK, task="2.1", parts=START, hint="which line comes first: the record, then the tokens")
+@case(
+    BANK,
+    task="2.1",
+    parts=START,
+    hint="begin_snapshot does both: the record, and a token for each of the others",
+)
 def test_who_begins_sends_tokens(submission):
     """The node that begins a snapshot records, and at once sends a token to all others."""
     submission.runs(devices=(4, 6), seeds=5, **LONG).satisfy(who_begins_sends_tokens_first)
@@ -92,7 +113,7 @@ def test_who_begins_sends_tokens(submission):
     hint="the first token of a snapshot lets a node record; each token closes one channel",
 )
 def test_every_record_is_completed(submission):
-    """Every node records once for each snapshot, and closes all its channels."""
+    """Every node records for each snapshot, and closes all its channels."""
     submission.runs(devices=(4, 5, 8), seeds=5, **LONG).satisfy(every_record_is_complete)
 
 
@@ -147,7 +168,7 @@ def test_every_snapshot_has_all_money(submission):
     BANK,
     task="2.3",
     needs=[test_every_snapshot_has_all_money],
-    hint="does the number of tokens explode?",
+    hint="what in your rules depends on the number of nodes? Each sends one token to each other",
 )
 def test_twenty_nodes(submission):
     """Twenty nodes: every snapshot has all the money."""
@@ -190,6 +211,7 @@ ReceiveAll
 CollectState {snapshot}
 PrintSnapshot {snapshot}
 """
+STATE = re.compile(r"(Node \d+|channel\(\d+->\d+\)) = -?\d+")
 
 
 def prints(*expected):
@@ -197,7 +219,7 @@ def prints(*expected):
 
     def states(run):
         """What a snapshot finds follows from the script."""
-        printed = [line for line in run.output.splitlines() if " = " in line]
+        printed = [line for line in run.output.splitlines() if STATE.fullmatch(line)]
         found = [line for line in printed if not line.endswith("= 0")]
         if found == list(expected):
             return None

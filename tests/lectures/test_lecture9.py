@@ -7,16 +7,25 @@ devices that each reducer has its own, and so many mappers as a case says.
 import re
 import tempfile
 from collections import Counter, defaultdict
+from collections.abc import Iterable
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 
-from emulators.check.property import attribute, carried, is_a
-from emulators.course.unfinished import UNTOUCHED, open_parts
+from emulators.check.property import Missing, attribute, carried, is_a, required
+from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading import case
 from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
+from emulators.runs.config import constant_of
 from ex9data.files import books_folder
-from lectures.lecture09_mapreduce.properties import WordCounts, independent_count, words_of
+from lectures.lecture09_mapreduce import original
+from lectures.lecture09_mapreduce.properties import (
+    UNDER_WAY,
+    WordCounts,
+    independent_count,
+    words_of,
+    written_counts,
+)
 
 BOOKS = "tests/lectures/books"  # as with --set: relative to the project, and there for a replay
 MASTER = 1
@@ -26,40 +35,65 @@ OVERTAKING = {"types": ("async",), "latency": (0, 2), **LONG}
 COUNTS = (3, 5, 9)  # reducers, for 12 devices
 OTHERS = 2  # devices that are no workers: the client and the master
 AS_IN_JSON = re.compile(r"\\u([0-9a-f]{4})")
-NO_OVERWRITING = re.compile(r"""open\(.*["'][ax][t+]?["']""")
-STRAGGLES = re.compile(r"sleep\(|delay", re.IGNORECASE)
 PATIENT = {"max_time": 600, "max_rounds": 6000}  # where a file makes its own workers slow
 VISITS = ("do_some_work", "handle_ingoing")
-FEW = 2  # seeds, where every run counts all books
 
 
 @contextmanager
 def job(submission, **constants):
-    """What makes runs over small books, with a place for results.
-
-    Only as far as the file has such constants: one that opens ex9data/books gets all the books
-    that are there, and fewer runs.
-    """
-    source = submission.text
+    """What makes runs over small books, with a place for results."""
     with tempfile.TemporaryDirectory() as results:
-        wanted = {"BOOKS_FOLDER": BOOKS, "RESULTS_FOLDER": results, **constants}
-        settings = {name: wanted[name] for name in wanted if re.search(rf"\b{name}\b", source)}
-        if "BOOKS_FOLDER" not in settings:
+        if submission.is_original:
             books_folder("ex9data/books")  # unpacks them
-            submission = replace(submission, seeds=min(submission.seeds or FEW, FEW))
-        reducers = settings.get("NUMBER_OF_PARTITIONS") or asked_for(submission, settings)
-        # The original master deals out `length` books, and a mapper without one never reports.
-        books = submission.constant("length", 0) or 20
+            submission, settings = original.with_few_seeds(submission), {}
+            reducers, books = original.size_of_job(submission)
+        else:
+            settings = {"BOOKS_FOLDER": BOOKS, "RESULTS_FOLDER": results, **constants}
+            usual = submission.constant("NUMBER_OF_PARTITIONS", 2)
+            reducers, books = settings.get("NUMBER_OF_PARTITIONS", usual), 20
 
         def runs(mappers=(), devices=(), **options):
-            sizes = devices or {max(6, OTHERS + reducers + min(one, books)) for one in mappers}
-            options |= PATIENT if STRAGGLES.search(source) else {}
-            made = submission.runs(devices=sizes, settings=settings, **options)
-            return (
-                replace(made, always=(remove_results,)) if NO_OVERWRITING.search(source) else made
-            )
+            sizes = devices or {max(6, OTHERS + reducers + min(some, books)) for some in mappers}
+            try:
+                made = submission.runs(devices=sizes, settings=settings, **options)
+            except CouldNotRun:
+                require_constants(submission, settings, sizes)
+                raise
+            return replace(made, always=(remove_results,))
 
         yield runs
+
+
+def require_constants(submission, names, sizes):
+    """Raise `Missing` for a constant that is not there, in a file that runs without settings."""
+    (config, *_) = submission.runs(devices=sizes, seeds=1).configs
+    for name in names:
+        if constant_of(config, name) is None:
+            raise Missing(submission.file.name, name, f"constant {name}")
+
+
+def demand(runs, *judgements):
+    """Judge runs; with more time where the program keeps its own workers busy beyond the limit."""
+    busy = []
+    watched = replace(runs, always=(*runs.always, lambda run: busy.append(is_busy(run))))
+    try:
+        watched.satisfy(*judgements, each=True)
+    except (Failed, CouldNotRun):
+        if not any(busy):
+            raise
+        patient = [replace(config, **PATIENT) for config in runs.configs]
+        replace(runs, configs=patient).satisfy(*judgements, each=True)
+
+
+def is_busy(run):
+    """Whether a run is stopped while a device has not read its mail, or a mapper has not spoken."""
+    if not run.ended.startswith("limit") or run.ended.endswith("messages") or run.failures:
+        return False
+    unread = Counter(event.subject[3] for event in run.trace.of("send"))
+    unread.subtract(event.device for event in run.trace.of("receive"))
+    silent = told(run, "MapTaskMessage").keys() - {event.device for event in run.trace.of("send")}
+    excused = {event.device for event in run.trace.of("pause", "end")}
+    return bool((silent | {*+unread}) - excused)
 
 
 def remove_results(run):
@@ -68,17 +102,6 @@ def remove_results(run):
     for name in results(run):
         with suppress(OSError):
             (folder / Path(str(name)).name).unlink()
-
-
-def asked_for(submission, settings):
-    """How many reducers the client asks for: a number in the file, or our own."""
-    start = {"types": ("async",), "devices": (9,), "seeds": 1, "max_time": 0.01}
-    try:
-        run = next(iter(submission.runs(settings=settings, **start)))
-    except Failed:  # the case says so, if it is about that
-        return 2
-    jobs = [message for _, message in run.messages(of="ClientJobStartMessage")]
-    return next((number for job in jobs if (number := attribute(job, "number_partitions"))), 2)
 
 
 # -- what is seen of a run
@@ -91,16 +114,14 @@ def told(run, kind):
 
 def files(run, kind):
     """The names of the books in all messages of a kind."""
-    return [
-        book for _, message in run.messages(of=kind) for book in attribute(message, "filenames")
-    ]
+    return [book for _, message in run.messages(of=kind) for book in required(message, "filenames")]
 
 
 def taken_over(run):
     """The mappers whose books all went to others, too: a master has given up waiting for them."""
     shares = defaultdict(list)
     for _, task in run.messages(of="MapTaskMessage"):
-        shares[task.destination] += attribute(task, "filenames")
+        shares[task.destination] += required(task, "filenames")
     dealt = Counter(book for books in shares.values() for book in books)
     return {
         mapper
@@ -119,17 +140,19 @@ def job_of(run):
 
 
 def the_books_are_dealt_out(run):
-    """Every book, or the first few, goes to a mapper, and every partition to one reducer."""
+    """Every book goes to a mapper, and every partition to one reducer."""
     books = files(run, "ClientJobStartMessage")
     if not books:
         return "the client asks for no book to be counted"
     dealt = Counter(files(run, "MapTaskMessage"))
-    while len(books) > 1 and not dealt[books[-1]]:  # a master may begin with a few books
-        books.pop()
+    if run.config.template == ORIGINAL:
+        books = original.first_books(books, dealt)
     wrong = [book for book in books if not dealt[book]]  # twice where a mapper is slow
     if wrong:
         return f"{wrong[0]} goes to no mapper"
-    partitions = sorted(task.my_partition for task in told(run, "ReduceTaskMessage").values())
+    partitions = sorted(
+        required(task, "my_partition") for task in told(run, "ReduceTaskMessage").values()
+    )
     if not partitions or partitions != list(range(len(partitions))):
         return f"reducers have the partitions {partitions}"
     return None
@@ -142,9 +165,9 @@ def the_books_are_dealt_out(run):
     hint="start_job of the master deals out the tasks",
 )
 def test_the_master_deals_out_the_tasks(submission):
-    """Every book goes to one mapper, every partition to one reducer."""
+    """Every book goes to a mapper, every partition to one reducer."""
     with job(submission) as runs:
-        runs(mappers=(2, 5), seeds=2, **BRIEF).satisfy(the_books_are_dealt_out)
+        demand(runs(mappers=(2, 5), seeds=2, **BRIEF), the_books_are_dealt_out)
 
 
 # -- task 4: the shuffle
@@ -153,8 +176,12 @@ def test_the_master_deals_out_the_tasks(submission):
 def every_word_has_one_partition(run):
     """Each word a mapper has counted is in one partition, the same on all mappers."""
     stores = {mapper: stored(run.devices[mapper]) for mapper in told(run, "MapTaskMessage")}
-    if not any(stores.values()) and results(run):
-        return None  # kept in another way; the results say whether it is right
+    if not stores:
+        return run.nothing_to_judge("no device is given a MapTaskMessage")
+    if not any(stores.values()) and results_are_partitions(run):
+        return None
+    for mapper in stores:
+        require_partitions(run.devices[mapper])
     counted, homes = Counter(), {}
     for mapper, store in stores.items():
         for partition, counts in store.items():
@@ -162,12 +189,20 @@ def every_word_has_one_partition(run):
                 counted.update(dict.fromkeys(words_of(word), counts[word]))
                 other, home = homes.setdefault(word, (mapper, partition))
                 if home != partition:
-                    return (
+                    return run.wrong(
                         f"mapper {other} has {word!r} in partition {home}, "
-                        f"mapper {mapper} in partition {partition}"
+                        f"mapper {mapper} in partition {partition}",
+                        hint="the partition of a word depends on the word alone",
                     )
+    return miscounted(run, counted)
+
+
+def miscounted(run, counted):
+    """What is wrong with the totals of all partitions."""
     expected = job_of(run)
-    if taken_over(run):
+    if not expected:
+        return run.nothing_to_judge("the mappers are given no words")
+    if taken_over(run) and counted:
         return None  # a slow mapper may have counted, or not
     for word in sorted(expected.keys() | counted.keys()):
         if counted[word] != expected[word]:
@@ -178,10 +213,29 @@ def every_word_has_one_partition(run):
     return None
 
 
+def require_partitions(mapper):
+    """Raise `Missing` unless a mapper keeps its partitions as the template does."""
+    if required(mapper, "M_stored_results") and not stored(mapper):
+        what = "M_stored_results of the form partition -> word -> count"
+        raise Missing(type(mapper).__name__, "M_stored_results", what)
+
+
+def results_are_partitions(run):
+    """Whether the result files show a right shuffle: each word is in one, with its total."""
+    folder = run.config.settings.get("RESULTS_FOLDER", "ex9data/results")
+    try:
+        parts = [written_counts(text) for text in WordCounts(results=folder).texts(results(run))]
+    except (OSError, ValueError):
+        return False
+    total = sum(parts, Counter())
+    is_split = run.config.template == ORIGINAL or sum(map(len, parts)) == len(total)
+    return bool(total) and is_split and total == job_of(run)
+
+
 def stored(mapper):
     """The partitions of a mapper, where it keeps them under the published name: else nothing."""
     store = attribute(mapper, "M_stored_results")
-    if not isinstance(store, dict) or not all(isinstance(one, dict) for one in store.values()):
+    if not isinstance(store, dict) or not all(isinstance(part, dict) for part in store.values()):
         return {}
     numbers = [count for counts in store.values() for count in counts.values()]
     return store if all(isinstance(number, int) for number in numbers) else {}
@@ -189,7 +243,8 @@ def stored(mapper):
 
 def results(run):
     """The names of the result files that the client knows."""
-    return next((found for one in run.devices if (found := attribute(one, "result_files"))), [])
+    known = (attribute(device, "result_files") for device in run.devices)
+    return next((found for found in known if found and isinstance(found, Iterable)), [])
 
 
 @case(
@@ -201,11 +256,10 @@ def results(run):
 )
 def test_the_shuffle_gives_each_word_its_partition(submission):
     """The shuffle puts every word that a mapper has counted into its partition, once."""
-    untouched = open_parts(submission.file, submission.name_of(submission.algorithm))
-    if sum(UNTOUCHED in part for part in untouched) > 1:  # the original course gives the shuffle
-        raise NotYetImplemented("; ".join(untouched))
+    if submission.is_original:
+        original.require_some_work(submission)
     with job(submission) as runs:
-        runs(mappers=(2, 5), seeds=3, **BRIEF).satisfy(every_word_has_one_partition)
+        demand(runs(mappers=(2, 5), seeds=3, **BRIEF), every_word_has_one_partition)
 
 
 # -- task 4: the reducers
@@ -214,15 +268,28 @@ def test_the_shuffle_gives_each_word_its_partition(submission):
 def every_reducer_visits_every_mapper(run):
     """Every reducer asks every mapper by a message, and gets an answer."""
     sent = [(event.device, message.destination) for event, message in run.messages()]
-    for reducer in told(run, "ReduceTaskMessage"):
-        for mapper in told(run, "MapTaskMessage").keys() - taken_over(run):
+    reducers = told(run, "ReduceTaskMessage")
+    mappers = told(run, "MapTaskMessage").keys() - taken_over(run)
+    if not reducers or not mappers:
+        return run.nothing_to_judge("there is no reducer, or no mapper with books of its own")
+    for reducer in reducers:
+        for mapper in sorted(mappers):
             if (reducer, mapper) not in sent:
                 why = why_not(sent, reducer, mapper)
-                return f"reducer {reducer} never visits mapper {mapper}{why}"
+                news = between(run, mapper, MASTER)[:1] + between(run, MASTER, reducer)
+                reason = f"reducer {reducer} never visits mapper {mapper}{why}"
+                return run.wrong(reason, *news, at_end=True)
             visit = sent.index((reducer, mapper))
             if (mapper, reducer) not in sent[visit:]:
-                return f"mapper {mapper} does not answer the visit of reducer {reducer}"
+                reason = f"mapper {mapper} does not answer the visit of reducer {reducer}"
+                return run.wrong(reason, *between(run, reducer, mapper)[:1], at_end=True)
     return None
+
+
+def between(run, sender, receiver):
+    """The events in which one device receives a message of another."""
+    arrivals = run.trace.of("receive")
+    return [event for event in arrivals if (event.subject[2], event.device) == (sender, receiver)]
 
 
 def why_not(sent, reducer, mapper):
@@ -245,7 +312,7 @@ def lost_before(run):
         word
         for mapper, reducer in links
         if mapper in mappers and reducer in reducers
-        for key in stored(run.devices[mapper]).get(reducers[reducer].my_partition, ())
+        for key in stored(run.devices[mapper]).get(required(reducers[reducer], "my_partition"), ())
         for word in words_of(key)
     }
     words = job_of(run).keys()
@@ -255,10 +322,13 @@ def lost_before(run):
 def words_come_by_visits(run):
     """The words go from mappers to reducers by messages, and not through the master."""
     words = job_of(run)
+    if not words:
+        return run.nothing_to_judge("the mappers are given no words")
     for event, _ in run.messages("receive"):
         found = [text for text in texts(event) if text in words]
         if event.device == MASTER and len(found) > 2:  # one or two may be there by chance
-            return run.wrong(f"the master is sent words of the books: {found[0]!r}", event)
+            reason = f"the master is sent words of the books: {found[0]!r}"
+            return run.wrong(reason, event, hint="the master only says which mapper has finished")
     reducers = told(run, "ReduceTaskMessage")
     brought = {
         text
@@ -291,7 +361,22 @@ def texts(event):
 def test_reducers_visit_the_mappers(submission):
     """Every reducer visits every mapper: it asks by a message, and is answered by a message."""
     with job(submission) as runs:
-        runs(mappers=(2, 5), seeds=2, **LONG).satisfy(every_reducer_visits_every_mapper)
+        demand(runs(mappers=(2, 5), seeds=2, **LONG), every_reducer_visits_every_mapper)
+
+
+def the_job_is_done(run):
+    """The client gets the results of its job."""
+    why = run.unjudged.get("word_counts")
+    if why != UNDER_WAY:
+        return run.nothing_to_judge(why) if why else None
+    counts = WordCounts()
+    for event in run.trace.of("send"):
+        counts.on_send(event)
+    reason = "the client has no results when the run is over"
+    return run.wrong(reason, *run.trace.of("pause"), hint=counts.what_is_open(), at_end=True)
+
+
+COUNTED = ("word_counts", the_job_is_done)
 
 
 @contextmanager
@@ -318,7 +403,7 @@ def after_visits(submission):
 def test_every_word_is_counted_once(submission):
     """Every word of every book is counted, and counted once."""
     with after_visits(submission), job(submission) as runs:
-        runs(mappers=(2, 3, 5), seeds=5, **LONG).satisfy("word_counts")
+        demand(runs(mappers=(2, 3, 5), seeds=5, **LONG), *COUNTED)
 
 
 @case(
@@ -327,12 +412,12 @@ def test_every_word_is_counted_once(submission):
     parts=VISITS,
     needs=[test_the_shuffle_gives_each_word_its_partition],
     anyway=True,
-    hint="no other device may look into the disk of a mapper",
+    hint="a reducer learns its words from the answers to its visits, and in no other way",
 )
 def test_words_travel_by_visits_only(submission):
     """The words come to the reducers by messages from the mappers, and not through the master."""
     with after_visits(submission), job(submission) as runs:
-        runs(mappers=(2, 5), seeds=2, **LONG).satisfy(words_come_by_visits)
+        demand(runs(mappers=(2, 5), seeds=2, **LONG), words_come_by_visits)
 
 
 def steps_of_reducers(run):
@@ -349,10 +434,10 @@ def steps_of_reducers(run):
     return steps
 
 
-def no_further_harm(settings):
+def no_further_harm(kind, settings):
     """The judgement of a file that miscounts in any case, for all runs of one case."""
     books = settings.get("BOOKS_FOLDER", "ex9data/books")
-    any_counts = WordCounts(books, settings.get("RESULTS_FOLDER", "ex9data/results"), exact=False)
+    any_counts = kind(books, settings.get("RESULTS_FOLDER", "ex9data/results"), exact=False)
     left_out = set()
 
     def judgement(run):
@@ -360,7 +445,9 @@ def no_further_harm(settings):
         mappers = told(run, "MapTaskMessage").keys()
         links = {(event.device, event.subject[3]) for event in run.trace.of("send")}
         for reducer, partners in steps_of_reducers(run).items():
-            visited = sorted(one for one in mappers if {(reducer, one), (one, reducer)} & links)
+            visited = sorted(
+                other for other in mappers if {(reducer, other), (other, reducer)} & links
+            )
             left_out.add(len(mappers) - len(visited))  # the same in all runs, or they do harm
             if sorted(partners[:-1]) + partners[-1:] != [*visited, MASTER] or len(left_out) > 1:
                 return f"reducer {reducer} does not report after one answer of each mapper"
@@ -369,20 +456,23 @@ def no_further_harm(settings):
         for event in run.trace.of("send"):
             counts.on_send(event)
         counts.end(run)
-        return counts.violation
+        return counts.violation or (
+            counts.not_judged() and run.nothing_to_judge(counts.not_judged())
+        )
 
     return judgement
 
 
-def do_the_whole_job(submission, runs):
+def do_the_whole_job(submission, runs, *judgements):
     """Demand right counts; of a file that miscounts in any case, that it does no worse."""
     try:
-        runs.satisfy("word_counts")
+        demand(runs, *COUNTED, *judgements)
     except Failed:
         try:
             test_every_word_is_counted_once(replace(submission, evidence=False))
         except (Failed, CouldNotRun):
-            runs.satisfy(no_further_harm(runs.configs[0].settings))
+            kind = original.word_counts() if submission.is_original else WordCounts
+            demand(runs, no_further_harm(kind, runs.configs[0].settings), *judgements)
         else:
             raise
 
@@ -400,12 +490,11 @@ THE_JOB = [
     task="4",
     needs=THE_JOB,
     anyway=True,
-    hint="which message can reach a reducer before its ReduceTaskMessage?",
+    hint="in which order may messages reach a reducer? Its ReduceTaskMessage need not be first",
 )
 def test_messages_may_overtake_each_other(submission):
     """It does the job no harm when messages overtake each other by far."""
-    source = submission.text
-    in_turn = {} if "NUMBER_OF_PARTITIONS" in source else {"fifo": True}  # what a master says
+    in_turn = {"fifo": True} if submission.is_original else {}
     with job(submission) as runs:
         do_the_whole_job(submission, runs(mappers=(2, 5), seeds=10, **in_turn, **OVERTAKING))
 
@@ -418,11 +507,19 @@ def test_messages_may_overtake_each_other(submission):
 )
 def test_the_books_are_counted(submission):
     """The words of the 20 books in ex9data/books are counted right."""
-    with job(submission, BOOKS_FOLDER="ex9data/books") as runs:
-        runs(mappers=(4,), seeds=1, **LONG).satisfy("word_counts")
+    with job(submission, BOOKS_FOLDER="ex9data/books", NUMBER_OF_BOOKS=0) as runs:
+        demand(runs(mappers=(4,), seeds=1, **LONG), *COUNTED)
 
 
 # -- task 5: other numbers
+
+
+def each_partition_has_a_reducer(run):
+    """There are as many reducers as NUMBER_OF_PARTITIONS says."""
+    wanted, found = run.config.settings["NUMBER_OF_PARTITIONS"], len(told(run, "ReduceTaskMessage"))
+    return (
+        None if found == wanted else f"NUMBER_OF_PARTITIONS is {wanted}, and {found} devices reduce"
+    )
 
 
 @case(
@@ -435,12 +532,14 @@ def test_the_books_are_counted(submission):
 )
 def test_any_number_of_mappers_and_reducers(submission):
     """Other numbers of reducers do the job no harm, nor do more mappers than books."""
+    if submission.is_original:
+        with job(submission) as runs:
+            do_the_whole_job(submission, runs(mappers=(1, 4), seeds=2, **LONG))
+        return
     for reducers in COUNTS:
         with job(submission, NUMBER_OF_PARTITIONS=reducers) as runs:
-            if "NUMBER_OF_PARTITIONS" not in submission.text:
-                do_the_whole_job(submission, runs(mappers=(1, 4), seeds=2, **LONG))
-                return
-            do_the_whole_job(submission, runs(devices=(12, 20), seeds=2, **LONG))
+            some = runs(devices=(12, 20), seeds=2, **LONG)
+            do_the_whole_job(submission, some, each_partition_has_a_reducer)
 
 
 # -- bonus: backup tasks
@@ -460,6 +559,15 @@ def one_is_slow(run):
     return slow
 
 
+def outdoes_a_slow_mapper(submission):
+    """Demand right counts without a slow mapper, and with one."""
+    with job(submission) as runs:
+        all_there = runs(mappers=(3,), seeds=1, **LONG)
+        demand(all_there, *COUNTED)
+        slow = one_is_slow(next(iter(all_there)))
+        demand(runs(mappers=(3,), seeds=10, network=slow, **LONG), *COUNTED)
+
+
 @case(
     BACKUP,
     bonus=True,
@@ -469,9 +577,15 @@ def one_is_slow(run):
 )
 def test_another_mapper_does_the_work_of_a_slow_one(submission):
     """BackupMapReduceNetwork: a mapper is slow, and every word is counted, and counted once."""
-    words = r"straggl|reassign|slow|backup|timeout|deadline|too long|time\(\)"
-    with submission.or_built_into("MapReduceNetwork", words) as own, job(own) as runs:
-        all_there = runs(mappers=(3,), seeds=1, **LONG)
-        all_there.satisfy("word_counts")
-        slow = one_is_slow(next(iter(all_there)))
-        runs(mappers=(3,), seeds=10, network=slow, **LONG).satisfy("word_counts")
+    own = submission.or_improved("MapReduceNetwork")
+    try:
+        if own is not submission:  # on the first seed, a mapper stands still for good
+            outdoes_a_slow_mapper(replace(own, seeds=1, first=1, in_turns=True, evidence=False))
+        outdoes_a_slow_mapper(own)
+    except (Failed, CouldNotRun) as verdict:
+        if own is submission:
+            raise
+        raise NotYetImplemented(
+            f"{own.file.name} has no class {BACKUP}; "
+            f"with MapReduceNetwork in its place, {verdict.happened}"
+        ) from None

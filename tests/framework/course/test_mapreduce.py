@@ -4,6 +4,8 @@ import os
 
 import pytest
 
+from emulators.check.property import Missing
+from emulators.course.property_registry import properties_of
 from emulators.MessageStub import MessageStub
 from tests.framework.check.histories import Step, asked, device, verdict
 
@@ -13,6 +15,10 @@ class ClientJobStartMessage(MessageStub):
 
 
 JOB: list[Step] = [("send", 0, 1, 1, {"filenames": ["a.txt", "b.txt"]}, ClientJobStartMessage)]
+
+
+def of_original(folders):
+    return properties_of(9, template="original")["word_counts"].make(folders)
 
 
 @pytest.fixture
@@ -73,7 +79,7 @@ def test_a_client_that_asks_for_no_names_may_find_all_that_was_written(tmp_path,
         (results / name).write_text(lines, encoding="utf-8")
         os.utime(results / name, (written, written))
     folders = {"BOOKS_FOLDER": str(tmp_path), "RESULTS_FOLDER": str(results)}
-    assert verdict(asked("word_counts", 9, **folders), JOB, [device(0)]) == ""
+    assert verdict(of_original(folders), JOB, [device(0)]) == ""
 
 
 def test_reducers_of_such_a_client_may_keep_their_counts_in_memory(tmp_path, judge):
@@ -81,9 +87,20 @@ def test_reducers_of_such_a_client_may_keep_their_counts_in_memory(tmp_path, jud
     done: Step = ("send", 1, 0, 2, {}, type("ReducingDoneMessage", (MessageStub,), {}))
     for words in (2, 3):
         devices = [device(0), device(1, sums={"one": 1, "two": 1, "word": 1, "words": words})]
-        wrong = verdict(asked("word_counts", 9, **folders), [*JOB, done], devices)
+        wrong = verdict(of_original(folders), [*JOB, done], devices)
         assert ("'words' is counted 3 times" in wrong) if words == 3 else not wrong
 
 
 def test_results_that_cannot_be_read_are_said_so(judge):
     assert judge("one").startswith("the results counts-0 cannot be read: ")
+
+
+def test_a_job_that_is_cut_off_is_not_judged():
+    judge = asked("word_counts", 9)
+    assert verdict(judge, JOB, [device(0, result_files=[])], standing={0: "run"}, now=0) == ""
+    assert judge.not_judged() == "the run was stopped before the job was done"
+
+
+def test_results_under_another_name_cannot_be_judged():
+    with pytest.raises(Missing, match="result_files"):
+        verdict(asked("word_counts", 9), JOB, [device(0, files=["counts-0"])])
