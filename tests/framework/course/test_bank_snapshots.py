@@ -2,6 +2,7 @@
 
 import pytest
 
+from emulators.runs.run import RunConfig, prepared
 from tests.exercises.pasting import pasted
 from tests.running import run
 
@@ -62,3 +63,15 @@ def test_a_mistake_in_the_solution_is_found_at_some_seed(tmp_path, old, new, set
     devices = 5 if "SCRIPT" in settings else 6
     runs = (bank("async", n, devices, exercises=tmp_path, settings=settings) for n in range(20))
     assert next(filter(None, map(reasons, runs)))[name].endswith(end)
+
+
+def test_snapshots_that_are_never_complete_are_not_said_to_hold(tmp_path):
+    text = pasted("exercise13").replace(".open.discard(message.source)", "")
+    (tmp_path / "exercise13.py").write_text(text, encoding="utf-8")
+    config = RunConfig(13, "Bank", "sync", 4, 1, tmp_path, checks=ALL, max_rounds=100)
+    with prepared(config, quiet=True) as made:
+        judges = made.go().properties
+    assert [judge.not_judged() for judge in judges] == [
+        *("no snapshot is complete", ""),
+        "no complete record of a channel was collected",
+    ]

@@ -181,7 +181,8 @@ def on_original(lecture, folder, change, seeds=2, about=()):
 @pytest.mark.parametrize("change", [str, pytest.param(in_calls, marks=pytest.mark.slow)])
 @pytest.mark.parametrize("lecture", ORIGINALS)
 def test_a_right_solution_on_the_original_template_gets_all_points(lecture, change, tmp_path):
-    all_pass(on_original(lecture, tmp_path, change))
+    verdicts = on_original(lecture, tmp_path, change)
+    all_pass(verdict for verdict in verdicts if verdict.outcome is not Outcome.NOT_ASKED)
 
 
 @pytest.mark.slow

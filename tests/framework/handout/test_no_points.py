@@ -36,16 +36,6 @@ GIVEN_ELSEWHERE = {
 }
 """Templates with an algorithm that does the task of another lecture, and a case that shows it:
 Bully is the bonus task of lecture 7, and a reliable multicast spreads secrets as gossip does."""
-FOR_ANY_PROGRAM = {
-    8: {"all_replicas_have_all_records"},
-    9: {
-        "the_shuffle_gives_each_word_its_partition",
-        "reducers_visit_the_mappers",
-        "words_travel_by_visits_only",
-    },
-    13: {"who_begins_sends_tokens"},
-}
-"""Cases that a program passes without doing anything of the lecture, as ping and pong does."""
 
 
 def programs(files):
@@ -75,7 +65,6 @@ def earned(files, lecture):
     for name, file in files:
         if (name, lecture) not in GIVEN_ELSEWHERE:
             asked = {case.name for case in cases if case.points}
-            asked -= FOR_ANY_PROGRAM.get(lecture, set())
             for runs in ({"seeds": 1, "in_turns": True}, {"seeds": 1}, {}):  # most fail at once
                 asked = asked and passed(file, lecture, cases, asked, **runs)
             yield from ((name, case) for case in sorted(asked))
@@ -124,11 +113,6 @@ def test_nothing_in_a_handout_or_on_a_site_earns_a_point(given, lecture):
 def test_only_templates_that_do_another_task_are_excepted(name, lecture):
     names = GIVEN_ELSEWHERE[name, lecture]
     assert passed(ROOT / name, lecture, suite(lecture), names, seeds=1, in_turns=True) == names
-
-
-@pytest.mark.parametrize(("lecture", "names"), FOR_ANY_PROGRAM.items())
-def test_only_cases_that_any_program_passes_are_excepted(lecture, names):
-    assert passed(LECTURES.template(0), lecture, suite(lecture), names, seeds=1) == names
 
 
 def test_the_finished_bank_would_be_found_under_any_name(handout, tmp_path):
