@@ -17,7 +17,15 @@ from emulators.check.device_copies import (
     shown_devices,
     translation_into,
 )
-from emulators.check.judgement import HOLDS, NOT_JUDGED, NOTHING, UNDECIDED, VIOLATED, Judgement
+from emulators.check.judgement import (
+    HOLDS,
+    NOT_JUDGED,
+    NOT_OVER,
+    NOTHING,
+    UNDECIDED,
+    VIOLATED,
+    Judgement,
+)
 from emulators.check.mistakes import RAISED, PropertyMistake, blamed, is_outside, mistake_in
 from emulators.check.time_limit import OutOfTime, time_limit
 from emulators.check.violation import CannotTell
@@ -126,7 +134,7 @@ class SafeProperty(Observer):
         self.patience = patience
         self._spent = 0.0
         self._told: Counter[str] = Counter()
-        self._is_over = self._end_has_looked = False
+        self.is_over = self._end_has_looked = False
         self._judgement: Judgement | None = None
         self.judge = judge
         self.name = judge.name
@@ -246,7 +254,7 @@ class SafeProperty(Observer):
     def end(self, run: Simulation) -> None:
         """Let the property check the end of the run."""
         judge, before = self.judge, self.judge.violation
-        self._is_over = True
+        self.is_over = True
         try:
             if self._is_listening:
                 self._ask_end(run)
@@ -280,14 +288,21 @@ class SafeProperty(Observer):
 
     # -- afterwards
 
+    @classmethod
+    def afterwards(cls, judge: Property) -> SafeProperty:
+        """Return a guard for a property that has seen a whole run without one."""
+        awaits_quiet, guard = judge.awaits_quiet, cls(judge)
+        judge.awaits_quiet, guard.is_over, guard._is_outside = awaits_quiet, True, False
+        return guard
+
     def judgement(self) -> Judgement:
         """Return what the property has found so far. What it raises for that is its `fault`."""
         if self._judgement is not None and self.fault is None:
             return self._judgement
         judge, violation, exempt = self.judge, self.judge.violation, {}
-        outcome, detail = NOT_JUDGED, "the run is not over"
+        outcome, detail = NOT_JUDGED, NOT_OVER
         try:
-            if self.fault is None and self._is_over:
+            if self.fault is None and self.is_over:
                 exempt = dict(sorted(ask(judge, judge.exempt, self._devices()).items()))
                 if violation is None:
                     outcome, detail = self._without_violation()
@@ -303,8 +318,15 @@ class SafeProperty(Observer):
             return made(NOT_JUDGED, "it has a mistake" if is_raised else str(self.fault))
         if self.fault is not None:
             return made(NOT_JUDGED, f"the property itself fails: {describe(self.fault)}", _REPORT)
-        self._judgement = made(outcome, detail) if self._is_over else None
+        self._judgement = made(outcome, detail) if self.is_over else None
         return made(outcome, detail)
+
+    def has_judged(self) -> bool:
+        """Return whether the property has had something to judge in the run so far."""
+        with contextlib.suppress(Exception):
+            if self.fault is None and (self.is_over or not has_end(self.judge)):
+                return self._without_violation()[0] == HOLDS
+        return False
 
     def _without_violation(self) -> tuple[str, str]:
         """Return `HOLDS` and of what, or `NOTHING` and why."""

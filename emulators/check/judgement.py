@@ -15,6 +15,7 @@ NOTHING = "nothing to judge"
 UNDECIDED = "cannot tell"
 NOT_JUDGED = "not judged"
 """The run is unfinished, or the property itself has a mistake."""
+NOT_OVER = "the run is not over"
 
 GOOD, BAD, OPEN = "good", "bad", "open"
 """The tones of a verdict: green, red, and yellow for all that is neither right nor wrong."""

@@ -7,11 +7,13 @@ import contextlib
 import sys
 from collections.abc import Callable, Iterator
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from emulators import input_limits
 from emulators.blame import raise_if_ours
 from emulators.check.guard import raise_mistake
+from emulators.cli.last_line import print_last
 from emulators.cli.listing import print_if_asked
 from emulators.cli.option_types import natural_number, positive_number, seconds
 from emulators.cli.options_to_config import config_from, prepare_data
@@ -34,15 +36,19 @@ from emulators.explore.answer import (
     Counterexample,
     as_dict,
     lines,
+    verdict_line,
 )
 from emulators.explore.explorer import Explorer
 from emulators.explore.fault_model import Faults, with_byzantine_devices
+from emulators.explore.promises import answer_unasked, with_promises
 from emulators.explore.schedule_notation import Schedule, parse_schedule
 from emulators.explore.search_options import GRAPH_CHECKS, STRATEGIES, SearchOptions, split_checks
 from emulators.explore.shorten_counterexample import preventing_delay
 from emulators.network.scenario import byzantine_devices
+from emulators.runs.config import NO_CHECKS
 from emulators.runs.run import RunConfig, check, prepared
 from emulators.runs.stepper import without_output
+from emulators.runs.unpromised import unpromised
 from emulators.simulation.untimed import Bounds
 from emulators.start.file_locations import command
 from emulators.trace.events import Observer, RawEvent
@@ -70,7 +76,7 @@ def parser() -> Parser:
         type="async, or sync for rounds (default: what the algorithm is made for)",
         seed="seed of the random runs",
         checks="a property, as in mutual_exclusion; all: those of the algorithm; FILE.py:NAME: one "
-        "of your own; or a condition over devices (default: deadlock)",
+        "of your own; a condition over devices; none: deadlocks and failures only (default: all)",
         quiet="the answer only: no progress bar, and no steps of a run that was found",
         record="write a run that was found to a file; also --save, --out",
         html="write a page that plays a run that was found",
@@ -178,7 +184,12 @@ def _explore(arguments: list[str], options: argparse.Namespace, kept: bool = Tru
     """
     with budget.limited(options.budget if options.schedule is None else None):
         question = _search_options(options)
-        answer = _answer(question, options)
+        _announce(question, options)
+        if question.unasked:
+            question, answer = answer_unasked(question, partial(_answer, options=options))
+        else:
+            answer = _answer(question, options)
+        answer.unchecked = _unchecked(question)
     if answer.interrupted and not (answer.moves or answer.walks or options.json):
         raise KeyboardInterrupt
     example = answer.counterexample
@@ -186,20 +197,35 @@ def _explore(arguments: list[str], options: argparse.Namespace, kept: bool = Tru
         known = question.config.known_properties()
         name = example.violation.property
         typed = [text for text in question.run_properties if name in (text, text.partition("=")[0])]
+        is_off = options.checks == [NO_CHECKS]
         options.checks = typed or [name] * (name in known)
         example.checks = () if name == "deadlock" else tuple(options.checks)
+        options.checks = options.checks or [NO_CHECKS] * is_off
         example.recording = example.recording if kept else None
     if not options.json:
-        print(
-            *lines(answer, not options.quiet), *_what_to_type(arguments, answer, question), sep="\n"
-        )
+        for line in (
+            *lines(answer, not options.quiet),
+            *_what_to_type(arguments, answer, question),
+        ):
+            print(line)
         if _can_be_repeated(example) and example and example.schedule and options.schedule is None:
             print(_schedule(arguments, example.schedule))
-    write_json(options, as_dict(answer))
     if example is not None and example.unsaved:
         print(f"Not saved: {example.unsaved}", file=sys.stderr)
-        return 1
-    return status(answer)
+    if not options.json:
+        print_last(verdict_line(answer), answer.tone)
+    write_json(options, as_dict(answer))
+    return 1 if example is not None and example.unsaved else status(answer)
+
+
+def _unchecked(question: SearchOptions) -> str:
+    """Return in words which promises a search was not asked to check, or that there are none."""
+    config = question.config
+    if not config.promises and question.checks in ((), ("deadlock",)):
+        return f"nothing else was checked: {config.algorithm} promises nothing"
+    asked = {*question.names, *question.quiescent_checks, *question.skipped}
+    left = [] if question.unasked else [name for name in config.promises if name not in asked]
+    return f"not checked: {listed(left)} (--check all)" if left else ""
 
 
 def _can_be_repeated(example: Counterexample | None) -> bool:
@@ -207,13 +233,14 @@ def _can_be_repeated(example: Counterexample | None) -> bool:
     return example is not None and example.violation.property not in GRAPH_CHECKS
 
 
-def _answer(question: SearchOptions, options: argparse.Namespace) -> Answer:
-    """Search, or follow the one schedule; say what would have prevented a violation."""
-    steps = None if options.schedule is None else parse_schedule(options.schedule)
+def _announce(question: SearchOptions, options: argparse.Namespace) -> None:
+    """Print what is going to be searched. Raises `UsageError` for what cannot be, before that."""
     config = question.config
-    explorer = Explorer(question)  # refuses unknown properties before anything is printed
-    is_talking = not (options.json or options.quiet)
-    if is_talking:
+    if options.schedule is not None:
+        parse_schedule(options.schedule)
+    if not question.unasked:
+        config.chosen_properties(question.run_properties)
+    if not (options.json or options.quiet):
         needed = " (--type async: without)" if options.type is None else ""
         rounds = f" in rounds{needed}" if question.in_rounds else ""
         print(
@@ -221,11 +248,15 @@ def _answer(question: SearchOptions, options: argparse.Namespace) -> Answer:
             f"{config.devices} devices{rounds}",
             flush=True,
         )
-    if steps is None:
-        with contextlib.closing(_Bar(is_talking)) as bar:
+
+
+def _answer(question: SearchOptions, options: argparse.Namespace) -> Answer:
+    """Search, or follow the one schedule; say what would have prevented a violation."""
+    if options.schedule is None:
+        with contextlib.closing(_Bar(not (options.json or options.quiet))) as bar:
             answer = _judged_by_a_run(question, Explorer(question, bar).answer())
     else:
-        answer = explorer.follow(steps)
+        answer = Explorer(question).follow(parse_schedule(options.schedule))
     example = answer.counterexample
     if example is not None and _can_be_repeated(example) and not question.in_rounds:
         prevention = preventing_delay(example, question.random_run_checks)
@@ -280,7 +311,10 @@ def _judged_by_a_run(question: SearchOptions, answer: Answer) -> Answer:
     if not found:
         return answer
     example = Counterexample(found[0], Schedule(()), config, recording=question.save)
-    return replace(answer, verdict=VIOLATED, because=[], unjudged=[], counterexample=example)
+    example.unpromised = unpromised(config, result.statistics, ())
+    return replace(
+        answer, verdict=VIOLATED, because=[], unjudged=[], judgements=[], counterexample=example
+    )
 
 
 def _of_search() -> argparse.ArgumentParser:
@@ -301,16 +335,12 @@ def _command_of_run(arguments: list[str], config: RunConfig) -> str:
 
 
 def _what_to_type(arguments: list[str], answer: Answer, question: SearchOptions) -> Iterator[str]:
-    """Return a hint to print after the answer: the command of a run, or unchecked properties."""
-    config, example = question.config, answer.counterexample
-    promises = config.promises
-    left = [name for name in promises if name not in question.quiescent_checks]
+    """Return a hint to print before the verdict: the command of a run."""
+    example = answer.counterexample
     if example is not None and not example.lines and example.recording is None:
         yield f"See it:\n  {_command_of_run(arguments, example.config)}"
     elif answer.unjudged:
         yield f"  one run was right: {_command_of_run(arguments, question.config)}"
-    elif answer.holds and left and not (question.checks or question.goals):
-        yield f"  not checked: {listed(left)} (--check all)"
 
 
 def _schedule(arguments: list[str], schedule: str) -> str:
@@ -356,6 +386,9 @@ def _search_options(options: argparse.Namespace) -> SearchOptions:
         )
     config = config_from(options, None, "explore")
     checks = tuple(name for text in config.checks for name in split_checks(text))
+    if NO_CHECKS in checks:
+        config.chosen_properties(checks)  # refuses others beside it
+    is_unasked, checks = not (checks or options.goal), () if NO_CHECKS in checks else checks
     with_faults = (
         options.most_losses or options.most_duplicates or options.most_crashes or options.timeouts
     )
@@ -368,7 +401,7 @@ def _search_options(options: argparse.Namespace) -> SearchOptions:
     input_limits.at_most(config.devices, input_limits.SEARCHED_DEVICES, "devices for a search")
     input_limits.at_most(options.jobs, input_limits.PROCESSES, "processes in --jobs")
     config = with_byzantine_devices(config, options.byzantine)
-    return SearchOptions(
+    question = SearchOptions(
         config,
         checks=checks,
         strategy=options.strategy,
@@ -385,6 +418,7 @@ def _search_options(options: argparse.Namespace) -> SearchOptions:
         stages=tuple(options.stage),
         symmetric=options.symmetric,
     )
+    return with_promises(question) if is_unasked else question
 
 
 class _Bar:

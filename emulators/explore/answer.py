@@ -7,6 +7,15 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from emulators.check.judgement import (
+    BAD,
+    GOOD,
+    NOTHING,
+    OPEN,
+    UNDECIDED,
+    Judgement,
+    exempt_in_words,
+)
 from emulators.check.property import Violation
 from emulators.errors import Failure, SourceLocation, listed
 from emulators.explore.schedule_notation import Schedule
@@ -38,6 +47,7 @@ class Counterexample:
     `config` with the schedule `followed`, or with `decisions`, is the run; `lines` are its events,
     `recording` is where it was saved, `unsaved` why it was not. `change` is what would have
     prevented it, in words; `checks` are the names with which a replay shows the violation.
+    `unpromised` says what happens in it that the algorithm is not meant for.
     """
 
     violation: Violation
@@ -50,6 +60,7 @@ class Counterexample:
     recording: Path | None = None
     unsaved: str = ""
     checks: tuple[str, ...] = ()
+    unpromised: str = ""
 
     @property
     def schedule(self) -> str:
@@ -65,7 +76,9 @@ class Answer:
     most moves on a shortest way. `seconds` is real time. `ended`: what stopped the
     search, if anything did. `ends` are the ends of runs that were seen; `at_end` names properties
     that need one, and `unjudged` the same where there was none. `counts`: a verdict depended on the
-    end of a long count. `not_tried` is what could happen to the program, but not in this search.
+    end of a long count. `left_out` is what could happen to the program, but not in this search,
+    with a hint or none. `judgements` are those of the properties where none is violated; random
+    runs have `judged` some. `unchecked` says in words which promises nobody has looked at.
     """
 
     verdict: str
@@ -85,7 +98,23 @@ class Answer:
     at_end: list[str] = field(default_factory=list)
     unjudged: list[str] = field(default_factory=list)
     counts: bool = False
-    not_tried: list[str] = field(default_factory=list)
+    left_out: dict[str, str] = field(default_factory=dict)
+    judgements: list[Judgement] = field(default_factory=list)
+    judged: set[str] = field(default_factory=set)
+    unchecked: str = ""
+
+    @property
+    def not_tried(self) -> list[str]:
+        """What was left out, in words."""
+        return [hint or what for what, hint in self.left_out.items()]
+
+    @property
+    def tone(self) -> str:
+        """`GOOD` only if the search was complete, and all promises were judged and hold."""
+        if self.verdict == VIOLATED:
+            return OPEN if self.todos else BAD
+        is_whole = self.verdict in (HOLDS, BOUNDED) and not (self.ended or self.unchecked)
+        return GOOD if is_whole and {found.tone for found in self.judgements} == {GOOD} else OPEN
 
     @property
     def interrupted(self) -> bool:
@@ -121,21 +150,37 @@ class Answer:
         if self.holds and doubts:
             self.verdict, self.because = UNKNOWN, [*doubts, *self.because]
 
-    def admit_what_was_not_judged(self, at_end: list[str]) -> None:
-        """Change the verdict to `unknown` if no run came to its end, where the properties `at_end`
-        are judged.
+    def admit_what_was_not_judged(self, at_end: list[str], is_asked: bool = True) -> None:
+        """Note that no run came to its end, where the properties `at_end` are judged.
+
+        If they were asked for, the verdict is `unknown`.
         """
         self.at_end = at_end
-        if self.holds and at_end and not self.ends:
-            ever = "ever comes" if self.verdict == HOLDS else "came"
-            within = "" if self.verdict == HOLDS else " within these bounds"
-            judged = f"{listed(at_end)} {'is' if len(at_end) == 1 else 'are'} judged at the end"
-            self.because.insert(0, f"{judged} of a run, and no run {ever} to its end{within}")
-            self.verdict, self.unjudged = UNKNOWN, at_end
+        if not self.holds or not at_end or self.ends:
+            return
+        ever = "ever comes" if self.verdict == HOLDS else "came"
+        within = "" if self.verdict == HOLDS else " within these bounds"
+        why = f"judged at the end of a run, and no run {ever} to its end{within}"
+        self.unjudged = at_end
+        self.judgements = [
+            Judgement(found.name, found.sentence, UNDECIDED, f"it is {why}")
+            if found.name in at_end
+            else found
+            for found in self.judgements
+        ]
+        if is_asked:
+            self.because.insert(0, f"{listed(at_end)} {'is' if len(at_end) == 1 else 'are'} {why}")
+            self.verdict = UNKNOWN
+
+    def admit_vacuity(self) -> None:
+        """Change a positive verdict to `unknown` if no property had anything to judge."""
+        asked = [found for found in self.judgements if found.name != "no_failure"]
+        if self.holds and {found.outcome for found in asked} == {NOTHING}:
+            self.verdict, self.because = UNKNOWN, ["; ".join(map(str, asked)), *self.because]
 
 
 def lines(answer: Answer, with_run: bool = True) -> Iterator[str]:
-    """Return the lines of text that `explore` prints: the counterexample, then the answer."""
+    """Return the lines of text that `explore` prints before its verdict: the run, or the bounds."""
     example = answer.counterexample
     if example is not None:
         events = example.lines if with_run else []
@@ -151,19 +196,45 @@ def lines(answer: Answer, with_run: bool = True) -> Iterator[str]:
         yield from _found(answer.verdict, example)
         return
     is_unknown = answer.verdict == UNKNOWN
-    first, others = answer.because[0] if is_unknown else "", answer.because[is_unknown:]
-    if is_unknown and not answer.unjudged:
-        yield f"Cannot tell: {first}"
-    else:
-        judged = [check for check in answer.asked if check not in answer.unjudged]
-        results = [_result_of(check, answer.verdict == HOLDS) for check in judged]
-        yield " ".join([f"{_searched(answer)}.", *filter(None, results)])
-    for reason in others:
-        yield f"  {reason}"
+    if is_unknown and answer.unjudged:
+        yield _summary(answer, [found for found in answer.judgements if found.tone == GOOD])
+    yield from (f"  {reason}" for reason in answer.because[is_unknown:])
     if answer.holds:
-        yield from (f"  not tried: {what}" for what in answer.not_tried)
-    if answer.unjudged:
-        yield f"Cannot tell: {first}"
+        yield from (f"  not tried: {hint}" for hint in answer.left_out.values() if hint)
+
+
+def verdict_line(answer: Answer) -> str:
+    """Return the last line of `explore`: what was found, and what was left out."""
+    example = answer.counterexample
+    if example is not None:
+        name, reason = example.violation.property, " ".join(example.violation.reason.split())
+        if answer.verdict == REACHED:
+            return f"The goal is reached: {name.removeprefix('goal ')}"
+        if answer.todos:
+            return f"Not implemented yet: {'; '.join(answer.todos)}"
+        what = _FOUND.get(name, f"{name} is violated")
+        return "; ".join(filter(None, [f"{what}: {reason}", example.unpromised]))
+    if answer.verdict == UNKNOWN:
+        return f"Cannot tell: {answer.because[0]}"
+    left = [*answer.left_out]
+    if answer.verdict != HOLDS and left:
+        left.insert(0, "schedules beyond the bounds above")
+    untried = f"{', '.join(left[:-1])} and {left[-1]} were not tried" if left else ""
+    notes = [exempt_in_words(*answer.judgements), answer.unchecked, untried]
+    sentences = (f"{note[0].upper()}{note[1:]}." for note in notes if note)
+    return " ".join([_summary(answer, answer.judgements), *sentences])
+
+
+_FOUND = {"deadlock": "Deadlock", "no_failure": "Failed"}
+
+
+def _summary(answer: Answer, judgements: list[Judgement]) -> str:
+    """Return in words how much was searched, and what was found of some properties."""
+    results = (
+        _result_of(found.name, answer.verdict == HOLDS) if found.tone == GOOD else f"{found}."
+        for found in sorted(judgements, key=lambda found: found.tone != GOOD)
+    )
+    return " ".join([f"{_searched(answer)}.", *results])
 
 
 def _searched(answer: Answer) -> str:
@@ -178,8 +249,6 @@ def _searched(answer: Answer) -> str:
 
 def _result_of(check: str, complete: bool) -> str:
     """Return in words that a property was not violated."""
-    if check.startswith("goal "):
-        return ""
     if check in _NONE:
         return f"No {_NONE[check]}{'' if complete else ' found'}."
     return f"{check} {'holds' if complete else 'is not violated'}."
@@ -253,6 +322,9 @@ def as_dict(answer: Answer) -> dict[str, Any]:
         "because": answer.because,
         "asked": answer.asked,
         "not_tried": answer.not_tried,
+        "properties": [judgement.as_dict() for judgement in answer.judgements],
+        "tone": answer.tone,
+        "text": verdict_line(answer),
         "strategy": answer.strategy,
         "states": answer.states,
         "moves": answer.moves,

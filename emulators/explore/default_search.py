@@ -76,7 +76,7 @@ def search_by_default(
     answer = search(options)
     if answer.ended == "time" and answer.states < first.states:
         return first
-    return replace(answer, walks=first.walks, ends=answer.ends + first.ends)
+    return replace(answer, walks=first.walks, ends=answer.ends + first.ends, judged=first.judged)
 
 
 def _first_violating_run(
@@ -96,6 +96,7 @@ def _first_violating_run(
                 break
             answer.walks += 1
             answer.ends += run.ended
+            answer.judged |= run.judged(answer.judged)
             moves += _ROUND_RUN_COST if options.in_rounds else policy.moves + _START_COST
             progress(answer.states, moves // answer.walks, answer.walks)
             if run.violations:

@@ -12,9 +12,12 @@ import contextlib
 import time
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from emulators.check.factories import exempt_byzantine
+from emulators.check.judgement import HOLDS as KEPT
+from emulators.check.judgement import NOTHING, UNDECIDED, Judgement
 from emulators.check.method_calls import report_method_calls
 from emulators.errors import UsageError
 from emulators.explore import budget
@@ -52,6 +55,7 @@ from emulators.explore.transition import (
     RestartSearch,
     SearchStopped,
 )
+from emulators.explore.vacuity import exempt_from_start
 from emulators.kernel.decisions import Recording, Seeded
 from emulators.kernel.scheduler import Scheduler, active
 from emulators.legacy_syntax import factory_uses_calls
@@ -102,9 +106,32 @@ class Explorer:
         answer.asked = [*(options.names or options.quiescent_checks), NoFailure.name]
         answer.admit_what_was_not_searched()
         monitors = self.system and self.system.monitors
-        answer.admit_doubts(monitors.doubts() if monitors else [])
-        answer.admit_what_was_not_judged(options.names_at_end(monitors.chosen if monitors else []))
+        doubts = monitors.doubts() if monitors else []
+        chosen = monitors.chosen if monitors else []
+        answer.judgements = [*self._judgements(answer, doubts)] if answer.holds else []
+        if not options.unasked:
+            answer.admit_doubts(doubts)
+        answer.admit_what_was_not_judged(options.names_at_end(chosen), not options.unasked)
+        if not options.unasked:
+            answer.admit_vacuity()
         return self._saved(answer)
+
+    def _judgements(self, answer: Answer, doubts: list[str]) -> Iterator[Judgement]:
+        """Return what a search without a violation has found of each property."""
+        monitors = self.system and self.system.monitors
+        made = {judge.name: judge for judge in monitors.chosen} if monitors else {}
+        vacuous = monitors.vacuity.reasons() if monitors else {}
+        for name in answer.asked:
+            judge = made.get(name)
+            found = partial(Judgement, name, judge.sentence if judge else "")
+            if doubt := next((text for text in doubts if text.startswith(f"{name} ")), ""):
+                reason = doubt.removeprefix(f"{name} ").removeprefix("is not judged: ")
+                yield found(UNDECIDED, reason)
+            elif name in vacuous and name not in answer.judged:
+                yield found(NOTHING, vacuous[name])
+            elif not name.startswith("goal "):
+                yield found(KEPT, exempt=exempt_from_start(judge) if judge else {})
+        yield from (Judgement(name, "", UNDECIDED, NO_CLOCK) for name in self.options.skipped)
 
     def follow(self, schedule: Schedule) -> Answer:
         """Run a single given schedule, and return whether it violates a property."""
@@ -223,24 +250,45 @@ class Explorer:
                 answer.depth, answer.walks, answer.ends = result.depth, result.walks, judge.ends
                 answer.ended = result.ended
                 answer.steps = sum(one.executed for one in system.automata)
-                answer.not_tried = [*self._not_tried(system)]
+                answer.left_out = dict(self._left_out(system))
             answer.strategy, answer.todos = options.strategy, [*self._open_parts]
             answer.counts = self._abstraction.follows_counts
             return answer
 
-    def _not_tried(self, system: TransitionSystem) -> Iterator[str]:
-        """Return the faults and timeouts that concern the program, but are beyond this search."""
-        if self.options.in_rounds:
-            return
-        survives = self.options.config.declared.survives or ()
-        for (fault, plural), most in zip(_FAULT_WORDS, self.fault_model.faults, strict=True):
-            if most and not getattr(self.options.faults, plural):  # the network has them
-                yield f"more {plural} than {most} (--{plural} {most + 1})"
-            elif not most and fault in survives:
-                yield f"{plural}, which it must survive (--{plural} 1)"
-        automata = () if system.program.timeouts else system.automata
+    def _left_out(self, system: TransitionSystem) -> Iterator[tuple[str, str]]:
+        """Return what could happen to the program but not in this search, each in a word or two.
+
+        What concerns this program in particular comes with the option that would try it.
+        """
+        options, config = self.options, self.options.config
+        survives = config.declared.survives or ()
+        yield f"other numbers of devices than {config.devices}", ""
+        if system.program.bounds.work and any(part.is_worker for part in system.automata):
+            yield f"more entries than {system.program.bounds.work}", ""
+        if options.in_rounds:
+            yield "late messages", ""
+        elif config.fifo or (config.network is not None and config.network.fifo):
+            yield "messages that overtake", ""
+        automata = () if system.program.timeouts or options.in_rounds else system.automata
         if any(automaton.timeouts(state) for automaton in automata for state in automaton.states):
-            yield "timeouts and timers that end while a message is on its way (--timeouts)"
+            how = "timeouts and timers that end while a message is on its way (--timeouts)"
+            yield "early timeouts", how
+        if self.fault_model.byzantine:
+            yield "other liars", ""
+        else:
+            yield (
+                "liars",
+                "liars, which it must survive (--byzantine 0)" * ("byzantine" in survives),
+            )
+        for (fault, plural), most in zip(_FAULT_WORDS, self.fault_model.faults, strict=True):
+            if most:
+                how = f"more {plural} than {most} (--{plural} {most + 1})"
+                yield f"more {plural} than {most}", "" if getattr(options.faults, plural) else how
+            else:
+                is_due = fault in survives and not options.in_rounds
+                yield plural, f"{plural}, which it must survive (--{plural} 1)" * is_due
+        is_due = bool(self.fault_model.faults.crashes) or "restart" in survives
+        yield "restarts", "restarts: no device comes back here; in a run: --crash 0@1s:1s" * is_due
 
     def _violation(self, search: Search) -> Answer | None:
         """Return the answer for a violation, which an ordinary run has to confirm; or None."""
@@ -283,6 +331,7 @@ class Explorer:
         bounds = [
             f"{name} counts time, of which a search has none: not looked for, ask {CAN_FINISH}"
             for name in self.options.skipped
+            if not self.options.unasked
         ]
         bounds += self.fault_model.left_out
         bounds += bounds_by_conditions(conditions, result.stage)
@@ -301,6 +350,7 @@ class Explorer:
 
 
 _FAULT_WORDS = (("loss", "losses"), ("duplicate", "duplicates"), ("crash", "crashes"))
+NO_CLOCK = "it counts time, and a search has no clock"
 _SHORTER, _MOST_SHORTER = 5.0, 100_000
 """Seconds and states of the search for a shorter counterexample."""
 _ENDED = {

@@ -23,6 +23,7 @@ from emulators.explore.outside_properties import Caller
 from emulators.explore.scene import LOOK, REST, Scene, Snapshots
 from emulators.explore.suspended_frame import NotComparable
 from emulators.explore.transition import Abstraction, Observations
+from emulators.explore.vacuity import Vacuity
 from emulators.runs.condition_expressions import MISSING, Evaluation, Expression, attribute
 from emulators.trace.events import CALL, KINDS, MESSAGE_KINDS, QUIET, RawEvent
 from emulators.usage_error import closest_match
@@ -327,7 +328,6 @@ class PropertyMonitors:
     ) -> None:
         self.chosen, self.caller = chosen, Caller(chosen, abstraction)
         self._listening = [judge.name for judge in chosen if handlers(judge, QUIET)]
-        self._was_quiet = False
         self.may_count_rounds = any(map(self.caller.is_sealed, chosen))
         self.message_table = MessageTable()
         self.observed_states = ObservedStates(conditions, devices)
@@ -355,6 +355,7 @@ class PropertyMonitors:
             with without_endless_loop(judge.sealed):
                 self.caller.call(judge, judge.begin, {}, devices)
         scene = Scene(devices, bool(self._listening)) if self.caller.looks else None
+        self.vacuity = Vacuity(chosen)
         self._number([*map(self.caller.fork, properties)], scene)
 
     def after(self, number: int, observed: Observations) -> int:
@@ -367,13 +368,14 @@ class PropertyMonitors:
                 output: RawEvent = (kind, 0, device, self._subject(kind, device, subject))
                 for event in (output,) if scene is None else scene.events_of(output):
                     self._tell(properties, scene, event)
+            self.vacuity.after_events(properties)
             known = self.successors[number, observed] = self._number(properties, scene)
             if known == len(self.origins):
                 self.origins.append((number, observed))
         return known
 
     def _tell(self, properties: list[Property], scene: Scene | None, event: RawEvent) -> None:
-        self._was_quiet |= event[0] == QUIET
+        self.vacuity.heard.add(event[0])
         for judge in properties:
             for method in handlers(judge, event[0]):
                 if not (judge.violation and judge.final):
@@ -390,11 +392,12 @@ class PropertyMonitors:
         properties, scene = self.properties(number), self._scenes[number]
         for judge in properties:
             self.caller.call(judge, judge.end, self._devices(judge, scene), as_seen_by(judge, run))
+            self.vacuity.at_end(judge, self._devices(judge, scene) or {})
         return next((judge.violation for judge in properties if judge.violation), None)
 
     def doubts(self) -> list[str]:
         """Return in words why it proves nothing that no property was violated."""
-        never = [] if self._was_quiet else self._listening
+        never = [] if QUIET in self.vacuity.heard else self._listening
         unjudged = (f"{name} is not judged: the network was never quiet" for name in never)
         return [*self.caller.doubts(), *unjudged]
 

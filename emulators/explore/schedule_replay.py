@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import sys
 from collections import Counter, deque
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -24,9 +24,9 @@ from emulators.explore.schedule_notation import START, Position, Schedule, step_
 from emulators.explore.search_options import RunChecks
 from emulators.explore.transition import BoundedDecisions, Step
 from emulators.kernel.decisions import Recording, ReplayDiverged
-from emulators.network.scenario import byzantine_devices
 from emulators.runs.run import RunConfig, prepared
 from emulators.runs.stepper import without_output
+from emulators.runs.unpromised import unpromised
 from emulators.simulation.untimed import OF_WORK, EnabledAction, ScheduleOptions, representative
 from emulators.stdlib.loader import Program
 from emulators.trace.events import MESSAGE_KINDS, Observer, RawEvent
@@ -268,6 +268,7 @@ class ScheduledRun(Observer):
                     self._check_conditions({one._id: one for one in emulator.devices})
             except EndOfSchedule as end:
                 self.mismatch = str(end)
+        self._emulator = emulator
         raise_if_ours(emulator.failures)
         raise_mistake(emulator.properties)
         is_cut = length is None and emulator.stopped_by  # by a limit: no end that could be judged
@@ -298,6 +299,11 @@ class ScheduledRun(Observer):
         found = [one.violation for one in self._judges if one.violation is not None]
         return [*found, *self._triggered.values()]
 
+    def judged(self, known: Collection[str]) -> set[str]:
+        """Return the properties that have had something to judge, beside some `known` ones."""
+        guards = self._emulator.properties
+        return {guard.name for guard in guards if guard.name not in known and guard.has_judged()}
+
     def repetition(self) -> RunConfig:
         """Return the configuration with which a run that was recorded happens again."""
         config = _of_length(self.config, self.schedule.length)
@@ -308,19 +314,19 @@ class ScheduledRun(Observer):
         return next((one for one in self.violations if one.property == name), None)
 
     def counterexample(self, violation: Violation) -> Counterexample:
-        """Return this run as a counterexample; what byzantine devices send is marked in it."""
-        liars = byzantine_devices(self.config.network, self.config.devices)
+        """Return this run as a counterexample; byzantine devices are marked in it."""
+        liars = self._emulator.liars
         found, number = [], 0
         for event, place in self._trace:
             if event[0] == "round":
                 number = event[3]
             elif event[0] not in ("end", "fail"):
-                text = describe_event(event)
-                if event[0] == "send" and event[2] in liars:
-                    text = text.replace(" sends ", " (byzantine) sends ", 1)
-                found.append(Line(text, place, number))
+                found.append(Line(describe_event(event, liars), place, number))
         decisions = tuple(self._decisions.taken)
-        return Counterexample(violation, self.schedule, self.config, found, self.events, decisions)
+        beyond = unpromised(self.config, self._emulator.statistics, liars)
+        return Counterexample(
+            violation, self.schedule, self.config, found, self.events, decisions, unpromised=beyond
+        )
 
 
 def _of_length(config: RunConfig, length: int | None) -> RunConfig:

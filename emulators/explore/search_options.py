@@ -56,7 +56,7 @@ class SearchOptions:
     Limits: `depth` in moves, `states`, `moves` of random runs, `seconds`; `bounds` of work and
     random draws; `faults`. A breadth-first search can use `jobs` processes. Devices are `symmetric`
     if they do the same but for their indices. Raises `UsageError` for options that exclude each
-    other.
+    other. Checks that are `unasked` change the verdict only by a violation.
     """
 
     config: RunConfig
@@ -77,6 +77,7 @@ class SearchOptions:
     prunes: tuple[str | Predicate, ...] = ()
     stages: tuple[str | Predicate, ...] = ()
     symmetric: tuple[int, ...] = ()
+    unasked: bool = False
 
     def __post_init__(self) -> None:
         self.conditions()

@@ -3,24 +3,36 @@
 from __future__ import annotations
 
 import html
+import sys
+from dataclasses import replace
+from pathlib import Path
 from types import ModuleType
 from weakref import WeakKeyDictionary
 
+from emulators.check.factories import exempt_byzantine
+from emulators.check.property import Property, SafeProperty
+from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE
 from emulators.page.html_page import page
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import RunConfig
 from emulators.runs.run import Run
+from emulators.runs.unasked import PATIENCE, promised_properties, undecided, with_promises
 from emulators.simulation.simulation import Simulation
 
 _MOST_IN_NOTEBOOK = 20_000
 """A notebook keeps what it shows."""
 _recorders: WeakKeyDictionary[Simulation, RunRecorder] = WeakKeyDictionary()
+_configs: WeakKeyDictionary[Simulation, RunConfig] = WeakKeyDictionary()
+_guards: WeakKeyDictionary[Simulation, list[SafeProperty]] = WeakKeyDictionary()
 
 
 def record_for_notebook(emulator: Simulation) -> None:
-    """Record the run of an emulator, which is about to begin."""
+    """Record the run of an emulator, which is about to begin, and judge it by its promises."""
     recorder = _recorders[emulator] = RunRecorder(most=_MOST_IN_NOTEBOOK)
+    config = _configs[emulator] = _config(emulator)
+    if config.is_unasked:
+        _guards[emulator] = _attached(emulator, config)
     emulator.observe(recorder)
     recorder.watch(emulator)
 
@@ -30,15 +42,65 @@ def notebook_html(emulator: Simulation) -> str:
     recorder = _recorders.get(emulator)
     if recorder is None:
         return _statistics(emulator)
-    name, devices = _name(emulator), len(emulator.ids)
-    config = RunConfig(NO_LECTURE, name, emulator.name, devices, emulator.seed)
-    data = recorder.data(Run(config, emulator, ModuleType(name)).result())
+    config, own = _configs[emulator], emulator.properties
+    devices, guards = config.devices, _guards.get(emulator, [])
+    result = Run(config, emulator, ModuleType(config.algorithm)).result()
+    for guard in guards:
+        if not guard.is_over and result.ended != "interrupted":
+            guard.end(emulator)
+    emulator.properties = guards or [_guarded(judge) for judge in own]
+    try:
+        data = recorder.data(result)
+    finally:  # a script sees the properties that it has asked for, and no others
+        emulator.properties = own
     data["about"] = f"{devices} devices, {emulator.name} network, seed {emulator.seed}"
     style = "width: 100%; height: 640px; border: 0"
     return (
         f'<iframe sandbox="allow-scripts" name="alone" title="The run, step by step" '
         f'style="{style}" srcdoc="{html.escape(page(data))}"></iframe>'
     )
+
+
+def _config(emulator: Simulation) -> RunConfig:
+    """Return the configuration of a run; a class of an exercise file, or one that extends such a
+    class, has the promises of its lecture.
+    """
+    config = RunConfig(NO_LECTURE, _name(emulator), emulator.name, len(emulator.ids), emulator.seed)
+    if emulator.properties or len({type(device) for device in emulator.devices}) != 1:
+        return config
+    files = {f"{lecture.file}.py": lecture.number for lecture in current_course().usable()}
+    for kind in type(emulator.devices[0]).__mro__:
+        file = Path(getattr(sys.modules.get(kind.__module__), "__file__", None) or "")
+        if file.name in files:
+            found = replace(config, lecture=files[file.name], exercises=file)
+            return with_promises(replace(found, stands_for=kind.__name__))
+    return config
+
+
+def _attached(emulator: Simulation, config: RunConfig) -> list[SafeProperty]:
+    """Let the promises of a run hear of its events.
+
+    The methods of an imported class are left as they are, so nobody hears of their calls.
+    """
+    guards, kinds = [], type(emulator.devices[0]).__mro__
+    modules = [sys.modules[kind.__module__] for kind in kinds if kind.__module__ in sys.modules]
+    for judge in promised_properties(config, modules):
+        exempt_byzantine([judge], emulator.liars)
+        if judge.calls or emulator.sent:
+            reason = "a notebook does not see all that the devices do"
+            guards.append(undecided(judge.name, reason, "run the file with exercise_runner.py"))
+            continue
+        guards.append(guard := SafeProperty(judge, patience=PATIENCE).attach_to(emulator))
+        guard.begin(config.devices)
+        emulator.observe(guard)
+    return guards
+
+
+def _guarded(judge: Property | SafeProperty) -> SafeProperty:
+    """Return a property that a script has given to an emulator as one whose run is over."""
+    if isinstance(judge, SafeProperty):
+        return judge
+    return SafeProperty.afterwards(judge)
 
 
 def _name(emulator: Simulation) -> str:

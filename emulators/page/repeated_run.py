@@ -11,6 +11,7 @@ from emulators.runs.config import RunConfig
 from emulators.runs.recording_reader import check_damage, read_recording
 from emulators.runs.run import config_of, prepared
 from emulators.runs.stepper import without_output
+from emulators.runs.unasked import with_promises
 from emulators.trace.recording import Recorded
 
 
@@ -29,11 +30,14 @@ def run_again(config: RunConfig, recorded: Recorded | None = None) -> tuple[dict
 def recorded_data(
     recording: Path, exercises: Path | None = None, checks: tuple[str, ...] = ()
 ) -> tuple[dict[str, Any], str]:
-    """Return the data of a recorded run, and where the program diverges from the recording."""
+    """Return the data of a recorded run, and where the program diverges from the recording.
+
+    Without `checks` it is judged by its promises.
+    """
     recorded = read_recording(recording, exercises)
     try:
         config = config_of(recorded.header, exercises)
-        data, divergence = run_again(replace(config, checks=checks), recorded)
+        data, divergence = run_again(with_promises(replace(config, checks=checks)), recorded)
         if divergence:
             check_damage(config, recorded)
         return data, divergence

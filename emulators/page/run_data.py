@@ -11,15 +11,15 @@ from pathlib import Path
 from types import FrameType
 from typing import Any
 
-from emulators.check.describe_violations import devices, wait
+from emulators.check.judgement import GOOD, HOLDS, NOT_OVER, Judgement, exempt_in_words
 from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE
 from emulators.course.layout import Layout
 from emulators.errors import Failure, legible, safe_str
-from emulators.kernel.time_units import ROUND, seconds
 from emulators.network.topology import circle
 from emulators.runs.run import Result
 from emulators.runs.stepper import fields, format_value
+from emulators.runs.verdict import Verdict, verdict_of
 from emulators.simulation.simulation import Simulation
 from emulators.trace.console_and_log_files import groups_as_text
 from emulators.trace.events import MESSAGE_KINDS, Observer, RawEvent, open_envelope
@@ -28,8 +28,6 @@ MOST_EVENTS = 200_000
 """Later events are left out: a page of 100,000 opens within three seconds."""
 _MOST_TEXT = 300
 _PLAIN = (int, float, str, bool, type(None))
-_LONG = 10 * ROUND
-"""Ticks without any event after which a run is stuck."""
 _LEFT_OUT = frozenset({"round", "pick"})
 """Events that are no step of the page; rounds are lines in its diagram."""
 
@@ -155,6 +153,7 @@ class RunRecorder(Observer):
         config, emulator = result.config, result.emulator
         for index in emulator.ids:
             self._compare(index)
+        verdict, waits = verdict_of(result), self._waits(result)
         network = emulator.graph
         places = network.places if network is not None and network.places else None
         lecture = current_course().get(config.lecture)
@@ -177,20 +176,21 @@ class RunRecorder(Observer):
             "state": self._start,
             "changes": self._changes,
             "source": _source(self._file, {event[4] for event in self._events}),
-            "properties": self._properties(result),
-            "waits": self._waits(result),
-            "end": self._end(result),
+            "properties": self._properties(verdict),
+            "liars": sorted(emulator.liars),
+            "waits": waits,
+            "end": self._end(verdict, waits),
         }
 
-    def _properties(self, result: Result) -> list[dict[str, Any]]:
+    def _properties(self, verdict: Verdict) -> list[dict[str, Any]]:
         return [
             {
                 "name": name,
                 "holds": holds,
                 "text": shown(text),
-                "event": -1 if holds else self.place(events),
+                "event": self.place(events) if holds is False else -1,
             }
-            for name, holds, text, events in lights(result, self._is_stuck(result))
+            for name, holds, text, events in map(light, verdict.judgements)
         ]
 
     def place(self, guilty: tuple[RawEvent, ...]) -> int:
@@ -210,18 +210,18 @@ class RunRecorder(Observer):
             for kind, _, _, message, _, _ in self._events
             if message >= 0
         )
-        return waits_for(result, messages) if self._is_stuck(result) else []
+        return waits_for(result, messages) if is_stuck(result) else []
 
-    def _is_stuck(self, result: Result) -> bool:
-        return is_stuck(result, self._events[-1][1] if self._events else 0)
-
-    def _end(self, result: Result) -> dict[str, Any]:
-        good, text, detail = ending(result, self._is_stuck(result))
-        waits = [f"{one} waits for {other}" for one, other in sorted(self._waits(result))]
-        if waits and not good:
-            detail = f"{', '.join(waits[:4])}{' …' if waits[4:] else ''}; {detail}"
-        dropped = f"; {self._dropped} later events are left out" if self._dropped else ""
-        return {"good": good, "text": shown(text), "detail": shown(detail) + dropped}
+    def _end(self, verdict: Verdict, waits: list[tuple[int, int]]) -> dict[str, Any]:
+        tone, text, detail = ending(verdict)
+        named = [f"{waiter} waits for {other}" for waiter, other in sorted(waits)]
+        parts = [
+            f"{', '.join(named[:4])}{' …' if named[4:] else ''}",
+            shown(detail),
+            f"{self._dropped} later events are left out" if self._dropped else "",
+        ]
+        detail = "; ".join(filter(None, parts))
+        return {"good": tone == GOOD, "tone": tone, "text": shown(text), "detail": detail}
 
 
 def shown(text: str) -> str:
@@ -255,37 +255,23 @@ class _Shown:
 # -- verdicts: the page and the window say the same
 
 
-Verdict = tuple[str, bool, str, tuple[RawEvent, ...]]
+def light(judgement: Judgement) -> tuple[str, bool | None, str, tuple[RawEvent, ...]]:
+    """Return of a property its name, whether it holds, a text, and the events that violate it."""
+    name = judgement.name if ".py" in judgement.name else judgement.name.replace("_", " ")
+    if judgement.violation is not None:
+        return name, False, judgement.detail, judgement.violation.events
+    if judgement.detail == NOT_OVER:
+        return name, None, judgement.sentence, ()
+    if judgement.outcome != HOLDS:
+        return name, None, f"{judgement.outcome}: {judgement.detail}", ()
+    of_what = "; ".join(filter(None, [judgement.detail, exempt_in_words(judgement)]))
+    return name, True, judgement.sentence + (f" ({of_what})" if of_what else ""), ()
 
 
-def lights(result: Result, stuck: bool) -> list[Verdict]:
-    """Return name, verdict and reason of each property, and the events that violate it.
-
-    One that has had nothing to judge is left out: it does not hold.
-    """
-    found: list[Verdict] = []
-    for one in result.properties:
-        name, violation = one.name if one.sealed else one.name.replace("_", " "), one.violation
-        if violation is None and (fault := dict(result.faults).get(one.name)):
-            found.append((name, False, f"not judged: {fault}", ()))
-        elif violation is None:
-            if not one.not_judged():
-                found.append((name, not (stuck and one.name == "deadlock"), one.sentence, ()))
-        else:
-            found.append((name, False, violation.reason, violation.events))
-    return found
-
-
-def is_stuck(result: Result, last: int) -> bool:
-    """Return whether devices wait for ever: no message is on its way, and nothing happens.
-
-    `last` is the time of the last event. Servers that have nothing more to do are not stuck.
-    """
-    emulator = result.emulator
-    if emulator.deadlocked or emulator.standstill or result.failures:
-        return emulator.deadlocked
-    idle = result.config.plan is not None or emulator.scheduler.now - last >= _LONG
-    return idle and bool(emulator.standing) and not emulator.statistics.in_flight
+def is_stuck(result: Result) -> bool:
+    """Return whether a run has ended in a deadlock. Servers with nothing more to do are in none."""
+    found = (violation.property for violation in result.violations)
+    return result.emulator.deadlocked or "deadlock" in found
 
 
 def waits_for(result: Result, messages: Iterable[tuple[str, int, int]]) -> list[tuple[int, int]]:
@@ -304,33 +290,9 @@ def waits_for(result: Result, messages: Iterable[tuple[str, int, int]]) -> list[
     return [(a, b) for a, b in asked if a != b and a in waiting and b in waiting]
 
 
-def ending(result: Result, stuck: bool) -> tuple[bool, str, str]:
-    """Return whether a run ended well, how it ended as a sentence, and a detail.
-
-    What comes first is the cause of the rest: a missing part, a failure, a wait without end.
-    """
-    violated = [one.violation for one in result.properties if one.violation is not None]
-    when = f"after {seconds(result.emulator.scheduler.now):.2f} s of simulated time"
-    if result.todos:
-        what, _, where = result.todos[0].partition(" (")
-        return True, f"Not implemented yet: {what}", where.removesuffix(")")
-    if stuck:
-        who = devices(result.emulator.standing)
-        text = f"{who[0].upper()}{who[1:]} {wait(result.emulator.standing)} for ever"
-        return False, text, "and no message is on its way"
-    if result.failures:
-        first = result.failures[0]
-        who = "" if first.device is None else f"Device {first.device} failed: "
-        return False, f"{who}{first.problem}", first.hint or when
-    if violated:
-        reason = violated[0].reason
-        return False, f"{reason[:1].upper()}{reason[1:]}", violated[0].hint or when
-    if result.ended.startswith("limit"):
-        must_end = result.emulator.deadlock_detector.must_end
-        stopped = "Not finished: stopped" if must_end else "Stopped"
-        quiet = "; nothing happens any more" if result.emulator.standstill else ""
-        return True, f"{stopped} after {result.ended.removeprefix('limit: ')}{quiet}", when
-    return True, "All devices have finished", when
+def ending(verdict: Verdict) -> tuple[str, str, str]:
+    """Return the tone of a verdict, its headline, and what stands beside that in small type."""
+    return verdict.tone, verdict.headline, "; ".join(verdict.notes)
 
 
 def _file_of(devices: Iterable[object]) -> str:

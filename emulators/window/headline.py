@@ -11,6 +11,7 @@ from PyQt6.QtCore import QRectF, QSize, Qt
 from PyQt6.QtGui import QFontMetricsF, QPainter, QPainterPath, QPaintEvent
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QToolTip, QWidget
 
+from emulators.check.judgement import BAD, OPEN
 from emulators.window.session import Session
 from emulators.window.shapes import short_texts
 from emulators.window.snapshot import STEPS, Content, EventRow, Light, Part, Snapshot, name_of
@@ -76,7 +77,7 @@ class Headline(QWidget):
     def _on_failed(self, text: str) -> None:
         """Say that there is no run yet, where the exercise file could not be loaded."""
         if self._session.snapshot is None:
-            self._parts, self._ink = [("The run cannot begin", None)], "bad"
+            self._parts, self._ink = [("The run cannot begin", None)], BAD
             self._detail = "mend it and press Space"
             self.update()
 
@@ -84,8 +85,8 @@ class Headline(QWidget):
         self._ink, self._before = "", []
         row, before = story(self._session.events)
         if snapshot.ending is not None:
-            good, text, self._detail = snapshot.ending
-            self._parts, self._ink = [(text, None)], "" if good else "bad"
+            self._ink, text, self._detail = snapshot.ending
+            self._parts = [(text, None)]
             if row is not None and snapshot.waits:
                 waits = ", ".join(
                     f"device {a} waits for device {b}" for a, b in sorted(snapshot.waits)
@@ -95,9 +96,10 @@ class Headline(QWidget):
             self._parts, self._detail = [("Press Space for the next message", None)], ""
         else:
             self._tell(snapshot, row, before)
-        self._states_rule = not self._before and not self._ink
+        self._states_rule = not self._before and self._ink != BAD
         if self._states_rule:
             self._before = [(snapshot.rule, None)]
+        self.setToolTip(escape(self._detail) if snapshot.ending else "")
         self.setAccessibleName(self.text)
         self.setAccessibleDescription("".join(text for text, _ in self._before))
         self.update()
@@ -168,7 +170,7 @@ class Headline(QWidget):
     def _wrap(self, painter: QPainter, size: float) -> None:
         """Write a long verdict over both lines."""
         painter.setFont(sized(self.font(), 0.75 * size, bold=True))
-        painter.setPen(color(self._session.theme.bad if self._ink else self._session.theme.text))
+        painter.setPen(color(self._session.theme.of_tone(self._ink)))
         area = QRectF(self.rect()).adjusted(20, 0, -20, 0)
         painter.drawText(area, int(_MIDDLE | Qt.TextFlag.TextWordWrap), self.text)
 
@@ -193,7 +195,7 @@ class Headline(QWidget):
         metrics, x = QFontMetricsF(painter.font()), area.x()
         over = metrics.horizontalAdvance(whole) - area.width()
         longest = max((text for text, _ in parts), key=len, default="")
-        plain = theme.bad if self._ink and bold else theme.text
+        plain = theme.of_tone(self._ink) if bold else theme.text
         plain = theme.muted if self._states_rule and not bold else plain
         for text, device in parts:
             room = area.right() - x
@@ -259,24 +261,34 @@ class Header(QWidget):
             f"<big><b>{escape(config.algorithm)}</b></big>&nbsp;&nbsp;"
             f"<span style='color:{theme.muted}'>{escape(about)}</span>"
         )
-        broken = [light for light in snapshot.lights if not light.holds]
-        holding = [light for light in snapshot.lights if light.holds]
+        broken = [light for light in snapshot.lights if light.holds is False]
         texts = [_link(light, theme.bad) for light in broken]
         if broken:
             texts.append(f"<a style='color:{theme.text}' href='{_AVOID}'>a run without it (W)</a>")
-        mark, ink = ("✓", theme.good) if snapshot.ended else ("○", theme.muted)  # not decided yet
-        names = [f"{mark} {escape(one.title)}" for one in holding]
-        if len(names) > 1 and len("".join(names)) > _MOST_LETTERS / theme.font_scale - 40 * len(
-            broken
-        ):
-            names = [f"{mark} {len(names)} properties {'hold' if snapshot.ended else 'to check'}"]
-        style = f"color:{ink}; text-decoration:none"
-        texts += [f"<a style='{style}' href='{_NAMES}'>{name}</a>" for name in names]
+        others = [light for light in snapshot.lights if light.holds is not False]
+        room = _MOST_LETTERS / theme.font_scale - 40 * len(broken)
+        is_crowded = sum(len(light.title) + 2 for light in others) > room
+        undecided = (
+            (theme.of_tone(OPEN), "not judged") if snapshot.ended else (theme.muted, "to check")
+        )
+        for holds, (ink, state) in ((True, (theme.good, "hold")), (None, undecided)):
+            names = [escape(light.title) for light in others if light.holds is holds]
+            if is_crowded and len(names) > 1:
+                names = [f"{len(names)} properties {state}"]
+            style = f"color:{ink}; text-decoration:none"
+            texts += [
+                f"<a style='{style}' href='{_NAMES}'>{_SIGNS[holds]} {name}</a>" for name in names
+            ]
         self.lights.setText(f"<font size='+2'>{'&nbsp;&nbsp; '.join(texts)}&nbsp;</font>")
         self.lights.setToolTip(
-            "<br>".join(f"{mark if one.holds else '✗'} {escape(one.title)}: {escape(one.text)}"
-                        for one in snapshot.lights)
-        )  # fmt: skip
+            "<br>".join(
+                f"{_SIGNS[light.holds]} {escape(light.title)}: {escape(light.text)}"
+                for light in snapshot.lights
+            )
+        )
+
+
+_SIGNS = {True: "✓", False: "✗", None: "○"}
 
 
 def _link(light: Light, ink: str) -> str:

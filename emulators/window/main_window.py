@@ -269,7 +269,7 @@ class MainWindow(QMainWindow):
         self.legend.setText(f"<big>{escape(legend)}</big>")
         self.legend.setVisible(bool(legend))
         self._make_room()
-        broken = [f"✗ {one.title}: {one.text}" for one in snapshot.lights if not one.holds]
+        broken = [f"✗ {one.title}: {one.text}" for one in snapshot.lights if one.holds is False]
         said = (*snapshot.failures, *broken)
         new = [text for text in said if text not in self._said]
         if snapshot.ended:  # the headline says the rest

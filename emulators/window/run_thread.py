@@ -12,18 +12,15 @@ import threading
 import time
 from collections import deque
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import Any
 
 from PyQt6.QtCore import QObject
 
-from emulators.course.catalog import current_course
 from emulators.course.declaration import Picture
-from emulators.course.device_classes import find_algorithms
 from emulators.course.layout import Layout
-from emulators.course.unfinished import is_open
 from emulators.errors import (
     SourceLocation,
     Unresponsive,
@@ -36,11 +33,12 @@ from emulators.page.export_formats import FORMATS, check_path, write
 from emulators.page.repeated_run import run_again
 from emulators.page.run_data import message_label
 from emulators.runs.breakpoints import BreakCondition, parse_condition, violated
-from emulators.runs.config import exercise_file
-from emulators.runs.recording_reader import read_recording
-from emulators.runs.run import RunConfig, config_of, in_steps, open_recording, save_recording
+from emulators.runs.results import print_results
+from emulators.runs.run import RunConfig, in_steps, open_recording, save_recording
 from emulators.runs.run_in_steps import config_of_branch
 from emulators.runs.stepper import Branch, Stepper, without_output
+from emulators.runs.unasked import with_promises
+from emulators.runs.verdict import verdict_of
 from emulators.simulation.watchdog import frame_of_thread
 from emulators.trace.events import Event
 from emulators.window.event_index import EventRows
@@ -102,7 +100,7 @@ class RunThread(QObject):
 
     def __init__(self, config: RunConfig, path: Path | None = None) -> None:
         super().__init__()
-        self.config, self._path, self._checked = config, path, bool(config.checks)
+        self.config, self._path = config, path
         self.stepper: Stepper
         self.output = CapturedOutput()
         self.goal: Goal | None = None
@@ -220,7 +218,7 @@ class RunThread(QObject):
         slow = self.goal is None or 0 < self.goal.speed <= SLOW
         with self.output.capture(), self.stepper.emulator.watchdog:
             text = self.output.text
-            made = self._maker.snapshot(self.config, self.stepper, text, slow, self._checked)
+            made = self._maker.snapshot(self.config, self.stepper, text, slow)
         self._shown = False
         self._report("snapshot", made)
 
@@ -385,9 +383,10 @@ class RunThread(QObject):
         self.output.steps = emulator.steps
         with self.output.capture():
             print("Results")
-            emulator.print_result()
+            print_results(emulator)
             print("Statistics")
             emulator.print_statistics()
+            print(verdict_of(result_so_far(self.config, self.stepper)[0]))
         self.output.steps = 0
 
     # -- acting
@@ -535,17 +534,13 @@ class RunThread(QObject):
 
     def open(self, path: str | Path | None) -> None:
         """Begin the run, or open a recorded one; if that fails, keep the present run."""
-        config, folder = self.config, self.config.exercises
+        config, folder = with_promises(self.config), self.config.exercises
         with self.output.capture():
             if path is None:
-                config, stepper = in_steps(
-                    replace(config, checks=_checks(config)), source_lines=False
-                )
+                config, stepper = in_steps(config, source_lines=False)
             else:
-                with contextlib.closing(read_recording(Path(path), folder)) as recorded:
-                    own = config if self._checked else config_of(recorded.header, folder)
                 config, stepper = open_recording(
-                    Path(path), folder, checks=_checks(own), source_lines=False
+                    Path(path), folder, checks=config.checks, source_lines=False
                 )
         self._leave()
         if self._loaded:
@@ -554,19 +549,3 @@ class RunThread(QObject):
         self.config, self.stepper, self._loaded = config, stepper, True
         self._report("config", config)
         self._report_end()
-
-
-def _checks(config: RunConfig) -> tuple[str, ...]:
-    """Return the properties to judge a run by: those of the command line, or else those that an
-    algorithm of the lecture promises once it is complete.
-    """
-    if config.checks:
-        return config.checks
-    with contextlib.suppress(OSError, SyntaxError, UsageError):
-        path = exercise_file(config)
-        course = current_course()
-        given = Path(course.homes_of(config.lecture)[-1], "exercises", path.name)
-        known = find_algorithms(given) if config.lecture in course else []
-        if config.algorithm in known and not is_open(path, config.algorithm):
-            return config.promises
-    return ()

@@ -15,6 +15,7 @@ from typing import NamedTuple
 from emulators.check.describe_violations import devices
 from emulators.errors import SourceLocation
 from emulators.page.run_data import SENTENCES
+from emulators.trace.console_and_log_files import LIAR
 from emulators.window.block_tree import Block
 
 STEPS = ("send", "receive", "undeliverable")
@@ -136,6 +137,13 @@ class DeviceView:
     legend: str = ""
     related: tuple[int, ...] = ()
     name: str = ""
+    lies: bool = False
+
+    @property
+    def called(self) -> str:
+        """Name of the device in a sentence, with a mark if it is byzantine."""
+        name = self.name or f"device {self.index}"
+        return f"{name} {LIAR}" if self.lies else name
 
     @property
     def label(self) -> str:
@@ -146,7 +154,7 @@ class DeviceView:
     @property
     def title(self) -> str:
         """Name of the device at the beginning of a line."""
-        return self.name[:1].upper() + self.name[1:] or f"Device {self.index}"
+        return self.called[:1].upper() + self.called[1:]
 
     @property
     def condition(self) -> str:
@@ -170,7 +178,8 @@ class DeviceView:
         """What stands beside the device in the network diagram: what has just changed, too."""
         own = "" if self.text == str(self.index) else " ".join(self.text.split())
         token = "has the token" if self.has_token else ""
-        return tuple(one for one in (self.condition, token, own, *self.changes) if one)
+        liar = "byzantine" if self.lies else ""
+        return tuple(filter(None, (liar, self.condition, token, own, *self.changes)))
 
     @property
     def has_token(self) -> bool:
@@ -245,17 +254,20 @@ class BranchView:
 
 
 class Light(NamedTuple):
-    """The verdict of a property so far; one that is violated has a reason, and a row if known."""
+    """The verdict of a property so far: `holds` is None while it is neither kept nor violated.
+
+    One that is violated has a reason, and a row if known.
+    """
 
     name: str
-    holds: bool
+    holds: bool | None
     text: str
     row: int = -1
 
     @property
     def title(self) -> str:
         """What is the case, in a word or two."""
-        return "no deadlock" if self.holds and self.name == "deadlock" else self.name
+        return "no deadlock" if self.holds is not False and self.name == "deadlock" else self.name
 
 
 @dataclass(frozen=True, slots=True)
@@ -267,7 +279,7 @@ class Snapshot:
     `places` where its devices stand, `splits` the groups of the partitions that hold, `blocks` the
     tree of all chains, `reason` why the last message was sent, `silence` what a device does
     instead of answering the last one, and why, `rule` how the exercise describes its devices. At
-    its end, `ending` says whether it ended well, how, and a detail, and `waits` who waits for whom.
+    its end, `ending` is its verdict with tone and notes, and `waits` who waits for whom.
     `in_batch`: the last message was taken by ``receive_all``.
     """
 
@@ -289,7 +301,7 @@ class Snapshot:
     places: tuple[tuple[float, float], ...] = ()
     splits: tuple[tuple[tuple[int, ...], ...], ...] = ()
     lights: tuple[Light, ...] = ()
-    ending: tuple[bool, str, str] | None = None
+    ending: tuple[str, str, str] | None = None
     waits: tuple[tuple[int, int], ...] = ()
     blocks: tuple[Block, ...] = ()
     reason: str = ""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import inspect
 import re
+from dataclasses import replace
 from types import ModuleType
 from typing import Any
 
@@ -15,7 +16,7 @@ from emulators.errors import SourceLocation, Unresponsive, safe_str
 from emulators.page.run_data import (
     ending,
     is_stuck,
-    lights,
+    light,
     waits_for,
 )
 from emulators.runs.run import (
@@ -24,6 +25,7 @@ from emulators.runs.run import (
     RunConfig,
 )
 from emulators.runs.stepper import Stepper
+from emulators.runs.verdict import judgements_of, verdict_of
 from emulators.window.block_tree import Block, blocks
 from emulators.window.event_index import EventRows
 from emulators.window.snapshot import (
@@ -61,12 +63,10 @@ class SnapshotMaker:
         self._now: dict[int, State] = {}
         self._transit: dict[int, MessageInTransit] = {}
 
-    def snapshot(
-        self, config: RunConfig, stepper: Stepper, output: str, slow: bool, checked: bool
-    ) -> Snapshot:
+    def snapshot(self, config: RunConfig, stepper: Stepper, output: str, slow: bool) -> Snapshot:
         """Return the snapshot of a run at its present position.
 
-        Only a `slow` run tells what a message changes; an unfinished one is judged if `checked`.
+        Only a `slow` run tells what a message changes.
         """
         emulator, rows, layout = stepper.emulator, self._rows, self._layout
         layout.picture, graph = config.declaration.picture, emulator.graph
@@ -74,9 +74,12 @@ class SnapshotMaker:
         if new or self._at != (stepper.branch.number, stepper.position):
             self._move(stepper, slow)
         result, stuck = result_so_far(config, stepper)
-        judged = lights(result, stuck) if checked or not result.todos else []
-        if stuck and all(one[0] != "deadlock" for one in judged):
-            judged.append(("deadlock", False, ending(result, stuck)[1], ()))
+        verdict = verdict_of(result) if stepper.ended else None
+        judged = [
+            *map(light, verdict.judgements if verdict else judgements_of(result, result.todos))
+        ]
+        if verdict and stuck and all(name != "deadlock" for name, *_ in judged):
+            judged.append(("deadlock", False, verdict.headline, ()))
         messages = (
             (event.kind, event.envelope.sender, event.envelope.destination)
             for event in stepper.trace
@@ -109,7 +112,7 @@ class SnapshotMaker:
                 for name, holds, text, events in judged
             ),
             in_batch=self._effect.in_batch,
-            ending=ending(result, stuck) if stepper.ended else None,
+            ending=ending(verdict) if verdict else None,
             waits=tuple(waits_for(result, messages)) if stuck else (),
         )
 
@@ -163,7 +166,7 @@ class SnapshotMaker:
             for at in stepper.emulator.ports
         )
         rows.names.clear()
-        rows.names.update({one.index: one.name for one in found if one.name})
+        rows.names.update({view.index: view.called for view in found if view.name or view.lies})
         return found
 
     def _device(
@@ -193,6 +196,7 @@ class SnapshotMaker:
             legend=_legend(port.device) if closely else "",
             related=(self._layout.partners(port.device) or ()) if closely else (),
             name=looks.get("name", ""),
+            lies=index in stepper.emulator.liars,
         )
 
     @staticmethod
@@ -297,9 +301,10 @@ def _reason(stepper: Stepper) -> str:
 
 def result_so_far(config: RunConfig, stepper: Stepper) -> tuple[Result, bool]:
     """Return the result so far, and whether the run has ended because all wait for ever."""
-    emulator, last = stepper.emulator, stepper.last
+    emulator = stepper.emulator
+    config = replace(config, actions=tuple(stepper.branch.actions))
     run = Run(config, emulator, ModuleType(config.algorithm))
     if not stepper.ended:
         return Result(config, emulator, run.module, ""), False
     result = run.result()
-    return result, is_stuck(result, 0 if last is None else last.time)
+    return result, is_stuck(result)

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import ast
 import contextlib
+import json
 import random
 import sys
 from collections.abc import Collection
 from pathlib import Path
 from types import ModuleType
 
-from PyQt6.QtCore import QProcess, QProcessEnvironment, Qt, QTimer
+from PyQt6.QtCore import QProcess, QProcessEnvironment, Qt, QTemporaryDir, QTimer
 from PyQt6.QtGui import QCloseEvent, QColor, QFontDatabase, QTextCharFormat, QTextCursor
 from PyQt6.QtWidgets import (
     QApplication,
@@ -30,6 +31,8 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
+from emulators.check.judgement import BAD, OPEN
+from emulators.cli.last_line import VERDICT_FILE
 from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture
 from emulators.course.device_classes import find_algorithms
@@ -382,14 +385,6 @@ _PATIENCE = 1500
 STATUS = {0: "Finished", 1: "Failed", 2: "Not started", 130: "Interrupted"}
 
 
-_UNFINISHED = (
-    ("Not implemented yet", "Not finished: parts of the exercise are not implemented yet"),
-    ("Not finished", "Not finished: stopped at a limit"),
-    ("Stopped after", "Stopped at a limit"),
-)
-"""What a run prints that ended without a failure, and yet is not done."""
-
-
 class RunView(QWidget):
     """Tab with the output of one run, which works in a process of its own."""
 
@@ -402,6 +397,8 @@ class RunView(QWidget):
         self.status: int | None = None
         self.state = QLabel("Running …", self)
         self.state.setAccessibleName("How the run stands")
+        self.state.setTextFormat(Qt.TextFormat.PlainText)
+        self.state.setWordWrap(True)
         self.output = OutputText("What the run prints", self)
         self.output.setMaximumBlockCount(_MOST_LINES)
         self.output.setFont(QFontDatabase.systemFont(QFontDatabase.SystemFont.FixedFont))
@@ -418,6 +415,9 @@ class RunView(QWidget):
         environment = QProcessEnvironment.systemEnvironment()
         environment.insert("PYTHONUNBUFFERED", "1")
         environment.insert("PYTHONIOENCODING", "utf-8")
+        self._folder = QTemporaryDir()
+        self._verdict_file = Path(self._folder.filePath("verdict.json"))
+        environment.insert(VERDICT_FILE, str(self._verdict_file))
         self.process.setProcessEnvironment(environment)
         self.process.setWorkingDirectory(current_course().folder)
         self.process.readyReadStandardOutput.connect(lambda: self._read(False))
@@ -474,11 +474,12 @@ class RunView(QWidget):
         self._read(False)
         self._read(True)
         ended = how == QProcess.ExitStatus.NormalExit
-        words = STATUS.get(code, f"Ended with status {code}")
-        if code == 0:
-            text = self.output.toPlainText()
-            words = next((said for sign, said in _UNFINISHED if f"\n{sign}" in text), words)
+        words, tone = STATUS.get(code, f"Ended with status {code}"), "" if code == 0 else BAD
+        with contextlib.suppress(OSError, ValueError):  # a command without a verdict
+            words, tone = json.loads(self._verdict_file.read_text(encoding="utf-8"))
         self._end(code if ended else 130, words)
+        ink = self.theme.of_tone(OPEN if self.status == 130 else tone)
+        self.state.setStyleSheet(f"color: {ink}")
 
     def _on_error(self, error: QProcess.ProcessError) -> None:
         if error == QProcess.ProcessError.FailedToStart:

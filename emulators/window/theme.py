@@ -15,6 +15,7 @@ from PyQt6.QtCore import QEvent, QPointF, QRectF, QSettings, Qt
 from PyQt6.QtGui import QColor, QFont, QFontMetricsF, QPainter, QPalette, QPen, QPolygonF
 from PyQt6.QtWidgets import QApplication, QToolTip
 
+from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.window.shapes import Box, Point
 
 PRESENTATION = 1.4
@@ -45,6 +46,11 @@ class Theme:
     def device(self, index: int | None) -> str:
         """Return the color of a device, which is the same everywhere."""
         return self.text if index is None or index < 0 else self.devices[index % len(self.devices)]
+
+    def of_tone(self, tone: str) -> str:
+        """Return the color of a verdict: green, red, yellow, or that of text for none."""
+        yellow = "#f0c64e" if self.dark else "#7d5a00"
+        return {GOOD: self.good, BAD: self.bad, OPEN: yellow}.get(tone, self.text)
 
     def scaled(self, font_scale: float) -> Theme:
         """Return this theme with larger or smaller type."""

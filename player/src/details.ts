@@ -21,7 +21,7 @@ export function coloured(parts: Part[]): HTMLElement[] {
 }
 
 export function showState(card: HTMLElement, run: Run, device: number, event: number): void {
-  const title = make("h2", "", "State of ", ...coloured([{ text: `device ${device}`, device }]));
+  const title = make("h2", "", "State of ", ...coloured([{ text: run.name(device), device }]));
   const all = run.state(device, event);
   const fields = [...all.filter((one) => one.before !== undefined), ...all.filter((one) => one.before === undefined)];
   const table = make("table", "fields");

@@ -88,7 +88,7 @@ export class NetworkView {
     }
     group.append(node);
     boxes.push(around(x, y, radius * 2, radius * 2));
-    const word = STATES.find(([flag]) => flags.has(flag))?.[1];
+    const word = [this.run.lies(device) && "byzantine", STATES.find(([flag]) => flags.has(flag))?.[1]].filter(Boolean).join(", ");
     if (word && this.run.data.devices <= MANY / 3) {
       const py = y + (y < SIDE / 2 - 1 ? -1 : 1) * (radius * 1.4 + 14);
       group.append(draw("text", { x, y: py + 5, "text-anchor": "middle", "font-size": 15,

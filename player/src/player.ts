@@ -97,7 +97,7 @@ export class Player {
     const { data } = this.run;
     const sentence = this.find("#sentence");
     if (end || event < 0) {
-      sentence.replaceChildren(make("span", "", make("span", data.end.good ? "good" : "bad", data.end.text),
+      sentence.replaceChildren(make("span", "", make("span", data.end.tone ?? (data.end.good ? "good" : "bad"), data.end.text),
         make("small", "", data.end.detail)));
     } else {
       sentence.replaceChildren(make("span", "", ...coloured(this.run.sentence(event)),
@@ -122,7 +122,7 @@ export class Player {
   private listProperties(): void {
     const list = this.find("#properties");
     const { properties } = this.run.data;
-    for (const { name, text, event } of properties.filter((one) => !one.holds)) {
+    for (const { name, text, event } of properties.filter((one) => one.holds === false)) {
       const isDeadlock = name === "deadlock";
       const button = make("button", "bad", isDeadlock ? "✗ ends in a deadlock" :
         `✗ ${name} (${event + 1 < this.last ? `step ${event + 1}` : "at the end"})`);
@@ -130,12 +130,14 @@ export class Player {
       button.addEventListener("click", () => this.go(isDeadlock ? this.last : event));
       list.append(make("li", "", button));
     }
-    const holding = properties.filter((one) => one.holds);
-    if (holding.length > 2) {
-      const summary = make("li", "good", `✓ ${holding.length} properties hold`);
-      summary.title = holding.map((one) => one.name).join(", ");
-      list.append(summary);
-    } else list.append(...holding.map(({ name }) => make("li", "good", `✓ ${name === "deadlock" ? "no deadlock" : name}`)));
+    for (const [holds, tone, sign, state] of [[true, "good", "✓", "hold"], [null, "open", "○", "not judged"]] as const) {
+      const found = properties.filter((property) => property.holds === holds);
+      const item = (label: string, shown: typeof found) => Object.assign(make("li", tone, `${sign} ${label}`),
+        { title: shown.map(({ name, text }) => `${name}: ${text}`).join("\n") });
+      if (found.length > 2) list.append(item(`${found.length} properties ${state}`, found));
+      else list.append(...found.map((property) =>
+        item(holds ? property.name.replace(/^deadlock$/, "no deadlock") : `${property.name}: ${state}`, [property])));
+    }
   }
 
   // -- controls

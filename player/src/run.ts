@@ -26,10 +26,13 @@ export interface RunData {
   /** What changes later: event, device, name, value. */
   changes: [number, number, number, number][];
   source: { file: string; first: number; lines: string[] };
-  properties: { name: string; holds: boolean; text: string; event: number }[];
+  properties: { name: string; holds: boolean | null; text: string; event: number }[];
+  /** The devices that are byzantine. */
+  liars?: number[];
   /** At the end: who waits for whom. */
   waits: [number, number][];
-  end: { good: boolean; text: string; detail: string };
+  /** The verdict. Without a tone it is good or bad. */
+  end: { good: boolean; tone?: "good" | "bad" | "open"; text: string; detail: string };
   /** The event to begin with, where that is not the first. */
   start?: number;
 }
@@ -220,11 +223,20 @@ export class Run {
     return found;
   }
 
+  lies(device: number): boolean {
+    return this.data.liars?.includes(device) ?? false;
+  }
+
+  /** Return what a device is called, with a mark if it is byzantine. */
+  name(device: number): string {
+    return `device ${device}${this.lies(device) ? " (byzantine)" : ""}`;
+  }
+
   /** Return what happens at an event as a sentence in parts. */
   sentence(event: number): Part[] {
     const message = this.message(event);
     const text = this.data.texts[this.data.events[event]?.[5] ?? -1] ?? "";
-    const device = (index: number) => ({ text: `device ${index}`, device: index });
+    const device = (index: number) => ({ text: this.name(index), device: index });
     const fill: Record<string, Part> = {
       device: device(this.device(event)),
       from: device(message?.from ?? -1),

@@ -2,7 +2,7 @@
 
 import { marked } from "marked";
 import { Editor, type Names } from "./editor.js";
-import type { Example } from "./messages.js";
+import type { Example, Tone } from "./messages.js";
 import { Output } from "./output.js";
 import { Python, isSupported } from "./python.js";
 import { download, keep, kept, packed, unpacked } from "./work.js";
@@ -99,7 +99,7 @@ const clear = () => {
   get("player").hidden = true;
   get("output").textContent = "";
   get("verdict").textContent = "Run shows what your program does";
-  delete get("verdict").dataset.good;
+  delete get("verdict").dataset.tone;
 };
 
 /** A text as elements. Its pictures lie below `pictures`, with their paths in the course. */
@@ -230,10 +230,10 @@ const run = (given?: string[], losses: Loss[] = [], event = 0) => {
     .map(({ file, source }) => [`exercises/${file}`, file === lecture.file ? editor.text : kept(file) ?? source]));
   const output = new Output();
   const print = () => { get("output").textContent = output.text; };
-  const tell = (sentence: string, good: boolean | null) => {
+  const tell = (sentence: string, tone: Tone | null) => {
     get("verdict").textContent = sentence;
-    if (good === null) delete get("verdict").dataset.good;
-    else get("verdict").dataset.good = String(good);
+    if (tone === null) delete get("verdict").dataset.tone;
+    else get("verdict").dataset.tone = tone;
   };
   const progress = () => tell(output.progress, null);
   const clock = window.setInterval(progress, 1000);
@@ -253,22 +253,23 @@ const run = (given?: string[], losses: Loss[] = [], event = 0) => {
   const work = losses.length ? withLosses(given, losses) : { commands: [shows ? [...given, "--html", PAGE] : given], input: [] };
   python.run({ ...work, files }, {
     output(lines) { output.add(lines); print(); },
-    done(status, milliseconds, page) {
+    done(status, milliseconds, page, verdict) {
       output.end(PAGE);
-      tell(...output.verdict(status, milliseconds));
+      const [sentence, tone] = output.verdict(status, milliseconds, verdict);
+      tell(sentence, tone);
       const { seed } = output;
       shown = page && seed && command.includes("--type") && command[0] !== "explore"
         ? { given: command.includes("--seed") ? command : [...command, "--seed", seed], losses, event } : null;
       if (!page) get("player").hidden = true;
       else {
         play(page, event);
-        get<HTMLDetailsElement>("terminal").open = wasOpen || status !== 0;
+        get<HTMLDetailsElement>("terminal").open = wasOpen || tone === "bad";
       }
       get("hint").hidden = !shown;
       editor.mark(output.errors(lecture.file));
       end();
     },
-    ended(reason) { get("player").hidden = true; tell(reason, false); end(); },
+    ended(reason) { get("player").hidden = true; tell(reason, "bad"); end(); },
   });
   showButtons();
 };

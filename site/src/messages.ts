@@ -12,8 +12,12 @@ export interface Job {
 /** The run that the page plays at first. */
 export interface Example { lecture: number; algorithm: string; type: string; devices: number }
 
+export type Tone = "good" | "bad" | "open";
+/** The last line of a run or a search, and its tone. */
+export type Verdict = [string, Tone];
+
 export type Answer =
   | { kind: "ready"; milliseconds: number }
   | { kind: "output"; lines: string[] }
-  | { kind: "done"; status: number; milliseconds: number; page: string | null }
+  | { kind: "done"; status: number; milliseconds: number; page: string | null; verdict: Verdict | null }
   | { kind: "broken"; reason: string };

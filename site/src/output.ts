@@ -1,11 +1,11 @@
 /** What a command prints, and what a student reads of it first. */
 
+import type { Tone, Verdict } from "./messages.js";
+
 const MOST_LINES = 2000;
 const LAST_LINES = 20;
-/** The line that says how it ended. */
-const ANSWER = /^(Finished|Not finished|Not implemented yet|Cannot tell|Stopped|Found|Searched|No |Total: |\d+ of \d+ (bonus )?points)/;
-/** Those that are no success, though the command worked. */
-const UNFINISHED = /^(Not |Cannot |Stopped|0 of)/;
+/** The line with the points of a grade or a game: those earned, and those possible. */
+const POINTS = /^(?:Total: |Score: )?([\d.]+) of ([\d.]+)/;
 /** What is wrong, where no other line says how it ended. */
 const WRONG = /^exercise_runner\.py: (.+)|^(Device \d+ failed.*)/;
 /** The line of a test that was graded. */
@@ -47,13 +47,15 @@ export class Output {
     return ["Running …", this.#tests ? `${this.#tests} tests done,` : "", seconds ? `${seconds} s` : ""].filter(Boolean).join(" ");
   }
 
-  /** How the command ended, and whether that is good. */
-  verdict(status: number, milliseconds: number): [string, boolean] {
+  /** How the command ended, and its tone. That of a run or a search is `told`; points are good only if none is missing. */
+  verdict(status: number, milliseconds: number, told: Verdict | null): Verdict {
     const score = this.#lines.filter((line) => /^(Score|Consistency): /.test(line)).reverse().join(". ");
+    const points = this.#lines.map((line) => POINTS.exec(line)).filter(Boolean).pop();
     const wrong = this.#lines.map((line) => WRONG.exec(line)).find(Boolean);
-    const answer = this.#lines.filter((line) => ANSWER.test(line)).pop()
-      ?? wrong?.[1] ?? wrong?.[2] ?? (status ? "Something is wrong" : "Done");
-    return [score || `${answer} (${(milliseconds / 1000).toFixed(1)} s)`, status === 0 && !UNFINISHED.test(answer)];
+    const isFull = points && Number(points[1]) > 0 && points[1] === points[2];
+    const tone: Tone = told?.[1] ?? (status ? "bad" : isFull ? "good" : "open");
+    const answer = told?.[0] ?? points?.input ?? wrong?.[1] ?? wrong?.[2] ?? (status ? "Something is wrong" : "Done");
+    return [score || `${answer} (${(milliseconds / 1000).toFixed(1)} s)`, status === 2 ? "bad" : tone];
   }
 
   /** The lines of a program that the output names, each with the text in which it does. */

@@ -1,10 +1,10 @@
 /** Python, as the page sees it: one command at a time, which can be stopped. */
 
-import type { Answer, Job } from "./messages.js";
+import type { Answer, Job, Verdict } from "./messages.js";
 
 export interface Listener {
   output(lines: string[]): void;
-  done(status: number, milliseconds: number, page: string | null): void;
+  done(status: number, milliseconds: number, page: string | null, verdict: Verdict | null): void;
   /** The command was stopped, or Python is broken. */
   ended(reason: string): void;
 }
@@ -57,7 +57,7 @@ export class Python {
       else if (data.kind === "broken") this.#failed(worker, data.reason);
       else if (worker !== this.#worker) return;
       else if (data.kind === "output") this.#listener?.output(data.lines);
-      else this.#end()?.done(data.status, data.milliseconds, data.page);
+      else this.#end()?.done(data.status, data.milliseconds, data.page, data.verdict);
     };
     return worker;
   }

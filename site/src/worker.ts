@@ -21,6 +21,7 @@ interface Python {
 
 const COURSE = "/course";
 const PAGE = "/run.html";
+const VERDICT = "/verdict.json";
 let input: string[] = [];
 const began = performance.now();
 const say = (answer: Answer) => postMessage(answer);
@@ -56,7 +57,7 @@ async function load(): Promise<(job: Job) => Promise<void>> {
   const course: Promise<{ example: Example | null }> = fetch(`${here}course.json`).then((response) => response.json());
   const { loadPyodide } = await import(`${here}pyodide.mjs`);
   const python: Python = await loadPyodide({ indexURL: here, stdout: print, stderr: print, stdin: () => input.shift() ?? null,
-    env: { HOME: COURSE, PYTHONHASHSEED: "0" } });
+    env: { HOME: COURSE, PYTHONHASHSEED: "0", TEACHING_FRAMEWORK_VERDICT: VERDICT } });
   python.FS.mkdirTree(COURSE);
   python.unpackArchive(await framework, "zip", { extractDir: COURSE });
   python.FS.writeFile(`${COURSE}/greenlet.py`, greenlet);
@@ -70,15 +71,15 @@ async function load(): Promise<(job: Job) => Promise<void>> {
   return async ({ commands, input: typed, files }) => {
     const started = performance.now();
     for (const [path, text] of Object.entries(files)) python.FS.writeFile(`${COURSE}/${path}`, text);
-    if (python.FS.analyzePath(PAGE).exists) python.FS.unlink(PAGE);
+    for (const path of [PAGE, VERDICT]) if (python.FS.analyzePath(path).exists) python.FS.unlink(path);
     input = typed;
     silent = false;
     let status = 0;
     for (const given of commands) status ||= await main.callPromising(python.toPy(given));
     flush();
     silent = true;
-    const page = python.FS.analyzePath(PAGE).exists ? python.FS.readFile(PAGE, { encoding: "utf8" }) : null;
-    say({ kind: "done", status, milliseconds: performance.now() - started, page });
+    const read = (path: string) => python.FS.analyzePath(path).exists ? python.FS.readFile(path, { encoding: "utf8" }) : null;
+    say({ kind: "done", status, milliseconds: performance.now() - started, page: read(PAGE), verdict: JSON.parse(read(VERDICT) ?? "null") });
   };
 }
 

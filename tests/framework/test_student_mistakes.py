@@ -179,7 +179,8 @@ SOLUTIONS = "--exercises tests/solutions --lecture 6 --algorithm"
     ("checks", "status", "words"),
     [
         (["--check", "all"], 1, "Found a run that violates all_secrets_known: In the end every"),
-        ([], 0, "not checked: all_secrets_known, no_secret_invented and termination (--check all)"),
+        ([], 1, "all_secrets_known is violated: device"),
+        (["--check", "none"], 0, "Not checked: all_secrets_known, no_secret_invented and term"),
     ],
 )
 @pytest.mark.slow
@@ -335,7 +336,7 @@ NEVER_ENDS = "--lecture 5 --algorithm COMulticast --devices 3 --budget 2 --check
         ("--lecture 6 --algorithm King --devices 3", 3, "not implemented yet: King"),
         (f"{SOLUTIONS} King --devices 5 --budget 2", 0, "of 5 devices in rounds"),
         (f"{SOLUTIONS} PAXOS --devices 3 --states 50 --strategy bfs", 3, "nothing was searched"),
-        ("--lecture 4 --algorithm Centralised", 0, "not checked: mutual_exclusion, everyone_"),
+        ("--lecture 4 --algorithm Centralised", 0, "everyone_enters: cannot tell: it counts time"),
         (NEVER_ENDS, 3, "Cannot tell: validity and agreement are judged at the end of a run, and"),
     ],
 )

@@ -114,7 +114,7 @@ def test_what_is_no_step_is_refused_with_its_place(text):
 
 
 PRINTED = """
-TokenRing -> 0
+TokenRing --check none -> 0
     Searched everything: 145 states in
     No deadlock.
 Maekawa --devices 2 --entries 1 -> 1
@@ -145,9 +145,10 @@ def test_a_run_in_rounds_shows_them_and_who_lies_and_is_followed_again():
     done = command(*king.split(), "--budget", 20)
     assert "## ROUND 2 ##" in done.out
     assert "device 0 (byzantine) sends Propose 0 -> 1" in done.out
-    again = shlex.split(done.out.splitlines()[-1])[-2:]
+    again = shlex.split(done.out.splitlines()[-2])[-2:]
     assert again[1].startswith("rounds 3: ")
-    assert command(*king.split(), *again).out == done.out.partition("To run exactly")[0]
+    told = done.out.splitlines()
+    assert command(*king.split(), *again).out.splitlines() == [*told[:-3], told[-1]]
 
 
 SAVED = {
