@@ -60,7 +60,12 @@ def _print_properties(result: Result, verdict: Verdict) -> None:
     """Print what each property has found; unasked, only what the last line has no room for."""
     shown = verdict.judgements
     if result.config.is_unasked:
-        shown = [judgement for judgement in shown if judgement.violation or judgement.hint]
+        is_reported = "deadlock" if result.failures else ""
+        shown = [
+            judgement
+            for judgement in shown
+            if (judgement.violation or judgement.hint) and judgement.name != is_reported
+        ]
     if shown:
         print(colored("Properties", "bold", sys.stdout))
     for line in report_lines(shown, result.witness, result.emulator.liars):

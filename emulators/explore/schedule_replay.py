@@ -297,6 +297,7 @@ class ScheduledRun(Observer):
 
     def _found(self) -> list[Violation]:
         found = [one.violation for one in self._judges if one.violation is not None]
+        found.sort(key=lambda violation: violation.at_end)  # the cause before what follows from it
         return [*found, *self._triggered.values()]
 
     def judged(self, known: Collection[str]) -> set[str]:

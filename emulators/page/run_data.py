@@ -19,7 +19,7 @@ from emulators.errors import Failure, legible, safe_str
 from emulators.network.topology import circle
 from emulators.runs.run import Result
 from emulators.runs.stepper import fields, format_value
-from emulators.runs.verdict import Verdict, verdict_of
+from emulators.runs.verdict import Verdict, is_stuck, verdict_of
 from emulators.simulation.simulation import Simulation
 from emulators.trace.console_and_log_files import groups_as_text
 from emulators.trace.events import MESSAGE_KINDS, Observer, RawEvent, open_envelope
@@ -266,12 +266,6 @@ def light(judgement: Judgement) -> tuple[str, bool | None, str, tuple[RawEvent, 
         return name, None, f"{judgement.outcome}: {judgement.detail}", ()
     of_what = "; ".join(filter(None, [judgement.detail, exempt_in_words(judgement)]))
     return name, True, judgement.sentence + (f" ({of_what})" if of_what else ""), ()
-
-
-def is_stuck(result: Result) -> bool:
-    """Return whether a run has ended in a deadlock. Servers with nothing more to do are in none."""
-    found = (violation.property for violation in result.violations)
-    return result.emulator.deadlocked or "deadlock" in found
 
 
 def waits_for(result: Result, messages: Iterable[tuple[str, int, int]]) -> list[tuple[int, int]]:

@@ -102,8 +102,7 @@ class LocalDevice:
 class RealRun:
     """A run in real processes: starts it, and has its results afterwards.
 
-    To whoever prints a result it looks as the emulator of a simulated run does. A recording that
-    is not kept is only there to judge the run unasked.
+    To whoever prints a result it looks as the emulator of a simulated run does.
     """
 
     def __init__(
@@ -113,9 +112,8 @@ class RealRun:
         quiet: bool,
         record: Replacement | None,
         logs: LogFiles | None,
-        is_kept: bool = True,
     ) -> None:
-        self._is_kept = is_kept or logs is not None
+        self._is_judged = _is_judged(config, here)
         self.config = config
         self._here = here
         self._record = record
@@ -198,7 +196,7 @@ class RealRun:
             network=self._network.plain(),
             keeps=index in self._keepers,
             quiet=self._quiet,
-            recorded=self._record is not None,
+            recorded=self._record is not None or self._is_judged,
             color=wants_color(sys.stdout),
             most_messages=self.limits.messages,
             meeting=self._meeting(),
@@ -228,16 +226,14 @@ class RealRun:
         ended = self._ended(interrupted)
         unwritten = self._written(ended.partition(":")[0])
         unwritten = unwritten or (self._logs.fault if self._logs else "")
-        if unwritten and not self._is_kept:
-            self._give_up(f"the run could not be recorded: {unwritten}")
-        elif unwritten:
+        if unwritten:
             problem = f"it could not be recorded to its end: {unwritten}"
             when = f"after {self.supervisor.elapsed:.1f} seconds"
             self.failures.append(Failure(None, when, problem))
-        elif _is_judged(self.config, self._here) and not interrupted:
+        elif self._is_judged and not interrupted:
             try:
-                self._judge()
-            except (UsageError, ReplayDiverged) as error:
+                self._judge(ended.partition(":")[0])
+            except (UsageError, ReplayDiverged, OSError) as error:
                 if not self.config.is_unasked:
                     raise
                 self._give_up(f"{_NOT_REPEATED}: {error}")
@@ -278,10 +274,19 @@ class RealRun:
         if problem := merged.find_inconsistency():
             supervisor.notes.append(f"The recording is out of order: {problem}")
 
-    def _judge(self) -> None:
+    def _judge(self, ended: str) -> None:
+        """Judge the recording of the run, which is written for that if nobody has asked for one."""
+        if self._record is not None:
+            self._replay(self._record.path)
+            return
+        with temporary_folder() as folder:
+            with (folder / "run.jsonl").open("wb") as file:
+                self._write(file, ended)
+            self._replay(folder / "run.jsonl")
+
+    def _replay(self, path: Path) -> None:
         """Replay the run in the simulator, to check its properties there."""
-        assert self._record is not None
-        with contextlib.closing(Recorded(self._record.path)) as recorded, without_output():
+        with contextlib.closing(Recorded(path)) as recorded, without_output():
             config = replace(
                 config_of(recorded.header, self.config.exercises), checks=self.config.checks
             )
@@ -356,18 +361,17 @@ def prepared(
     if config.type == "zeromq":
         _need_zeromq()
     config = replace(config, seed=_seed(here) if config.seed is None else config.seed)
-    is_judged = _is_judged(config, here)
-    if is_judged and not config.is_unasked:  # a property that cannot be made is told before the run
+    if (
+        _is_judged(config, here) and not config.is_unasked
+    ):  # a property that cannot be made is told before the run
         with without_output():
             LoadedRun(replace(config, type="async"), Scheduler(Seeded(0)))
     with contextlib.ExitStack() as stack:
         stack.enter_context(_broken_pipes_raise())
-        file, is_kept = None, record is not None or not config.is_unasked
-        if record is None and is_judged:
-            record = stack.enter_context(temporary_folder()) / "run.jsonl"
+        file = None
         if record is not None:
             file = stack.enter_context(open_for_writing(record))
-        made = RealRun(config, here, quiet, file, None if log is None else LogFiles(log), is_kept)
+        made = RealRun(config, here, quiet, file, None if log is None else LogFiles(log))
         stack.callback(made.supervisor.close)
         made.supervisor.start()
         announce(config)

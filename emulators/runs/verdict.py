@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
 from emulators.check.judgement import (
@@ -15,9 +15,11 @@ from emulators.check.judgement import (
     GOOD,
     NOT_JUDGED,
     OPEN,
+    VIOLATED,
     Judgement,
     exempt_in_words,
 )
+from emulators.check.violation import Violation
 from emulators.course.unfinished import UNTOUCHED, open_parts
 from emulators.errors import DEADLOCK, UsageError, devices, listed, wait
 from emulators.runs.config import NO_CHECKS, REAL, RunConfig, exercise_file
@@ -65,8 +67,8 @@ def verdict_of(result: Result) -> Verdict:
     config, todos = result.config, _todos(result)
     judgements = judgements_of(result, todos)
     violated = _violated(judgements)
-    names = listed(judgement.name for judgement in violated)
-    also = [f"violated: {names}"] if violated else []
+    names = listed(found.name for found in violated if found.name != "deadlock")
+    also = [f"violated: {names}"] if names else []
     if result.ended == "interrupted":
         headline = "Interrupted: these are the results so far"
         return Verdict(BAD if violated else OPEN, headline, also, judgements)
@@ -79,6 +81,8 @@ def verdict_of(result: Result) -> Verdict:
     beyond = [*filter(None, [unpromised(config, result.statistics, result.emulator.liars)])]
     if result.failures:
         return Verdict(BAD, _failure(result), [*also, *beyond], judgements)
+    if is_stuck(result):
+        return Verdict(BAD, _deadlock(result), beyond, judgements)
     ending, exempt = _ending(result), [*filter(None, [exempt_in_words(*judgements)])]
     if violated:
         first, *others = violated
@@ -104,14 +108,46 @@ def judgements_of(result: Result, todos: Sequence[str]) -> list[Judgement]:
     has_failed = any(failure.fatal and failure.device is not None for failure in result.failures)
     reason = "the program is not implemented yet" if todos else ""
     reason = reason or ("a device has failed" if has_failed else "")
+    stuck = is_stuck(result)
+    is_deadlocked = stuck or any(failure.problem == DEADLOCK for failure in result.failures)
 
     def fair(judgement: Judgement) -> Judgement:
         violation, why = judgement.violation, reason if judgement.tone == GOOD else ""
+        if judgement.name == "deadlock" and stuck and not todos:
+            waiting = violation or Violation("deadlock", judgement.sentence, _waiting(result))
+            return replace(judgement, outcome=VIOLATED, detail=waiting.reason, violation=waiting)
         if violation and is_unasked and (todos or violation.at_end):
-            why = reason or ("the recording ends before the run does" if is_cut else "")
+            why = reason or ("the devices wait for ever" if is_deadlocked else "")
+            why = why or ("the recording ends before the run does" if is_cut else "")
         return Judgement(judgement.name, judgement.sentence, NOT_JUDGED, why) if why else judgement
 
     return [fair(guard.judgement()) for guard in emulator.properties]
+
+
+def is_stuck(result: Result) -> bool:
+    """Return whether a run has ended in a deadlock. Servers with nothing more to do are in none.
+
+    The recording of a search has no clock, and ends as soon as nothing is on its way to those who
+    wait for the critical section.
+    """
+    emulator = result.emulator
+    if result.config.type in REAL and not result.config.real_run:
+        return False
+    if emulator.deadlocked or emulator.stopped_by != "moves" or result.failures:
+        return emulator.deadlocked
+    section = emulator.critical_section
+    is_waiting = section.requests is not None and section.requests.is_waiting and not section.inside
+    has_other_cause = any(not violation.at_end for violation in result.violations)
+    return is_waiting and not emulator.statistics.in_flight and not has_other_cause
+
+
+def _waiting(result: Result) -> str:
+    standing = result.emulator.standing
+    return f"{devices(standing)} {wait(standing)} for ever"
+
+
+def _deadlock(result: Result) -> str:
+    return f"Deadlock: {_waiting(result)}"
 
 
 def _is_cut(result: Result) -> bool:
@@ -166,8 +202,9 @@ def _failure(result: Result) -> str:
     if failed and emulator.stopped_by in ("time", "failure"):
         have = "has" if len(failed) == 1 else "have"
         return f"Stopped: {devices(failed)} {have} failed, and the others did not end"
-    if first.problem == DEADLOCK and result.config.type not in REAL and emulator.standing:
-        return f"Deadlock: {devices(emulator.standing)} {wait(emulator.standing)} for ever"
+    if first.problem == DEADLOCK:
+        is_known = is_stuck(result) and emulator.standing
+        return _deadlock(result) if is_known else "Deadlock: the devices wait for ever"
     where = "" if first.device is None else f" at device {first.device}"
     return f"Failed{where}: {' '.join(first.problem.split())}"
 

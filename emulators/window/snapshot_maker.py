@@ -15,7 +15,6 @@ from emulators.Device import WorkerDevice
 from emulators.errors import SourceLocation, Unresponsive, safe_str
 from emulators.page.run_data import (
     ending,
-    is_stuck,
     light,
     waits_for,
 )
@@ -25,7 +24,7 @@ from emulators.runs.run import (
     RunConfig,
 )
 from emulators.runs.stepper import Stepper
-from emulators.runs.verdict import judgements_of, verdict_of
+from emulators.runs.verdict import is_stuck, judgements_of, verdict_of
 from emulators.window.block_tree import Block, blocks
 from emulators.window.event_index import EventRows
 from emulators.window.snapshot import (

@@ -31,7 +31,7 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
-from emulators.check.judgement import BAD, OPEN
+from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.cli.last_line import VERDICT_FILE
 from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture
@@ -269,7 +269,7 @@ class StartWindow(QWidget):
         return view
 
     def _on_ended(self, view: RunView, title: str, status: int) -> None:
-        mark = "✗" if status else "✓" if view.state.text() == STATUS[0] else "…"
+        mark = "✗" if status else {GOOD: "✓", BAD: "✗"}.get(view.tone, "…")
         self.tabs.setTabText(self.tabs.indexOf(view), f"{title} {mark}")
 
     def _close_tab(self, index: int) -> None:
@@ -395,6 +395,7 @@ class RunView(QWidget):
         self.arguments = arguments
         self.theme = theme
         self.status: int | None = None
+        self.tone = ""
         self.state = QLabel("Running …", self)
         self.state.setAccessibleName("How the run stands")
         self.state.setTextFormat(Qt.TextFormat.PlainText)
@@ -477,9 +478,9 @@ class RunView(QWidget):
         words, tone = STATUS.get(code, f"Ended with status {code}"), "" if code == 0 else BAD
         with contextlib.suppress(OSError, ValueError):  # a command without a verdict
             words, tone = json.loads(self._verdict_file.read_text(encoding="utf-8"))
+        self.tone = tone if ended and code != 130 else OPEN
+        self.state.setStyleSheet(f"color: {self.theme.of_tone(self.tone)}")
         self._end(code if ended else 130, words)
-        ink = self.theme.of_tone(OPEN if self.status == 130 else tone)
-        self.state.setStyleSheet(f"color: {ink}")
 
     def _on_error(self, error: QProcess.ProcessError) -> None:
         if error == QProcess.ProcessError.FailedToStart:

@@ -310,6 +310,7 @@ def searched(line, folder):
             "Program",
         )
         asked += ["--devices", 2] * ("--devices" not in words)
+    asked += ["--check", "none"] * ("--check" not in words)
     if "--network" in words:
         place = words.index("--network") + 1
         (folder / "net.toml").write_text(words[place])

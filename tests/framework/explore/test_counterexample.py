@@ -198,6 +198,6 @@ ChangRoberts --check 'device[1].leader == device[2].leader'
 @pytest.mark.parametrize("asked", FOLLOWED.strip().splitlines())
 def test_the_command_that_is_printed_shows_the_same_run(asked):
     found = command(*EXPLORE, *shlex.split(asked)).out
-    again = command(*shlex.split(found[found.rindex("python3") :])[2:])
+    again = command(*shlex.split(found.splitlines()[-2])[2:])
     assert again.status == 1
     assert found.splitlines()[2:4] == again.out.splitlines()[2:4]

@@ -115,7 +115,7 @@ def test_servers_that_have_nothing_more_to_do_are_not_stuck(tmp_path):
     )
     data = page_data(tmp_path / "a.html")
     assert data["end"]["good"]
-    assert data["end"]["text"].endswith("nothing happens any more")
+    assert data["end"]["text"].startswith("Stopped after")
     assert data["waits"] == []
 
 
@@ -162,7 +162,7 @@ def test_a_search_writes_the_page_of_its_counterexample(tmp_path):
     search = ("explore", "--exercises", ROOT / "tests/solutions", "--lecture", 4)
     assert command(*search, "--algorithm", "Maekawa", "--devices", 3, "--html", page).status == 1
     shown = page_data(page)
-    assert shown["end"]["text"] == "Devices 0, 1 and 2 wait for ever"
+    assert shown["end"]["text"] == "Deadlock: devices 0, 1 and 2 wait for ever"
     assert [(one["name"], one["holds"]) for one in shown["properties"]] == [("deadlock", False)]
 
 
@@ -201,10 +201,11 @@ assert emulator._repr_html_().startswith("<iframe")
     subprocess.run([sys.executable, "-c", code], cwd=ROOT, check=True, capture_output=True)
 
 
-def test_a_property_that_had_nothing_to_judge_is_left_out(tmp_path):
+def test_a_property_that_had_nothing_to_judge_is_not_green(tmp_path):
     command(*PING, "--check", "mutual_exclusion,termination", "--html", tmp_path / "a.html")
     judged = page_data(tmp_path / "a.html")["properties"]
-    assert [one["name"] for one in judged] == ["termination"]
+    assert [light["holds"] for light in judged] == [None, True]
+    assert page_data(tmp_path / "a.html")["end"]["tone"] == "open"
 
 
 def test_a_failure_of_the_whole_run_names_no_device(tmp_path):

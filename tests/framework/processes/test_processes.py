@@ -97,7 +97,8 @@ def test_the_others_go_on_and_it_is_said_once_what_has_happened(row, tmp_path, m
     assert "failed in print_result" not in done.err
     for text in says:
         place = re.sub(r"{(.*): (.*)}", lambda found: str(line_of(*found.groups())), text.strip())
-        assert (done.out + done.err).count(place) == 1, place
+        before_verdict = done.out.rstrip().rpartition("\n")[0]
+        assert ((before_verdict + done.err).count(place) or done.out.count(place)) == 1, place
 
 
 STOPS = """

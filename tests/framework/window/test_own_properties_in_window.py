@@ -21,5 +21,5 @@ def test_each_property_of_a_file_has_a_light(opened, tmp_path):
     shown.session.request("finish")
     settled(shown.session)
     lights = shown.session.snapshot.lights[:3]
-    assert [light.holds for light in lights] == [True, False, False]
+    assert [light.holds for light in lights] == [True, False, None]
     assert "safety.py, line 9: ZeroDivisionError" in lights[2].text

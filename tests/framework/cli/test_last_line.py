@@ -1,0 +1,133 @@
+"""The last line of a run and of a search is its verdict, whether or not somebody has asked."""
+
+from __future__ import annotations
+
+import io
+import json
+
+import pytest
+
+from tests.framework.commands import PING, ROOT, command
+
+SOLVED = ("--exercises", ROOT / "tests/solutions")
+GOSSIP = ("--lecture", 1, "--algorithm", "Gossip", "--seed", 1)
+
+
+@pytest.fixture
+def mute(tmp_path):
+    """Options of a gossip in which nobody tells anything."""
+    source = (ROOT / "exercises/exercise1.py").read_text(encoding="utf-8")
+    source += "\n\nclass Mute(Gossip):\n    def run(self):\n        self.medium.receive_all()\n"
+    (tmp_path / "exercise1.py").write_text(source, encoding="utf-8")
+    return ("--exercises", tmp_path, "--lecture", 1, "--algorithm", "Mute", "--seed", 1)
+
+
+def last(*arguments):
+    done = command(*arguments)
+    return done.status, done.out.splitlines()[-1]
+
+
+def as_json(*arguments):
+    return json.loads(command(*arguments, "--json").out)
+
+
+@pytest.mark.parametrize(
+    "way",
+    [
+        ("--type", "sync"),
+        ("--type", "async"),
+        pytest.param(("--type", "process"), marks=pytest.mark.slow),
+        pytest.param(("--type", "stepping", "--no-gui"), marks=pytest.mark.slow),
+    ],
+)
+def test_a_broken_promise_is_the_last_line_and_leaves_the_status(mute, way, monkeypatch):
+    monkeypatch.setattr("sys.stdin", io.StringIO("exit\n"))
+    status, line = last(*mute, *way)
+    assert (status, line[:23]) == (0, "Finished, but device 0 ")
+
+
+def test_only_what_was_asked_for_decides_the_status(mute):
+    assert last(*mute, "--check", "all")[0] == 1
+    assert last(*mute, "--check", "none") == (0, "Finished: nothing was checked (--check none)")
+    assert command(*mute, "--check", "none,fifo").status == 2
+
+
+def test_green_needs_something_judged_and_all_of_it_to_hold(mute):
+    runs = [PING, mute, GOSSIP, (*PING, "--check", "none"), (*PING, "--check", "termination,fifo")]
+    tones = [as_json(*run)["verdict"]["tone"] for run in runs]
+    assert tones == ["good", "bad", "open", "open", "open"]
+
+
+def test_a_template_is_neither_right_nor_wrong():
+    told = as_json(*GOSSIP)
+    assert told["verdict"]["text"].startswith("Not implemented yet: Gossip.run")
+    assert {found["holds"] for found in told["properties"]} == {None}
+
+
+def test_the_verdict_follows_the_name_of_the_page(mute, tmp_path):
+    assert last(*mute, "--html", tmp_path / "run.html")[1].startswith("Finished, but")
+    assert '"tone":"bad"' in (tmp_path / "run.html").read_text(encoding="utf-8").replace(" ", "")
+
+
+def test_judging_changes_no_recording(tmp_path):
+    run = ("--lecture", 5, "--algorithm", "BasicMulticast", "--seed", 1, "--max-rounds", 20)
+    command(*run, "--record", tmp_path / "judged")
+    command(*run, "--record", tmp_path / "plain", "--check", "none")
+    assert (tmp_path / "judged").read_bytes() == (tmp_path / "plain").read_bytes()
+
+
+def test_a_fault_that_need_not_be_survived_is_named_beside_the_violation():
+    line = last(*SOLVED, *GOSSIP, "--loss", 0.5)[1]
+    assert line.endswith("; Gossip is not meant to survive lost messages")
+
+
+def test_a_promise_that_takes_too_long_cannot_tell(monkeypatch):
+    monkeypatch.setattr("emulators.runs.loaded_run.PATIENCE", 0.0)
+    status, line = last(*SOLVED, *GOSSIP)
+    assert (status, "cannot tell: the run is too large" in line) == (0, True)
+
+
+UNTOLD = """
+from emulators.check.property import Property
+
+class Crashes(Property):
+    def on_crash(self, event):
+        self.violated("a crash", event)
+"""
+
+
+def test_a_property_that_was_never_called_does_not_hold(tmp_path):
+    (tmp_path / "own.py").write_text(UNTOLD, encoding="utf-8")
+    asked = (*PING, "--check", f"{tmp_path / 'own.py'}:Crashes")
+    assert last(*asked)[1].endswith("Crashes: nothing to judge: there was no crash event")
+    assert as_json("explore", *asked)["properties"][0]["holds"] is None
+
+
+def test_a_search_checks_the_promises_unasked(mute):
+    status, line = last("explore", *mute)
+    assert (status, line[:31]) == (1, "all_secrets_known is violated: ")
+    status, line = last("explore", *mute, "--check", "none")
+    assert (status, "Not checked: all_secrets_known" in line) == (0, True)
+    assert last("explore", *GOSSIP)[1].startswith("Cannot tell: not implemented yet")
+
+
+def test_a_search_of_any_file_names_what_it_left_out():
+    file = ("--file", ROOT / "exercises/demo.py", "--algorithm", "PingPong", "--devices", 2)
+    line = last("explore", *file)[1]
+    assert "Nothing else was checked: PingPong promises nothing." in line
+    assert line.endswith("liars, losses, duplicates, crashes and restarts were not tried.")
+
+
+def test_a_liar_is_marked_in_the_log_and_the_results(tmp_path):
+    scenario = tmp_path / "liar.toml"
+    scenario.write_text('[[byzantine]]\ndevice = 1\nbehaviour = "corrupt"\n', encoding="utf-8")
+    log, _, results = command(*PING, "--network", scenario).out.partition("Results\n")
+    marked = [
+        line.endswith("(device 1 is byzantine)") for line in log.splitlines() if " 1 -> " in line
+    ]
+    assert set(marked) == {True}
+    assert [line.endswith("(byzantine)") for line in results.splitlines()[:3]] == [
+        False,
+        True,
+        False,
+    ]
