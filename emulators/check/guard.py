@@ -314,8 +314,7 @@ class SafeProperty(Observer):
         if isinstance(self.fault, CannotTell):
             return made(UNDECIDED, str(self.fault), self.fault.hint)
         if isinstance(self.fault, UsageError):
-            is_raised = self.patience is None and isinstance(self.fault, PropertyMistake)
-            return made(NOT_JUDGED, "it has a mistake" if is_raised else str(self.fault))
+            return made(NOT_JUDGED, str(self.fault))
         if self.fault is not None:
             return made(NOT_JUDGED, f"the property itself fails: {describe(self.fault)}", _REPORT)
         self._judgement = made(outcome, detail) if self.is_over else None

@@ -53,7 +53,13 @@ def test_only_what_was_asked_for_decides_the_status(mute):
 
 
 def test_green_needs_something_judged_and_all_of_it_to_hold(mute):
-    runs = [PING, mute, GOSSIP, (*PING, "--check", "none"), (*PING, "--check", "termination,fifo")]
+    runs = [
+        PING,
+        mute,
+        GOSSIP,
+        (*PING, "--check", "none"),
+        (*PING, "--check", "termination,fairness"),
+    ]
     tones = [as_json(*run)["verdict"]["tone"] for run in runs]
     assert tones == ["good", "bad", "open", "open", "open"]
 
