@@ -42,12 +42,13 @@ from emulators.MessageStub import MessageStub
 from emulators.todo import todo
 
 # Each of these can be changed for a run: --set STARTER=3
+# Keep the names STARTER and FAILED: the grader reads them.
 STARTER = 0  # the device that notices first that there is no leader; -1: all at the same time
 FAILED = -1  # the device that has failed and does nothing; -1: all are alive
 PATIENCE = 25  # rounds of silence after which the larger devices count as failed
 
 
-class Vote(MessageStub):
+class Vote(MessageStub):  # the grader reads this, with its two fields
     """An election, an answer or the announcement of a coordinator: see the table above."""
 
     def __init__(self, sender: int, destination: int, vote: int, decided: bool):
@@ -74,7 +75,7 @@ class Bully(Device):
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self._leader = None  # the index of the leader, when it is known
+        self._leader = None  # the index of the leader, when it is known; the grader reads this
         self._election = False  # have I started an election?
         self._shut_up = False  # did a larger device answer?
         self._silence = 0  # rounds since something happened in my election
@@ -109,7 +110,7 @@ class Bully(Device):
     def check_silence(self):
         """See whether somebody must have failed. Called once per round."""
         # TODO: I asked, and nobody answered for PATIENCE rounds: I am the leader. No coordinator
-        # came for several times PATIENCE rounds: start an election.
+        # came for several times PATIENCE rounds: start an election, even if it is my first.
         todo("Bully.check_silence: become the leader, or start again")
 
     def print_result(self):

@@ -1,21 +1,25 @@
 """Properties of leader election: all devices know the same leader, and the right one ([CDK] 15.3).
 
 Whom a device takes for the leader is its published attribute ``leader``, or what a function says.
-Devices that crash, or that end before they have sent or received anything, do not take part.
+Devices that crash do not take part, nor do those that are named as `failed`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from typing import TYPE_CHECKING, Any
 
 from emulators.check.describe_violations import devices
-from emulators.check.property import Property
+from emulators.check.property import Missing, Property, required
 from emulators.check.readers import attribute
+from emulators.kernel.time_units import ROUND
 from emulators.trace.events import RawEvent
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
+
+_LATELY = 10 * ROUND
+"""A message that has been in an inbox for longer is one that nobody reads."""
 
 
 def leader_of(device: Any) -> Any:
@@ -23,15 +27,34 @@ def leader_of(device: Any) -> Any:
     return attribute(device, "leader")
 
 
-class Election(Property):
-    """Base class for properties of elections: notes which devices take part, and their leaders."""
+def _has_leader(device: Any) -> bool:
+    try:
+        required(device, "leader")
+    except Missing:
+        return False
+    return True
 
-    def __init__(self, leader: Callable[[Any], Any] = leader_of) -> None:
+
+class Election(Property):
+    """Base class for properties of elections: notes which devices take part, and their leaders.
+
+    Where `failed` is None, those have failed that end before they have sent or received anything.
+    """
+
+    def __init__(
+        self, leader: Callable[[Any], Any] = leader_of, failed: Collection[int] | None = None
+    ) -> None:
         super().__init__()
-        self._leader = leader
-        self._is_led = False
+        self._leader, self._failed = leader, failed
+        self._following = self._taking_part = 0
         self.active: set[int] = set()
-        self.gone: set[int] = set()
+        self.gone: dict[int, str] = {}
+
+    def begin(self, number_of_devices: int) -> None:
+        """Leave out the devices that are named as failed."""
+        super().begin(number_of_devices)
+        failed = (device for device in self._failed or () if device in range(number_of_devices))
+        self.gone = dict.fromkeys(failed, "it is named as failed")
 
     def on_send(self, event: RawEvent) -> None:
         """Note that a device takes part in the election, because it sends."""
@@ -41,22 +64,39 @@ class Election(Property):
 
     def on_crash(self, event: RawEvent) -> None:
         """Note that a crashed device takes part no more."""
-        self.gone.add(event[2])
+        self.gone[event[2]] = "it has crashed"
 
     def on_end(self, event: RawEvent) -> None:
         """Note that a device has ended without sending anything."""
-        if event[2] not in self.active:
-            self.gone.add(event[2])
+        if self._failed is None and event[2] not in self.active:
+            self.gone.setdefault(event[2], "it ends without a word")
 
     def leaders(self, run: Simulation) -> dict[int, Any]:
-        """Return for each device that takes part the leader that it knows, or None."""
-        known = {
-            device._id: self._leader(device)
-            for device in run.devices
-            if device._id not in self.gone
-        }
-        self._is_led = any(leader is not None for leader in known.values())
+        """Return for each device that takes part the leader that it knows, or None.
+
+        Raises `Missing` if no device has the attribute that says so.
+        """
+        living = [device for device in run.devices if device._id not in self.gone]
+        if living and self._leader is leader_of and not any(map(_has_leader, living)):
+            raise Missing(type(living[0]).__name__, "leader")
+        known = {device._id: self._leader(device) for device in living}
+        self._taking_part = len(known)
+        self._following = sum(leader is not None for leader in known.values())
         return known
+
+    def not_judged(self) -> str:
+        """Return that nobody takes part, or that nobody leads."""
+        if not self._taking_part:
+            return "no device takes part"
+        return "" if self._following else "nobody leads"
+
+    def looked_at(self) -> str:
+        """Return how many devices know a leader."""
+        return f"{self._following} of {self._taking_part} devices know one"
+
+    def exempt(self) -> dict[int, str]:
+        """Return the devices that take no part."""
+        return self.gone
 
 
 class EveryoneKnows(Election):
@@ -64,19 +104,32 @@ class EveryoneKnows(Election):
 
     name = "leader_known"
     sentence = "Every device learns who the leader is."
+    _is_cut_off = False
 
     def end(self, run: Simulation) -> None:
-        """Report the devices that know no leader."""
+        """Report the devices that know no leader, unless a limit has cut the election off."""
         leaders = self.leaders(run)
         ignorant = [device for device, leader in leaders.items() if leader is None]
-        if ignorant:
+        self._is_cut_off = bool(ignorant) and _goes_on(run)
+        if ignorant and not self._is_cut_off:
             self.violated(
                 f"{devices(ignorant)} {'knows' if len(ignorant) == 1 else 'know'} no leader "
                 "when the run is over",
                 hint="who tells the others, and whom does it leave out?"
-                if self._is_led
+                if self._following
                 else f"nobody leads: what keeps device {max(leaders)}, the largest, from it?",
             )
+
+    def not_judged(self) -> str:
+        """Return that the election is not over, or that nobody takes part."""
+        return "the election was still going on" if self._is_cut_off else super().not_judged()
+
+
+def _goes_on(run: Simulation) -> bool:
+    """Return whether a message is on its way to a device that has not ended."""
+    lately, standing = run.scheduler.now - _LATELY, run.standing
+    coming = (envelope[3] for envelope in run.in_transit() if envelope[0] >= lately)
+    return not run.deadlocked and any(device in standing for device in coming)
 
 
 class OneLeader(Election):
@@ -84,35 +137,37 @@ class OneLeader(Election):
 
     name = "one_leader"
     sentence = "All devices that know a leader know the same one."
-    vacuous = ("_is_led", "nobody leads")
 
     def end(self, run: Simulation) -> None:
         """Report two devices that know different leaders."""
-        known = {one: leader for one, leader in self.leaders(run).items() if leader is not None}
-        for device, leader in known.items():
-            first = min(known)
-            if leader != known[first]:
+        known = [pair for pair in self.leaders(run).items() if pair[1] is not None]
+        for device, leader in known:
+            first, first_leader = known[0]
+            if leader != first_leader:
                 self.violated(
-                    f"device {first} takes {known[first]} for the leader, "
+                    f"device {first} takes {first_leader} for the leader, "
                     f"device {device} takes {leader}",
                     hint="two elections were won: who should have given way to whom?",
                 )
 
 
 class RightLeader(Election):
-    """Safety of elections: the leader is the largest device that takes part (E1 of [CDK] 15.3)."""
+    """Safety of elections: the leader is the largest device that takes part (E1 of [CDK] 15.3).
+
+    A larger one that has taken part before it crashed may have won in time.
+    """
 
     name = "largest_leads"
     sentence = "The leader is the largest device that has not failed."
-    vacuous = ("_is_led", "nobody leads")
 
     def end(self, run: Simulation) -> None:
         """Report a leader that is not the largest of the devices that take part."""
         leaders = self.leaders(run)
-        largest = max(leaders, default=None)
+        largest = max(leaders, default=-1)
+        right = [None, largest, *(device for device in self.active if device > largest)]
         for device, leader in leaders.items():
-            if leader is not None and leader != largest:
+            if leader not in right:
                 self.violated(
                     f"device {device} takes {leader} for the leader; the largest is {largest}",
-                    hint=f"where does the word of device {largest} get lost?",
+                    hint=f"follow what device {device} has heard of device {largest}",
                 )

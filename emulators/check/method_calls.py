@@ -22,7 +22,9 @@ def report_method_calls(modules: Iterable[ModuleType], properties: Iterable[Prop
 
     These are the calls between a device and its application, in freshly loaded exercise modules.
     """
-    wanted = sorted({name for judge in properties for name in judge.calls})
+    judges = list(properties)
+    wanted = sorted({name for judge in judges for name in judge.calls})
+    found: set[str] = set()
     running: set[tuple[str, int, int]] = set()
     for module in modules:
         named = [value for value in vars(module).values() if isinstance(value, type)]
@@ -31,6 +33,10 @@ def report_method_calls(modules: Iterable[ModuleType], properties: Iterable[Prop
             for name in wanted if cls.__module__ == module.__name__ else ():
                 if name in vars(cls) and _is_between_device_and_application(cls, name):
                     setattr(cls, name, _reporting(name, vars(cls)[name], running))
+                    found.add(name)
+    for judge in judges:
+        if absent := tuple(name for name in judge.calls if name not in found):
+            judge.absent_calls = absent
 
 
 def _is_between_device_and_application(cls: type, name: str) -> bool:

@@ -9,11 +9,16 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from emulators.check.property import Property
+from emulators.check.slowest_message import longest_way
 from emulators.kernel.time_units import ROUND
 from emulators.trace.events import RawEvent
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
+
+
+def _entries(number: int) -> str:
+    return "1 entry" if number == 1 else f"{number:,} entries"
 
 
 class MutualExclusion(Property):
@@ -23,12 +28,12 @@ class MutualExclusion(Property):
 
     name = "mutual_exclusion"
     sentence = "At most one device is in the critical section."
-    vacuous = ("_is_used", "nobody has entered the critical section")
+    vacuous = ("_entries", "nobody has entered the critical section")
 
     def __init__(self) -> None:
         super().__init__()
         self.inside: set[int] = set()
-        self._is_used = False
+        self._entries = 0
         self._entered: dict[int, RawEvent] = {}
 
     def on_enter(self, event: RawEvent) -> None:
@@ -42,16 +47,20 @@ class MutualExclusion(Property):
                 event,
                 hint=f"see what allowed device {device} to enter before device {other} had left",
             )
-        self._is_used = True
+        self._entries += 1
         self.inside.add(device)
         self._entered[device] = event
 
     def on_leave(self, event: RawEvent) -> None:
         """Note that a device has left the critical section."""
         self.inside.discard(event[2])
-        self._entered.pop(event[2], None)
 
     on_crash = on_leave
+
+    def looked_at(self) -> str:
+        """Return how many entries there were, and how many devices have entered."""
+        workers = f"{len(self._entered)} of {self.number_of_devices} devices"
+        return f"{_entries(self._entries)} by {workers}"
 
 
 class Waiting(Property):
@@ -60,30 +69,49 @@ class Waiting(Property):
     Who crashes or ends its run waits no more.
     """
 
-    vacuous = ("_is_used", "nobody has asked for the critical section")
-
     def __init__(self) -> None:
         super().__init__()
         self._asked: dict[int, RawEvent] = {}
-        self._is_used = False
+        self._requests = self._granted = 0
 
     def on_ask(self, event: RawEvent) -> None:
         """Note that a device waits for the critical section, and since when."""
-        self._is_used = True
+        self._requests += event[2] not in self._asked
         self._asked.setdefault(event[2], event)
 
     def on_enter(self, event: RawEvent) -> None:
         """Note that a device waits no more, because it enters."""
+        self._granted += self._asked.pop(event[2], None) is not None
+
+    def on_end(self, event: RawEvent) -> None:
+        """Forget a device that waits no more, because it has ended or crashed."""
         self._asked.pop(event[2], None)
 
-    on_end = on_crash = on_enter
+    def on_crash(self, event: RawEvent) -> None:
+        """Forget a device that has crashed."""
+        self.on_end(event)
+
+    def not_judged(self) -> str:
+        """Return that nobody has asked, or that no request was granted."""
+        if not self._requests:
+            return "nobody has asked for the critical section"
+        return "" if self._granted else "no request was granted"
+
+    def looked_at(self) -> str:
+        """Return how many requests were granted."""
+        return f"{self._granted:,} of {self._requests:,} requests were granted"
+
+
+_OF_TIME = ("send", "receive", "lose")
+"""Kinds of events that only move a deadline. In a search there is no time."""
 
 
 class EveryoneEnters(Waiting):
     """Liveness of mutual exclusion: who asks enters within `rounds` rounds (ME2 of [CDK] 15.2).
 
     The default, 20 rounds for each device and 50 more, leaves a token time to go round while
-    everybody works. A device that asks later than that before the end of the run is not judged.
+    everybody works. It grows where messages are slow, and begins anew with each one that is lost.
+    A device that asks later than that before the end of the run is not judged.
     """
 
     name = "everyone_enters"
@@ -92,12 +120,19 @@ class EveryoneEnters(Waiting):
     def __init__(self, rounds: int | None = None) -> None:
         super().__init__()
         self._rounds = rounds
+        self._slowest = self._lost_at = 0
 
-    def begin(self, number_of_devices: int) -> None:
-        """Compute the allowed waiting time for this number of devices."""
-        super().begin(number_of_devices)
-        if self._rounds is None:
-            self._rounds = 20 * number_of_devices + 50
+    def hears(self, kind: str) -> bool:
+        """Return whether events of a kind can matter in a search."""
+        return kind not in _OF_TIME and super().hears(kind)
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Note how slow the network is."""
+        self._slowest = longest_way((event[3],), self._slowest)
+
+    def on_lose(self, event: RawEvent) -> None:
+        """Note when a message was lost: it takes time to notice that, and to send it again."""
+        self._lost_at = event[1]
 
     def on_enter(self, event: RawEvent) -> None:
         """Report a violation if the device has waited too long."""
@@ -108,18 +143,27 @@ class EveryoneEnters(Waiting):
 
     def end(self, run: Simulation) -> None:
         """Report a device that still waits, for too long."""
+        self._slowest = longest_way(run.in_transit(), self._slowest)
         for asked in self._asked.values():
             if run.deadlocked:
                 reason = f"device {asked[2]} asks for the critical section and waits for ever"
                 self.violated(reason, asked, hint="see the report of the deadlock")
             self._judge(asked, run.scheduler.now, "is not inside when the run ends")
 
+    def looked_at(self) -> str:
+        """Return how many requests were granted, and how many may still be."""
+        early = f", {len(self._asked):,} still had time" if self._asked else ""
+        return super().looked_at() + early
+
     def _judge(self, asked: RawEvent, now: int, what: str, *more: RawEvent) -> None:
-        waited = (now - asked[1]) / ROUND
-        if self._rounds is not None and waited > self._rounds:
+        allowed, since = self._rounds, asked[1]
+        if allowed is None:
+            turn = max(20, 5 + 3 * self._slowest // ROUND)  # work, and three messages in a row
+            allowed, since = turn * self.number_of_devices + 50, max(since, self._lost_at)
+        if now - since > allowed * ROUND:
             self.violated(
-                f"device {asked[2]} asks for the critical section and {what}, {waited:.0f} rounds "
-                f"later; {self._rounds} are allowed",
+                f"device {asked[2]} asks for the critical section and {what}, "
+                f"{(now - asked[1]) / ROUND:.0f} rounds later; {allowed} are allowed",
                 asked,
                 *more,
                 hint=f"follow the request of device {asked[2]}: who got it, and who never answered",
@@ -127,7 +171,11 @@ class EveryoneEnters(Waiting):
 
 
 class Fairness(Waiting):
-    """Bounded bypass ([Lynch] 10.2): while one waits, each other enters at most `most` times."""
+    """Bounded bypass ([Lynch] 10.2): while one waits, each other enters at most `most` times.
+
+    Nobody can respect a request that has not arrived: entries count from then on, and anew after a
+    message of the waiting device is lost.
+    """
 
     name = "fairness"
     sentence = "While a device waits for the critical section, no other enters again and again."
@@ -136,11 +184,27 @@ class Fairness(Waiting):
         super().__init__()
         self._most = most
         self.overtaken: dict[int, dict[int, int]] = {}
+        self._known_at: dict[int, int] = {}
+
+    def hears(self, kind: str) -> bool:
+        """Return whether events of a kind can matter in a search."""
+        return kind not in _OF_TIME and super().hears(kind)
 
     def on_ask(self, event: RawEvent) -> None:
         """Begin to count how often the others enter while this device waits."""
         super().on_ask(event)
         self.overtaken.setdefault(event[2], {})
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note when a request arrives: a message that is sent at the moment of asking."""
+        device = event[2]
+        if device in self._asked and self._asked[device][1] == event[1]:
+            self._known_at[device] = max(self._known_at.get(device, 0), event[3][0])
+
+    def on_lose(self, event: RawEvent) -> None:
+        """Count anew for a device whose request may have been lost."""
+        if event[3][2] in self.overtaken:
+            self.overtaken[event[3][2]] = {}
 
     def on_enter(self, event: RawEvent) -> None:
         """Count this entry for all devices that wait; report a violation above the limit."""
@@ -148,6 +212,8 @@ class Fairness(Waiting):
         device = event[2]
         self.overtaken.pop(device, None)
         for waiting, entered in self.overtaken.items():
+            if event[1] < self._known_at.get(waiting, 0):
+                continue
             entered[device] = entered.get(device, 0) + 1
             if entered[device] > self._most:
                 self.violated(
@@ -160,92 +226,90 @@ class Fairness(Waiting):
 
     def on_end(self, event: RawEvent) -> None:
         """Forget a device that waits no more, because it has ended or crashed."""
-        super().on_enter(event)
+        super().on_end(event)
         self.overtaken.pop(event[2], None)
 
-    on_crash = on_end
+    def looked_at(self) -> str:
+        """Return how many entries were counted."""
+        return _entries(self._granted)
 
 
-class EntryOrder(Property):
+class EntryOrder(Waiting):
     """Property that a request which happened before another enters first (ME3 of [CDK] 15.2).
 
-    The order is that of vector clocks over all events of the run (Fidge 1988, Mattern 1989). Two
-    requests of which neither knows of the other may be served in any order.
+    Each device and each message has a causal history (Schwarz and Mattern 1994): the requests that
+    happened before it, each a bit of a number. Two requests of which neither knows of the other may
+    be served in any order.
     """
 
     name = "entry_order"
     sentence = "If one request happened before another, its device enters first."
-    vacuous = ("_is_used", "nobody has asked for the critical section")
 
     def __init__(self) -> None:
         super().__init__()
-        self.asked: dict[int, tuple[int, ...]] = {}
-        self.clocks: list[list[int]] = []
-        self.stamps: dict[int, tuple[int, ...]] = {}
-        self._requests: dict[int, RawEvent] = {}
-        self._is_used = False
-
-    def begin(self, number_of_devices: int) -> None:
-        """Set all vector clocks to zero."""
-        super().begin(number_of_devices)
-        self.clocks = [[0] * number_of_devices for _ in range(number_of_devices)]
+        self.counts: dict[int, int] = {}  # device -> how often it has asked
+        self.asked: dict[int, int] = {}  # waiting device -> history of its request
+        self.histories: dict[int, int] = {}
+        self.stamps: dict[int, int] = {}  # number of a message -> its history
 
     def on_send(self, event: RawEvent) -> None:
-        """Attach the vector clock of the sender to the message.
+        """Attach the history of the sender to the message.
 
         Where a search gives equal messages one number, what is known is what all of them carry.
         """
-        serial, clock = event[3][1], self.clocks[event[2]]
+        serial, history = event[3][1], self.histories.get(event[2], 0)
         other = self.stamps.get(serial)
-        self.stamps[serial] = tuple(clock if other is None else map(min, clock, other))
+        self.stamps[serial] = history if other is None else history & other
 
     def on_duplicate(self, event: RawEvent) -> None:
-        """Attach the vector clock of the message to its duplicate."""
+        """Attach the history of the message to its duplicate."""
         copy = event[3]
         stamp = self.stamps.get(getattr(copy, "original", copy[1]))
         if stamp is not None:
             self.stamps[copy[1]] = stamp
 
     def on_lose(self, event: RawEvent) -> None:
-        """Forget the vector clock of a lost message."""
+        """Forget the history of a lost message."""
         self.stamps.pop(event[3][1], None)
 
     def on_receive(self, event: RawEvent) -> None:
-        """Merge the vector clock of the message into that of its receiver."""
-        stamp = self.stamps.pop(event[3][1], None)
-        if stamp is not None:
-            clock = self.clocks[event[2]]
-            for device, count in enumerate(stamp):  # a loop takes less time than calls of max()
-                if count > clock[device]:
-                    clock[device] = count
+        """Merge the history of the message into that of its receiver."""
+        if stamp := self.stamps.pop(event[3][1], 0):
+            self.histories[event[2]] = self.histories.get(event[2], 0) | stamp
 
     def on_ask(self, event: RawEvent) -> None:
-        """Note the vector clock at which a device asks for the critical section."""
-        device, self._is_used = event[2], True
-        self.clocks[device][device] += 1
-        self.asked[device] = tuple(self.clocks[device])
-        self._requests[device] = event
+        """Note what a device knows when it asks for the critical section."""
+        super().on_ask(event)
+        device = event[2]
+        self.counts[device] = self.counts.get(device, 0) + 1
+        history = self.histories.get(device, 0) | 1 << self._bit(device)
+        self.asked[device] = self.histories[device] = history
+
+    def _bit(self, device: int) -> int:
+        """Return the place of a device's latest request in a history."""
+        return (self.counts[device] - 1) * self.number_of_devices + device
 
     def on_enter(self, event: RawEvent) -> None:
         """Report a violation if a device that asked before this one still waits."""
         device = event[2]
-        mine = self.asked.pop(device, None)
-        if mine is None:
-            return
-        for other, theirs in self.asked.items():
-            if mine[other] >= theirs[other]:
+        known = self.asked.pop(device, 0)
+        for other in self.asked:
+            if known >> self._bit(other) & 1:
                 self.violated(
                     f"device {device} enters {self.when(event)} before device {other}, "
                     f"although it knew of the request of device {other} when it asked itself",
-                    self._requests[other],
-                    self._requests[device],
+                    self._asked[other],
+                    self._asked[device],
                     event,
                     hint=f"see who let device {device} go before device {other}",
                 )
-        self._requests.pop(device)
+        super().on_enter(event)
 
     def on_end(self, event: RawEvent) -> None:
         """Forget a device that waits no more, because it has ended or crashed."""
+        super().on_end(event)
         self.asked.pop(event[2], None)
 
-    on_crash = on_end
+    def looked_at(self) -> str:
+        """Return how many entries were compared with the open requests."""
+        return _entries(self._granted)

@@ -11,7 +11,7 @@ from collections.abc import Collection, Hashable
 from itertools import combinations, pairwise
 from typing import TYPE_CHECKING, Any, Protocol
 
-from emulators.check.property import Property, frozen
+from emulators.check.property import Missing, Property, frozen
 from emulators.check.readers import parts
 from emulators.trace.events import CALL, RawEvent
 
@@ -86,12 +86,16 @@ class Broadcasts:
 class Contents:
     """View in which applications call `send` and `deliver` with a content.
 
-    A multicast may hand up all that it has received: (sender, number, content).
+    A multicast may hand up all that it has received: (sender, number, content). Unless the view
+    `is_exact`, it may also hand up a text with other things around it.
     """
 
     kinds = frozenset({CALL})
     calls: tuple[str, ...] = ("send", "deliver")
     verb = "delivers"
+
+    def __init__(self, is_exact: bool = False) -> None:
+        self.is_exact = is_exact
 
     def see(self, event: RawEvent) -> Seen | None:
         """Return the content of a call of `send` or `deliver`; None for other events."""
@@ -116,11 +120,19 @@ def seen_among(view: View, event: RawEvent, sent: Collection[Hashable]) -> Seen 
     `sent` are the contents so far. Exactly one must be in the tuple, or among the words of a text.
     """
     seen = view.see(event)
-    if seen is None or view is not CONTENTS or seen[0] == "send" or seen[2] in sent:
+    if seen is None or seen[0] == "send" or not isinstance(view, Contents):
+        return seen
+    if view.is_exact or seen[2] in sent:
         return seen
     texts = [f" {part} " for part in parts(seen[2]) if isinstance(part, str)]
     inside = [one for text in texts for one in sent if isinstance(one, str) and f" {one} " in text]
     return (seen[0], seen[1], inside[0]) if len(inside) == 1 else seen
+
+
+def require_calls(judge: Property) -> None:
+    """Raise `Missing` if the program lacks a method whose calls a property has to see."""
+    for name in judge.absent_calls:
+        raise Missing("the program", name, f"method {name}")
 
 
 class Ordered(Property):
@@ -129,8 +141,6 @@ class Ordered(Property):
     `sent` and `delivered` are called with the event and what identifies the content. `repeated` are
     contents that applications have sent more than once: nobody knows which of them is delivered.
     """
-
-    vacuous = ("_gets", "nothing was delivered")
 
     def __init__(self, view: View) -> None:
         super().__init__()
@@ -142,6 +152,27 @@ class Ordered(Property):
         self.given: set[tuple[int, Hashable]] = set()
         self._sends: dict[Hashable, RawEvent] = {}
         self._gets: dict[tuple[int, Hashable], RawEvent] = {}
+
+    def begin(self, number_of_devices: int) -> None:
+        """Prepare for a run. Raises `Missing`."""
+        super().begin(number_of_devices)
+        require_calls(self)
+
+    def not_judged(self) -> str:
+        """Return why there was no order: that takes two deliveries at one device."""
+        if not self._gets:
+            return "nothing was delivered"
+        judged = Counter(device for device, _ in self._judged())
+        if not judged:
+            return "every content was sent more than once"
+        return "" if max(judged.values()) > 1 else "no device has delivered two contents"
+
+    def looked_at(self) -> str:
+        """Return how many deliveries were compared."""
+        return f"{len(self._judged()):,} deliveries"
+
+    def _judged(self) -> list[tuple[int, Hashable]]:
+        return [pair for pair in self._gets if pair[1] not in self.repeated]
 
     def on_send(self, event: RawEvent) -> None:
         """Note a content that is sent, or check the order of one that is delivered."""
@@ -345,6 +376,11 @@ class TotalOrder(Ordered):
                 self._report(device, other, first, one)
             self.latest[device, other] = max(self.latest.get((device, other), -1), theirs[one])
             self.latest[other, device] = mine[one]
+
+    def not_judged(self) -> str:
+        """Return why no two orders could be compared."""
+        lists = sum(len(places) > 1 for places in self.places.values())
+        return super().not_judged() or ("" if lists > 1 else "only one device has an order")
 
     def end(self, run: Simulation) -> None:
         """Report two devices whose deliveries are in different orders at the end of the run."""

@@ -87,6 +87,8 @@ class Property(Observer):
     """In English: ``At most one device is in the critical section.``"""
     calls: tuple[str, ...] = ()
     """Methods above or beside a device that the property wants to be told of: ``deliver`` …"""
+    absent_calls: tuple[str, ...] = ()
+    """Those of `calls` that no class of the program has."""
     final = True
     """Whether a violation remains one, whatever comes. If not, the property is told further."""
     safety = False

@@ -1,22 +1,23 @@
 """Reliable multicast: validity, agreement and integrity ([CDK] 15.4.2), also in groups.
 
 Contents are what applications hand down by ``send`` and are handed up by ``deliver``. `members`
-says who shall deliver a content, by default all devices. `ADDRESSED` is for groups that overlap:
-where the devices have such groups, it is all to whom a message with the content is sent. What
-is promised for the end is asked of contents that are older than `patience` rounds, and not of
-devices that are merely slow: who sends faster than the network can order is right to queue.
+says who shall deliver a content, by default all devices. `ADDRESSED` is for groups: all to whom a
+message with the content is sent. What is promised for the end is asked of contents that are older
+than `patience` rounds, more in a slow network, and not of devices that are merely slow: who sends
+faster than the network can order is right to queue.
 """
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Collection, Hashable
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from emulators.check.describe_violations import devices
-from emulators.check.order import CONTENTS, SENDING, View, seen_among
+from emulators.check.order import CONTENTS, SENDING, View, require_calls, seen_among
 from emulators.check.property import Property, frozen
 from emulators.check.readers import carried
+from emulators.check.slowest_message import longest_way
 from emulators.kernel.time_units import ROUND
 from emulators.trace.events import RawEvent
 
@@ -27,7 +28,9 @@ if TYPE_CHECKING:
 Members = Callable[[Hashable], Collection[int]]
 ADDRESSED = "addressed"
 PATIENCE = 30
-"""Rounds of 0.1 virtual seconds that a content may be on its way."""
+"""Rounds of 0.1 virtual seconds that a content may be on its way …"""
+_QUICK = 10 * ROUND
+"""… for each so many ticks that the slowest message takes."""
 _KEPT = 1_000
 """Received messages that are kept for a hint."""
 LATELY = 10
@@ -53,6 +56,13 @@ class Multicast(Property):
         self._events: dict[tuple[Hashable, int], RawEvent] = {}
         self._heard: dict[int, int] = {}
         self._received: list[RawEvent] = []
+        self._slowest = _QUICK
+        self._is_busy = False
+
+    def begin(self, number_of_devices: int) -> None:
+        """Prepare for a run. Raises `Missing`."""
+        super().begin(number_of_devices)
+        require_calls(self)
 
     def on_send(self, event: RawEvent) -> None:
         """Note that a device sends or delivers a content."""
@@ -83,8 +93,10 @@ class Multicast(Property):
             self._heard[event[2]] = event[1]
             if len(self._received) < _KEPT:
                 self._received.append(event)
-        elif event[0] == "send" and self._members == ADDRESSED:
-            self._note_addressed(event)
+        elif event[0] == "send":
+            self._slowest = longest_way((event[3],), self._slowest)
+            if self._members == ADDRESSED:
+                self._note_addressed(event)
 
     def _note_addressed(self, event: RawEvent) -> None:
         """Note which devices a content is sent to."""
@@ -96,7 +108,7 @@ class Multicast(Property):
         """Return the devices that have to deliver a content."""
         if callable(self._members):
             return self._members(content)
-        if self._members == ADDRESSED and any(map(_has_groups, run.devices)):
+        if self._members == ADDRESSED:
             return self.addressed.get(content, set())
         return run.ids
 
@@ -114,20 +126,29 @@ class Multicast(Property):
 
     def is_old(self, run: Simulation, event: RawEvent) -> bool:
         """Return whether an event was so long ago that its message should have arrived."""
-        return run.scheduler.now - event[1] >= self._patience * ROUND
+        return run.scheduler.now - event[1] >= self._patience * ROUND * self._slowest / _QUICK
 
     def is_busy(self, run: Simulation) -> bool:
         """Return whether a device still handles old messages: then it is slow, not wrong."""
         lately = run.scheduler.now - LATELY * ROUND
-        return any(one[0] < lately <= self._heard.get(one[3], -1) for one in run.in_transit())
+        self._is_busy = any(
+            envelope[0] < lately <= self._heard.get(envelope[3], -1)
+            for envelope in run.in_transit()
+        )
+        return self._is_busy
+
+    def not_judged(self) -> str:
+        """Return that the devices lag behind, or that there was nothing to judge."""
+        return "the devices were still busy" if self._is_busy else super().not_judged()
+
+    def exempt(self) -> dict[int, str]:
+        """Return the crashed devices."""
+        return dict.fromkeys(self.crashed, "it has crashed")
 
 
-def _has_groups(device: Any) -> bool:
-    """Return whether a device belongs to overlapping groups, by an attribute or its class name."""
-    classes = [cls.__name__ for cls in type(device).__mro__]
-    return any("groups" in name.lower() for name in getattr(device, "__dict__", ())) or any(
-        word in name for name in classes for word in ("Group", "Overlap")
-    )
+def _so_far(arrived: int, contents: int, whom: str) -> str:
+    rest = ", the others still had time" * (arrived < contents)
+    return f"{arrived:,} of {contents:,} contents reached {whom}{rest}"
 
 
 class Integrity(Multicast):
@@ -164,6 +185,14 @@ class Integrity(Multicast):
                 hint="who gets the messages of a group?",
             )
 
+    def looked_at(self) -> str:
+        """Return how many deliveries there were."""
+        return f"{sum(map(len, self.given.values())):,} deliveries"
+
+    def exempt(self) -> dict[int, str]:
+        """Return nobody: what a device delivers before it crashes is judged."""
+        return {}
+
 
 class Validity(Multicast):
     """Validity of multicast (liveness): a correct device delivers what it sends itself."""
@@ -184,6 +213,11 @@ class Validity(Multicast):
                     sent,
                     hint=self._where_it_is(content, sender),
                 )
+
+    def looked_at(self) -> str:
+        """Return how many contents their senders have delivered."""
+        own = [pair for pair in self.senders.items() if pair[1] not in self.crashed]
+        return _so_far(sum(pair in self._events for pair in own), len(own), "their senders")
 
     def _where_it_is(self, content: Hashable, sender: int) -> str:
         """Return a hint: the sender has received the content, or has not."""
@@ -209,12 +243,19 @@ class Agreement(Multicast):
     name = "agreement"
     sentence = "What one correct device delivers, all correct devices of the group deliver."
     vacuous = ("given", "nothing was delivered")
+    _complete = _begun = 0
+
+    def looked_at(self) -> str:
+        """Return how many of the delivered contents the whole group has."""
+        return _so_far(self._complete, self._begun, "the whole group")
 
     def end(self, run: Simulation) -> None:
         """Report a content that some devices have delivered and others have not."""
         for content, given in self.given.items() if not self.is_busy(run) else ():
             correct = [device for device in given if device not in self.crashed]
             missing = self.missing(run, content)
+            self._begun += bool(correct)
+            self._complete += bool(correct) and not missing
             if not correct or not missing:
                 continue
             first = self._events[content, correct[0]]
@@ -247,7 +288,8 @@ class Grouped(Multicast):
     """Property of multicast in groups: not every content goes to all devices."""
 
     name = "groups"
-    sentence = "A content goes to the members of its group only."
+    sentence = "There are groups: not every content goes to all devices."
+    vacuous = ("given", "nothing was delivered")
 
     def end(self, run: Simulation) -> None:
         """Report a violation if every content was delivered by all devices."""

@@ -13,9 +13,10 @@ if TYPE_CHECKING:
 
 
 def _properties() -> Sequence[Declared]:
-    from emulators.check.election import EveryoneKnows, OneLeader, RightLeader
+    from emulators.check.election import EveryoneKnows, OneLeader, RightLeader, leader_of
+    from emulators.check.factories import plain
 
-    return EveryoneKnows, OneLeader, RightLeader
+    return [plain(kind, leader_of, ()) for kind in (EveryoneKnows, OneLeader, RightLeader)]
 
 
 def _voting_set(device: Device) -> Iterable[int] | None:

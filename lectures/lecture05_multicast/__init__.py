@@ -13,11 +13,19 @@ if TYPE_CHECKING:
 
 def _properties() -> Sequence[Declared]:
     from emulators.check.factories import plain
-    from emulators.check.order import CONTENTS, Causal, Fifo, TotalOrder
-    from emulators.check.reliable_multicast import ADDRESSED, Agreement, Integrity, Validity
+    from emulators.check.order import CONTENTS, Causal, Contents, Fifo, TotalOrder
+    from emulators.check.reliable_multicast import Agreement, Integrity, Validity
 
     orders = (plain(order, CONTENTS) for order in (Fifo, Causal, TotalOrder))
-    return Integrity, Validity, plain(Agreement, CONTENTS, ADDRESSED), *orders
+    return plain(Integrity, Contents(is_exact=True)), Validity, Agreement, *orders
+
+
+def _in_groups() -> Sequence[Declared]:
+    from emulators.check.factories import plain
+    from emulators.check.order import CONTENTS
+    from emulators.check.reliable_multicast import ADDRESSED, Agreement
+
+    return (plain(Agreement, CONTENTS, ADDRESSED),)
 
 
 _ONCE = ("integrity", "validity", "agreement")
@@ -33,11 +41,13 @@ LECTURE = Lecture(
         "ReliableFifoTOSEQMulticast": Algorithm((*_ONCE, "fifo", "total_order")),
         "ISISMulticast": Algorithm((*_ONCE, "total_order")),
         "COMulticast": Algorithm((*_ONCE, "fifo", "causal")),
-        "FifoOverlapMulticast": Algorithm((*_ONCE, "fifo")),
+        "FifoGroupMulticast": Algorithm(properties=_in_groups),
+        "FifoOverlapMulticast": Algorithm((*_ONCE, "fifo"), properties=_in_groups),
     },
     promises=_ONCE,
     survives=("delay",),
     devices=(2, 6),
     limits=Limits(rounds=200, time=20.0, messages=100_000),
     properties=_properties,
+    reads=("send", "deliver", "CONTENTS"),
 )

@@ -1,6 +1,22 @@
 """What is special about files that rest on the original course or on an earlier release."""
 
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
 from emulators.course.earlier_templates import EarlierTemplates
+
+if TYPE_CHECKING:
+    from emulators.check.factories import Declared
+
+
+def _properties() -> Sequence[Declared]:
+    """Return the integrity of a course whose multicasts hand up more than the content."""
+    from emulators.check.reliable_multicast import Integrity
+
+    return (Integrity,)
+
 
 EARLIER = EarlierTemplates(
     left_open={
@@ -19,4 +35,5 @@ EARLIER = EarlierTemplates(
         "ReliableIPMulticast.send": "7835cb6a",
         "COMulticast.send": "57455a5c",
     },
+    properties=_properties,
 )

@@ -14,9 +14,10 @@ if TYPE_CHECKING:
 
 
 def _properties() -> Sequence[Declared]:
+    from emulators.check.factories import PropertyFactory
     from lectures.lecture16_coteries.properties import IntersectingCoteries, OldestFirst
 
-    return IntersectingCoteries, OldestFirst
+    return [PropertyFactory(kind, kind.of_program) for kind in (IntersectingCoteries, OldestFirst)]
 
 
 def _late_now_and_then(constant: Constant) -> dict[str, Any]:
@@ -56,21 +57,23 @@ def _published(devices: int, rounds: int | None, settings: Mapping[str, Any]) ->
     return {"relinquishes": figure} if figure is not None and is_comparable else {}
 
 
+_ENTRY = ("mutual_exclusion", "deadlock", "everyone_enters", "fairness")
+
 LECTURE = Lecture(
     "Mutual exclusion with coteries (Sanders)",
     algorithms={
         "Sanders": Algorithm(published=_published),
         "Maekawa": Algorithm(breaks=("deadlock", "everyone_enters", "fairness", "oldest_first")),
-        "ReliableSanders": Algorithm(survives=("delay", "loss", "duplicate")),
+        "ReliableSanders": Algorithm(  # a channel hides what its voter knows, and repeats votes
+            (*_ENTRY, "coteries"), survives=("delay", "loss", "duplicate")
+        ),
     },
-    promises=(
-        *("mutual_exclusion", "deadlock", "everyone_enters", "fairness"),
-        *("coteries", "oldest_first"),
-    ),
+    promises=(*_ENTRY, "coteries", "oldest_first"),
     survives=("delay",),
     devices=(2, 64),
     limits=Limits(rounds=200, time=20.0, messages=100_000),
     properties=_properties,
+    reads=("Request", "Yes", "Release", "Received", "number"),
     picture=Picture(places=_places, partners=_coterie),
     network=_late_now_and_then,
 )

@@ -5,14 +5,37 @@ They look at the messages `Request(timestamp)`, `Yes` and `Release` of the lectu
 
 from __future__ import annotations
 
-from emulators.check.property import Property
+from collections.abc import Mapping
+from typing import Any
+
+from emulators.check.property import Missing, Property, is_a, required_field
 from emulators.trace.events import RawEvent
 
 Request = tuple[int, int]
 """A request: its timestamp and the device that asks. The smaller one is the older one."""
 
 
-class IntersectingCoteries(Property):
+class Voting(Property):
+    """Base class of properties that read `messages`, which the program has to have."""
+
+    messages: tuple[str, ...] = ()
+    _lacking: tuple[str, ...] = ()
+
+    @classmethod
+    def of_program(cls, names: Mapping[str, Any]) -> Voting:
+        """Return the property for a program with these names."""
+        judge = cls()
+        judge._lacking = tuple(name for name in cls.messages if name not in names)
+        return judge
+
+    def begin(self, number_of_devices: int) -> None:
+        """Prepare for a run. Raises `Missing`."""
+        super().begin(number_of_devices)
+        for name in self._lacking:
+            raise Missing("the program", name, f"class {name}")
+
+
+class IntersectingCoteries(Voting):
     """Property that the sets of devices asked for permission all intersect.
 
     The coterie of an entry: the devices that were asked since the last one, and the device itself.
@@ -21,7 +44,8 @@ class IntersectingCoteries(Property):
 
     name = "coteries"
     sentence = "Any two devices that enter have asked at least one device in common."
-    vacuous = ("coteries", "nobody has entered the critical section")
+    vacuous = ("coteries", "nobody has entered the critical section after a Request")
+    messages = ("Request",)
 
     def __init__(self) -> None:
         super().__init__()
@@ -31,13 +55,15 @@ class IntersectingCoteries(Property):
     def on_send(self, event: RawEvent) -> None:
         """Note which devices are asked for permission."""
         envelope = event[3]
-        if envelope[4].__name__ == "Request":
+        if is_a(envelope, "Request"):
             asked = self.asked.get(event[2], frozenset())
             self.asked[event[2]] = asked | {envelope[3]}
 
     def on_enter(self, event: RawEvent) -> None:
         """Report a coterie that does not intersect that of another device."""
         device = event[2]
+        if not self.asked and not self.coteries:
+            return  # requests may travel inside other messages
         coterie = self.asked.pop(device, frozenset()) | {device}
         self.coteries[device] = coterie
         for other, theirs in sorted(self.coteries.items()):
@@ -49,8 +75,16 @@ class IntersectingCoteries(Property):
                     hint="the row of one device must cross the column of the other",
                 )
 
+    def not_judged(self) -> str:
+        """Return why there were no two coteries to compare."""
+        return "only one device has entered" if len(self.coteries) == 1 else super().not_judged()
 
-class OldestFirst(Property):
+    def looked_at(self) -> str:
+        """Return how many coteries were compared."""
+        return f"those of {len(self.coteries)} of {self.number_of_devices} devices"
+
+
+class OldestFirst(Voting):
     """Property that each vote goes to the oldest request that a device has received.
 
     The order is that of (timestamp, index). It holds at each voter; a request that is still on its
@@ -60,16 +94,22 @@ class OldestFirst(Property):
 
     name = "oldest_first"
     sentence = "A voter says Yes to the oldest request that it knows of."
-    vacuous = ("newest", "no request has arrived")
+    vacuous = ("_votes", "no Yes was sent")
+    messages = ("Request", "Yes", "Release")
 
     def __init__(self) -> None:
         super().__init__()
         self.newest: dict[tuple[int, int], int] = {}  # voter, asker -> latest timestamp received
-        self.open: dict[tuple[int, int], tuple[int, ...]] = {}  # voter, asker -> timestamps
+        self.open: dict[int, dict[int, tuple[int, ...]]] = {}  # voter -> asker -> timestamps
         self.current: dict[int, int] = {}  # asker -> timestamp of its last request
         self.left: dict[int, int] = {}  # asker -> timestamp of the last entry that is over
         self._moment = -1
-        self.fresh: frozenset[tuple[int, int, int]] = frozenset()  # received at this moment
+        self._votes = 0
+        self.fresh: set[tuple[int, int, int]] = set()  # received at this moment
+
+    def looked_at(self) -> str:
+        """Return how many votes were judged."""
+        return f"{self._votes:,} vote{'s' * (self._votes > 1)}"
 
     def on_leave(self, event: RawEvent) -> None:
         """Note which request is finished."""
@@ -77,36 +117,35 @@ class OldestFirst(Property):
 
     def on_receive(self, event: RawEvent) -> None:
         """Note that a request or a release has arrived at a voter."""
-        _, _, sender, _, cls, fields, _, _ = event[3]
-        pair = (event[2], sender)
-        if cls.__name__ == "Request":
-            timestamp = fields["timestamp"]
-            if timestamp > self.newest.get(pair, -1):  # else a second copy
-                self.newest[pair] = timestamp
-                self.open[pair] = (*self.open.get(pair, ()), timestamp)
-                before = self.fresh if event[1] == self._moment else frozenset()
-                self._moment, self.fresh = event[1], before | {(*pair, timestamp)}
-        elif cls.__name__ == "Release":
-            served = self.left.get(sender, -1)
-            left = tuple(t for t in self.open.get(pair, ()) if t > served)
-            self.open[pair] = left
+        _, _, voter, envelope = event
+        asker = envelope[2]
+        if is_a(envelope, "Request"):
+            timestamp = required_field(envelope, "timestamp")
+            if timestamp > self.newest.get((voter, asker), -1):  # else a second copy
+                self.newest[voter, asker] = timestamp
+                queue = self.open.setdefault(voter, {})
+                queue[asker] = (*queue.get(asker, ()), timestamp)
+                if event[1] != self._moment:
+                    self._moment, self.fresh = event[1], set()
+                self.fresh.add((voter, asker, timestamp))
+        elif is_a(envelope, "Release"):
+            queue, served = self.open.setdefault(voter, {}), self.left.get(asker, -1)
+            queue[asker] = tuple(time for time in queue.get(asker, ()) if time > served)
 
     def on_send(self, event: RawEvent) -> None:
         """Report a vote for a request that is not the oldest."""
-        _, _, sender, destination, cls, fields, _, _ = event[3]
-        if cls.__name__ == "Request":
-            self.current[sender] = fields["timestamp"]
-        elif cls.__name__ == "Yes":
-            self._judge(event, sender, destination)
+        _, _, sender, envelope = event
+        if is_a(envelope, "Request"):
+            self.current[sender] = required_field(envelope, "timestamp")
+        elif is_a(envelope, "Yes"):
+            self._votes += 1
+            self._judge(event, sender, envelope[3])
 
     def _judge(self, event: RawEvent, voter: int, chosen: int) -> None:
         if event[1] != self._moment:
-            self.fresh = frozenset()
-        known = [
-            (min(timestamps), asker)
-            for (asked, asker), timestamps in self.open.items()
-            if asked == voter and timestamps
-        ]
+            self.fresh = set()
+        queue = self.open.get(voter, {})
+        known = [(min(timestamps), asker) for asker, timestamps in queue.items() if timestamps]
         mine = next((request for request in known if request[1] == chosen), None)
         if mine is None:
             self.violated(

@@ -5,9 +5,12 @@ channel below: the algorithm goes on although messages are lost.
 """
 
 from collections import Counter
+from dataclasses import replace
 
 from emulators.check.mutex import EveryoneEnters, Fairness
+from emulators.check.property import is_a
 from emulators.grading import case
+from emulators.grading.verdict import NotYetImplemented
 
 LONG = {"max_rounds": 400, "max_time": 40, "max_messages": 10_000}
 LOSSY = {"max_rounds": 1000, "max_time": 100, "max_messages": 20_000}
@@ -41,6 +44,62 @@ def the_network_is_not_flooded(run):
     return None
 
 
+def what_is_answered_stays_unsent(run):
+    """A message is not sent again after its `Received` has come."""
+    if the_network_is_not_flooded(run):
+        return None  # that has more causes than this one
+    answers, sent = {}, set()
+    for event in run.trace.of("send", "receive"):
+        envelope = event.envelope
+        number = envelope.fields.get("number")
+        if type(number) is not int:
+            continue  # a channel of another kind: the number of its messages is judged
+        if is_a(envelope, "Received"):
+            if event.kind == "receive":
+                answers.setdefault((event.device, envelope.sender, number), event)
+        elif event.kind == "send":
+            name = (event.device, envelope.destination, number)
+            answer = answers.get(name, event)
+            if (name, envelope.cls) in sent and answer.time < event.time:
+                return run.wrong(
+                    f"device {event.device} sends number {number} to device {name[1]} again, "
+                    "although it is answered",
+                    answer,
+                    event,
+                    hint="who forgets a message when its answer comes?",
+                )
+            sent.add((name, envelope.cls))
+    return None
+
+
+def what_is_lost_is_sent_again(run):
+    """A message that gets no answer is sent again."""
+    first = {}
+    for event in run.trace.of("send"):
+        way = (event.device, event.envelope.destination)
+        if first.setdefault(way, event).time < event.time:
+            return None
+    return run.wrong(
+        "all messages are lost, and none is sent again",
+        *list(first.values())[:1],
+        hint="who looks, in each round, for messages that have waited too long for their answer?",
+    )
+
+
+def all_is_lost(submission):
+    """A short run in which no message arrives."""
+    once = replace(submission, seeds=1)
+    return once.runs(types=("sync",), devices=(2,), network={"loss": 1}, max_rounds=400)
+
+
+def has_a_channel(submission):
+    """Whether messages are answered or sent again: without either, the class is `Sanders`."""
+    if any(what_is_lost_is_sent_again(run) is None for run in all_is_lost(submission)):
+        return True
+    runs = replace(submission, seeds=1).runs(types=("sync",), devices=(2,), max_rounds=100)
+    return any(any(run.messages(of="Received")) for run in runs)
+
+
 # -- given
 
 
@@ -52,7 +111,7 @@ def the_network_is_not_flooded(run):
 def test_never_two_are_inside(submission):
     """{algorithm}: at most one device is inside, and any two have asked a common device (ME1)."""
     runs = submission.runs(devices=(2, 4, 7, 9), seeds=4, max_rounds=150, max_time=15)
-    runs.satisfy("mutual_exclusion", "coteries")
+    runs.satisfy("mutual_exclusion", "coteries", each=submission.algorithm == "Sanders")
 
 
 @case(
@@ -89,6 +148,10 @@ def test_the_channel_changes_nothing(submission):
     """ReliableSanders: where nothing is lost, every device gets in, and never two at once."""
     runs = submission.runs(devices=(2, 4, 9), seeds=4, **LONG)
     runs.satisfy("mutual_exclusion", everyone_enters_again_and_again)
+    if not has_a_channel(submission):
+        raise NotYetImplemented(
+            f"{submission.name_of(RELIABLE)} answers nothing, and sends nothing again"
+        )
 
 
 @case(
@@ -98,10 +161,12 @@ def test_the_channel_changes_nothing(submission):
     hint="an answer can be lost, so a second copy is answered too; an answer is not answered",
 )
 def test_what_is_answered_is_not_sent_again(submission):
-    """ReliableSanders: a message is sent again only until it is answered."""
-    for loss in (0, 0.3):
-        runs = submission.runs(devices=(4,), seeds=4, network={"loss": loss}, **LONG)
-        runs.satisfy(the_network_is_not_flooded)
+    """ReliableSanders: a message is sent again until it is answered, and no longer."""
+    all_is_lost(submission).satisfy(what_is_lost_is_sent_again)
+    runs = submission.runs(devices=(4,), seeds=4, **LONG)
+    runs.satisfy(the_network_is_not_flooded, what_is_answered_stays_unsent)
+    runs = submission.runs(devices=(4,), seeds=4, network={"loss": 0.3}, **LONG)
+    runs.satisfy(the_network_is_not_flooded)
 
 
 @case(

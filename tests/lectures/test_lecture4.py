@@ -5,23 +5,23 @@ the bonus (a token ring that survives failures) and the extracurricular one (wor
 beside).
 """
 
-import re
 from collections import Counter
-from contextlib import suppress
 from dataclasses import replace
 from functools import partial, wraps
 
 from emulators.check.mutex import EveryoneEnters, Fairness, MutualExclusion
+from emulators.check.property import Missing, attribute
 from emulators.Device import WorkerDevice
 from emulators.grading import case
-from emulators.grading.verdict import Failed, NotYetImplemented
+from emulators.grading.graded_run import graded_run
+from emulators.grading.verdict import Failed, NotAsked, NotYetImplemented
 from emulators.kernel.time_units import ticks
 from emulators.simulation.untimed import Bounds
+from lectures.lecture04_mutual_exclusion import original
 
 LIVE = ("Centralised", "TokenRing", "RicartAgrawala", "SuzukiKasami")  # Maekawa can deadlock
 MUTEX = (*LIVE, "Maekawa")
 ELECTIONS = {"ChangRoberts": ("sync", "async"), "Bully": ("sync",)}  # the textbook counts rounds
-THREAD = "Thread|Timer|submit|Future|Process"
 BESIDE = tuple(f"Async{name}" for name in LIVE)
 LONG = {"max_rounds": 200, "max_time": 20}
 SLOW = {"latency": (0, 0.6), **LONG}  # messages overtake each other all the time
@@ -31,11 +31,15 @@ VERY_LATE = {"model": "sometimes", "delay": "2s", "probability": 0.3, "otherwise
 def everyone_works(run):
     """Every device works again and again in the critical section; a coordinator need not."""
     entries = Counter(event.device for event in run.trace.of("enter"))
-    for device in run.devices:
-        index = device._id
-        if isinstance(device, WorkerDevice) and entries[index] < 2 and not coordinates(run, index):
-            times = {0: "never entered", 1: "entered only once"}[entries[index]]
-            return f"device {index} has {times} when the run ends"
+    idle = [index for index in range(run.config.devices) if entries[index] < 2]
+    for index in idle:
+        is_worker = isinstance(run.devices[index], WorkerDevice)
+        has_asked = any(event.device == index for event in run.trace.of("ask"))
+        if index == idle[0] and not has_asked and (not is_worker or coordinates(run, index)):
+            run.exempt(index, "it coordinates, and never asks")
+            continue
+        times = {0: "never entered", 1: "entered only once"}[entries[index]]
+        return run.wrong(f"device {index} has {times} when the run ends", at_end=True)
     return None
 
 
@@ -75,17 +79,27 @@ def late_messages_undo_nothing(run):
         if until - asked.time > ticks(30):
             reason = f"device {asked.device} waits for the critical section for more than 30 s"
             return run.wrong(reason + overtaken(run, asked), asked)
-    return None
+    return None if any(run.trace.of("ask")) else run.nothing_to_judge("nobody asks to enter")
 
 
-def is_original(submission):
-    """Whether a file is on the template of the original course, whose text asks for sync only."""
-    return not re.search(r"RING_STEP|exercises\.exercise4", submission.text)
+OF_WAITING = (
+    EveryoneEnters.sentence,
+    Fairness.sentence,
+    everyone_works.__doc__,
+    late_messages_undo_nothing.__doc__,
+)
 
 
-def only_sleeps(submission):
-    """Whether the class is the given one, with pauses to watch it."""
-    return "sleep(" in submission.source() and submission.is_as_given(submission.algorithm)
+def is_only_slow(submission):
+    """Whether the class is the given one, and everybody works when there is time enough."""
+    if not submission.is_as_given(submission.algorithm):
+        return False
+    once = replace(submission, seeds=1, evidence=False)
+    try:
+        once.runs(types=("async",), devices=(3,), max_time=600).satisfy(everyone_works)
+    except Failed:
+        return False
+    return True
 
 
 def unless_it_depends_on_time(judge):
@@ -99,15 +113,15 @@ def unless_it_depends_on_time(judge):
         try:
             judge(submission)
         except Failed as failed:
-            if failed.expected != MutualExclusion.sentence and only_sleeps(submission):
+            if failed.expected in OF_WAITING and is_only_slow(submission):
                 raise NotYetImplemented(
-                    f"{submission.algorithm} is as given, but too slow to judge: remove `sleep`"
+                    f"{submission.algorithm} is as given, but too slow to judge: does it sleep?"
                 ) from None
             ring = replace(submission, algorithm=RING)
             if submission.algorithm != "TokenRing" or ring_of(ring) is ring:
                 raise
-            raise NotYetImplemented(
-                f"not asked of a TokenRing with heartbeats, which task 5 judges: {failed.happened}"
+            raise NotAsked(
+                f"this TokenRing has heartbeats, and task 5 judges it; here, {failed.happened}"
             ) from None
 
     return as_given
@@ -160,14 +174,27 @@ def test_late_messages_do_no_harm(submission):
     ).satisfy(MutualExclusion, late_messages_undo_nothing)
 
 
+def leader(run, device):
+    """Whom a device follows: by its attribute `_leader`, or else by the number that it prints."""
+    if any(type(attribute(other, "leader")) is int for other in run.devices):
+        return attribute(run.devices[device], "leader")
+    return run.number_printed(device)
+
+
 def all_name_the_largest(run):
     """All devices that are alive name the same leader, the largest index among them."""
     failed = {event.device for event in run.trace.of("crash")}
     living = [index for index in range(run.config.devices) if index not in failed]
-    for index in living:
-        if run.number_printed(index) != living[-1]:
-            text = run.results[index].strip()
-            return f"device {index} prints “{text}”; the leader is device {living[-1]}"
+    leaders = {index: leader(run, index) for index in living}
+    first = run.devices[living[0]]
+    if set(leaders.values()) == {None} and not {"leader", "_leader"} & {*dir(first)}:
+        raise Missing(type(first).__name__, "_leader")
+    for index, known in leaders.items():
+        if known != living[-1]:
+            whom = "knows no leader" if known is None else f"follows device {known}"
+            return run.wrong(
+                f"device {index} {whom}; the leader is device {living[-1]}", at_end=True
+            )
     return None
 
 
@@ -224,23 +251,27 @@ def crash(*moments):
 
 def those_that_live_go_on(run):
     """The devices that have not failed work on, each of them."""
-    last = {event.device: event.kind for event in run.trace.of("crash", "restart", "end")}
-    gone = {device for device, kind in last.items() if kind != "restart"}
-    late = {event.device for event in run.trace.of("enter") if event.time > ticks(LATE)}
-    for device in run.devices:
-        if device._id not in gone | late:
+    last = {event.device: event for event in run.trace.of("crash", "restart", "end")}
+    gone = {device for device, event in last.items() if event.kind != "restart"}
+    returned = [event for event in last.values() if event.kind == "end"]
+    if 2 * len(returned) > run.config.devices and run.config.template != "original":
+        return run.wrong(
+            f"{len(returned)} of {run.config.devices} devices end their run; at most half may",
+            *returned,
+            hint="what ends the loop in run?",
+        )
+    for event in returned:
+        run.exempt(event.device, "its run returns, which counts as a failure")
+    if len(gone) == run.config.devices:
+        return run.nothing_to_judge("all devices have failed or ended")
+    entries = {event.device: event for event in run.trace.of("enter")}
+    for index in sorted({*range(run.config.devices)} - gone):
+        if index not in entries or entries[index].time <= ticks(LATE):
             failed = f"; failed: {sorted(gone)}" if gone else ""
-            return f"device {device._id} does not enter any more after {LATE} s{failed}"
+            shown = sorted(filter(None, [*last.values(), entries.get(index)]), key=lambda e: e.time)
+            reason = f"device {index} does not enter any more after {LATE} s{failed}"
+            return run.wrong(reason, *shown, at_end=True)
     return None
-
-
-def newcomer(run):
-    """The device that says nothing in the first second, and works later; None where all speak."""
-    spoke = {}
-    for event in run.trace.of("send"):
-        spoke.setdefault(event.device, event.time)
-    late = [device for device, time in spoke.items() if time > ticks(1)]
-    return next((one for one in late if any(e.device == one for e in run.trace.of("enter"))), None)
 
 
 def devices_say_that_they_live(run):
@@ -273,26 +304,40 @@ def ring_of(submission):
 
 
 def ring_satisfies(submission, *judgements, **options):
-    """Judge the ring in both types of network; by the text of the original course one is enough."""
+    """Judge the ring in both types of network."""
     ring = partial(ring_of(submission).runs, **options, **MINUTE)
-    if not is_original(submission):
-        ring().satisfy(*judgements)
-        return
-    try:
-        ring(types=("sync",)).satisfy(*judgements)
-    except Failed as in_rounds:
-        try:
-            replace(ring(types=("async",)), shown=False).satisfy(*judgements)
-        except Failed:
-            raise in_rounds from None
+    if submission.is_original:
+        original.satisfy_in_one_type(ring, *judgements)
+    else:
+        ring().satisfy(*judgements, each=True)
 
 
-@case(RING, bonus=True, points=1, task="5.1", hint="does a heartbeat take the place of a token?")
+def speaks_unasked(submission):
+    """Whether a device that hears nothing sends more than once, as no given algorithm does."""
+    for alone in range(3):
+        others = {"crash": [{"device": other, "at": "0s"} for other in {0, 1, 2} - {alone}]}
+        runs = replace(submission, seeds=1, in_turns=False).runs(
+            devices=(3,), network=others, max_time=LATE, max_messages=200
+        )
+        for config in runs.configs:  # whatever else a device does that is left alone
+            sent = graded_run(config).trace.of("send")
+            if len({event.time for event in sent if event.envelope.destination != alone}) > 1:
+                return True
+    return False
+
+
+@case(RING, bonus=True, points=1, task="5.1")
 def test_the_ring_works_while_nobody_fails(submission):
-    """While nobody fails, every device works again and again, and never two at once."""
+    """While nobody fails, devices say that they live and work on, and never two at once."""
     ring_satisfies(
         submission, MutualExclusion, those_that_live_go_on, devices_say_that_they_live, seeds=4
     )
+    if not speaks_unasked(ring_of(submission)):
+        raise Failed(
+            "a device that hears nothing from the others sends no heartbeats",
+            "Devices tell each other regularly that they are alive.",
+            "a heartbeat is sent because time has passed, not because a message has come",
+        )
 
 
 @case(
@@ -352,11 +397,10 @@ def late_start(devices, seed):
 )
 def test_a_new_device_joins_the_ring(submission):
     """A device that starts late joins the ring: it works, and so do all others."""
-    for kind in ("async", "sync") if is_original(submission) else ("async",):
-        made = ring_of(submission).runs(types=(kind,), devices=(5,), seeds=2, **MINUTE)
-        with suppress(Failed):  # it need not work in both
-            if all(newcomer(run) is not None for run in replace(made, shown=False)):
-                return  # it brings its own newcomer, and the runs above were all right
+    if submission.is_original:
+        runs = partial(ring_of(submission).runs, devices=(5,), seeds=2, **MINUTE)
+        if original.brings_a_newcomer(runs):
+            return  # and the runs of the case before were all right
     ring_satisfies(
         submission,
         MutualExclusion,
@@ -370,27 +414,67 @@ def test_a_new_device_joins_the_ring(submission):
 # -- extracurricular: work that goes on beside
 
 
+class WorkBeside:
+    """Observer of who is at work in a run: `run` of a device, or another thread of it."""
+
+    def __init__(self):
+        self.in_thread = self.goes_on = False
+        self.run = None
+        self.inside = {}  # `run` of a device -> when the device has entered
+
+    def attach_to(self, devices):
+        """Follow the steps of a run that is about to begin."""
+        self.run = devices[0]._medium._emulator
+        self.run.scheduler.after_step.append(self.after_step)
+
+    def on_enter(self, event):
+        """Begin to watch `run` of a device that enters."""
+        self.inside[self.run.ports[event.device].main] = event.time
+        self.note_thread(event)
+
+    def on_leave(self, event):
+        """Note whether `run` listens while the work ends."""
+        main = self.run.ports[event.device].main
+        self.goes_on |= main is not None and main.waiting == "a message"
+        self.inside.pop(main, None)
+        if not self.run.scheduler.stopped:
+            self.note_thread(event)
+
+    def note_thread(self, event):
+        """Note whether the thread that enters or leaves is another one than that of `run`."""
+        self.in_thread |= self.run.scheduler.task() is not self.run.ports[event.device].main
+
+    def after_step(self, task):
+        """Note that `run` has had a turn during the work."""
+        self.goes_on |= task in self.inside and self.run.scheduler.now > self.inside[task]
+
+
+def why_not_beside(submission):
+    """In words, why the work does not go on beside `run`; or an empty text."""
+    watcher = WorkBeside()
+    once = replace(submission, seeds=1, in_turns=False)
+    for config in once.runs(devices=(3,), max_rounds=100, max_time=10).configs:
+        graded_run(config, observers=[watcher], repair=watcher.attach_to)
+        if watcher.in_thread and watcher.goes_on:
+            return ""
+    if watcher.in_thread:
+        return "`run` stands still until the thread has done the work"
+    return "no thread does the work: `run` itself enters and leaves the critical section"
+
+
 def beside(submission):
     """The submission; who has changed an algorithm in its place has no second class for it."""
-    given = submission.algorithm.removeprefix("Async")
-    has_thread = re.search(THREAD, submission.source(given))
-    return submission.or_improved(given) if has_thread else submission
+    changed = submission.or_improved(submission.algorithm.removeprefix("Async"))
+    return submission if changed is submission or why_not_beside(changed) else changed
 
 
-@case(
-    BESIDE,
-    bonus=True,
-    points=1,
-    task="6",
-    hint="a device that works in a thread must know that it is inside, or it enters once more",
-)
+@case(BESIDE, bonus=True, points=1, task="6")
 def test_work_beside_lets_never_two_in(submission):
     """{algorithm}: work goes on in a thread, and at most one device is inside."""
     submission = beside(submission)
-    runs = submission.runs(devices=(2, 3, 5), seeds=5, **LONG)
-    if not re.search(THREAD, submission.source()):
-        raise Failed("no thread is started: `do_work` returns when the work is done")
-    runs.satisfy(MutualExclusion)
+    submission.runs(devices=(2, 3, 5), seeds=5, **LONG).satisfy(MutualExclusion)
+    if reason := why_not_beside(submission):
+        raise Failed(reason, hint="do_work() starts a thread, and returns at once")
 
 
 @case(
@@ -399,7 +483,7 @@ def test_work_beside_lets_never_two_in(submission):
     points=1,
     task="6",
     needs=[test_work_beside_lets_never_two_in],
-    hint="release() is called by another thread: which requests are answered by nobody?",
+    hint="does the thread call release(), and which requests are answered by nobody?",
 )
 def test_work_beside_lets_everyone_in(submission):
     """{algorithm}: every device gets in, again and again."""

@@ -4,7 +4,8 @@ Given complete, and not to be broken, is all but three classes: FifoTOSEQMultica
 FifoOverlapMulticast and ISISMulticast are the bonus.
 """
 
-import re
+from collections import defaultdict
+from itertools import combinations
 
 from emulators.check.order import CONTENTS, Fifo, seen_among
 from emulators.check.property import Property, carried, frozen
@@ -36,13 +37,15 @@ class NothingHeldBack(Multicast):
     """
 
     name = "nothing_held_back"
-    sentence = "When no message is on its way, every content has been delivered."
+    sentence = "When no message is on its way, every sender has delivered its contents."
+    vacuous = ("has_content", "no application sends anything")
     QUIET = 5 * ROUND
 
     def __init__(self):
         super().__init__()
         self.on_way = self.latest = 0
         self.waiting = {}
+        self.has_content = False
 
     def on_send(self, event):
         """Look for a content that was held back while nothing has happened."""
@@ -60,7 +63,7 @@ class NothingHeldBack(Multicast):
         self.on_way += {"send": 1, "receive": -1}.get(kind, 0)
         seen = seen_among(CONTENTS, event, self.waiting)
         if seen and seen[0] == "send":
-            self.waiting[seen[2]] = event
+            self.waiting[seen[2]], self.has_content = event, True
         elif seen and self.waiting.get(seen[2], event)[2] == device:
             self.waiting.pop(seen[2], None)
 
@@ -72,6 +75,7 @@ class MostIsDelivered(Multicast):
 
     name = "most_is_delivered"
     sentence = "Most contents are delivered by all devices, in some order."
+    vacuous = ("given", "nothing was delivered")
 
     def end(self, run):
         """Count the contents that some device has not delivered."""
@@ -87,6 +91,7 @@ class OrderOfArrival(Property):
     name = "order_of_arrival"
     sentence = "Contents are delivered as they arrive at device 0."
     calls = CONTENTS.calls
+    vacuous = ("sent", "no application sends anything")
 
     def __init__(self):
         super().__init__()
@@ -107,6 +112,57 @@ class OrderOfArrival(Property):
             self.violated(f"{content!r} has waited for another one, or has overtaken it", event)
 
 
+class GroupsOverlap(Multicast):
+    """Property that there is an order between groups to keep: some device sends to two."""
+
+    name = "groups_overlap"
+    sentence = "A device in both groups sends to each of them."
+    vacuous = ("addressed", "no content can be told from the others")
+
+    def end(self, run):
+        """Look for a sender whose contents go to two sets of devices with a member in common."""
+        groups = defaultdict(set)
+        for content, members in self.addressed.items():
+            if self.times[content] == 1 and self.is_old(run, self._events[content, -1]):
+                groups[self.senders[content]].add(frozenset(members))
+        pairs = (pair for own in groups.values() for pair in combinations(own, 2))
+        if groups and not any(len(first & second) > 1 for first, second in pairs):
+            self.violated(
+                "no device sends to two groups that overlap",
+                hint="keep the groups of FifoGroupMulticast, and its choice between them",
+            )
+
+
+class AllHaveAVote(Multicast):
+    """Property of a vote of all devices: none can have voted for what it has not received."""
+
+    name = "all_have_a_vote"
+    sentence = "All devices propose a number for a content before it is delivered."
+    vacuous = ("given", "nothing was delivered")
+
+    def __init__(self):
+        super().__init__()
+        self.voters = defaultdict(set)
+
+    def on_receive(self, event):
+        """Note who has received a content."""
+        for part in map(frozen, carried(event[3])):
+            if part in self.senders:
+                self.voters[part].add(event[2])
+
+    def delivered(self, device, content, event):
+        """Report a content that some device has not seen yet."""
+        if self.times[content] == 1 and content in self.voters:
+            unasked = {*range(self.number_of_devices)} - self.voters[content]
+            for other in sorted(unasked - {self.senders[content]}):
+                self.violated(
+                    f"device {device} delivers {content!r} before device {other} has received it",
+                    self._events[content, -1],
+                    event,
+                    hint="ISIS has no sequencer: a number is agreed when all devices have voted",
+                )
+
+
 def a_slow_channel(devices, seed):
     """A scenario: from one device to another messages take long, all others are quick."""
     slow = {"from": seed % devices, "to": (seed + 1) % devices, "latency": "0s:1s"}
@@ -115,8 +171,7 @@ def a_slow_channel(devices, seed):
 
 def silent_in_the_end(submission):
     """Options: nothing comes after the last content, however late that is; where it can be set."""
-    text = submission.text
-    can = re.search(r"^CONTENTS\b|exercises\.exercise5", text, re.MULTILINE)
+    can = submission.constant("CONTENTS", -1) >= 0
     return {**LATE, "max_time": 20, "settings": {"CONTENTS": 6}} if can else OVERTAKING
 
 
@@ -145,7 +200,7 @@ def order_is_kept(submission, name, devices=(3, 5)):
 
 @case(GIVEN, given=True, hint="the rules stand in the docstring of the class")
 def test_a_given_multicast_keeps_its_promise(submission):
-    """{algorithm}: it keeps what it promises."""
+    """{algorithm}: it keeps what it promises, as long as nobody fails."""
     names = promised(5, submission.algorithm)
     submission.runs(devices=(2, 4), seeds=3, **SHORT).satisfy(*names)
     submission.runs(devices=(3,), seeds=3, **LATE).satisfy(*names)
@@ -166,6 +221,8 @@ def beyond_the_given(submission):
     try:
         submission.runs(**late).satisfy(OrderOfArrival)
         submission.runs(**late).satisfy("fifo")
+    except CouldNotRun:  # the case itself says what is missing
+        return submission
     except Failed as found:
         if found.expected != Fifo.sentence:
             return submission
@@ -220,9 +277,11 @@ def test_the_total_order_is_fifo(submission):
     hint="a device must not wait for what goes to a group that it does not belong to",
 )
 def test_nobody_waits_for_another_group(submission):
-    """FifoOverlapMulticast: all members of a group deliver what is sent to it, once."""
+    """FifoOverlapMulticast: groups overlap, and all to whom a content is sent deliver it, once."""
     all_is_delivered(submission, devices=(3, 6))
-    submission.runs(devices=(6,), seeds=2, **SHORT).satisfy(Grouped)
+    submission.runs(devices=(6,), seeds=2, **PATIENT).satisfy(
+        Grouped, GroupsOverlap(members=ADDRESSED)
+    )
 
 
 @case(
@@ -243,8 +302,9 @@ def test_fifo_holds_between_groups(submission):
 
 @case("ISISMulticast", bonus=True, task="5", hint="is what is agreed, and smallest, delivered?")
 def test_isis_delivers_everything_once(submission):
-    """ISISMulticast: every content is delivered by all devices, once."""
+    """ISISMulticast: every content is delivered by all devices, once, after a vote of all."""
     all_is_delivered(submission)
+    submission.runs(devices=(4,), seeds=2, **OVERTAKING).satisfy(AllHaveAVote)
 
 
 @case(

@@ -1,10 +1,11 @@
 """Lecture 7: the Bully algorithm chooses a new primary. All of it is the bonus task."""
 
-import re
+from dataclasses import replace
 
-from emulators.check.property import attribute
+from emulators.check.property import Missing, attribute, required_field
 from emulators.grading import case
-from emulators.grading.verdict import Failed, NotYetImplemented
+from emulators.grading.verdict import Failed, NotAsked
+from lectures.lecture07_bully import original
 
 ROUNDS = {"types": ("sync",), "max_rounds": 1000}  # the textbook counts on a bound for delays
 ASYNC = {"types": ("async",), "max_time": 100}
@@ -15,39 +16,74 @@ def one_has_failed(devices, seed):
     return {"crash": [{"device": devices - 1 - seed % 2, "at": "0r"}]}
 
 
+def the_starter_has_failed(devices, seed):
+    """A scenario: the one device that would notice first is not there."""
+    return {"crash": [{"device": 0, "at": "0r"}]}
+
+
 def two_fail(devices, seed):
     """A scenario: … and the next largest fails when it has answered, and before it leads."""
     late = {"device": devices - 2, "at": f"{2 + (seed + 4) % 12}r"}
     return {"crash": [{"device": devices - 1, "at": "0r"}, late]}
 
 
+def runs(submission, starter=None, **options):
+    """Return runs in which only the scenario lets devices fail, whatever `FAILED` says."""
+    settings = {} if starter is None else {"STARTER": starter}
+    if not submission.is_original and submission.constant("FAILED", -1) != -1:
+        settings["FAILED"] = -1
+    return submission.runs(settings=settings, **options)
+
+
+def has_leader(device):
+    return hasattr(device, "_leader") or hasattr(device, "leader")
+
+
 def leader(run, device):
-    """Whom a device follows: by its attribute `_leader`, or else by what it prints."""
-    known = attribute(run.devices[device], "leader")
-    if type(known) is int:
-        return known if known >= 0 else None
+    """Whom a device follows: by its attribute `_leader`, or else by the number that it prints."""
+    if any(type(attribute(other, "leader")) is int for other in run.devices):
+        known = attribute(run.devices[device], "leader")
+        return known if type(known) is int and known >= 0 else None
     return run.number_printed(device)
+
+
+def announcements(run):
+    """The events in which a device announces a leader, each with that leader."""
+    if run.config.template == "original":
+        return original.announcements(run)
+    return [
+        (event, required_field(event.subject, "vote"))
+        for event, _ in run.messages(of="Vote")
+        if required_field(event.subject, "decided")
+    ]
 
 
 def all_follow(run, living, leaders):
     """What is wrong unless all `living` devices follow one and the same of `leaders`."""
-    for event, message in run.messages(of="Vote"):
-        vote = attribute(message, "vote")
-        announces = attribute(message, "decided") is True and vote in range(run.config.devices)
-        if announces and vote not in leaders:
-            return run.wrong(f"device {event.device} announces device {vote} as leader", event)
     found = {device: leader(run, device) for device in living}
-    wrong = [device for device in living if found[device] not in leaders]
-    if wrong:
-        text = run.results[wrong[0]].strip()
-        wanted = " or ".join(map(str, sorted(leaders)))
-        return f"device {wrong[0]} prints “{text}”; the leader is device {wanted}{waiting(run)}"
+    if set(found.values()) == {None} and not any(map(has_leader, run.devices)):
+        raise Missing(type(run.devices[0]).__name__, "_leader")
+    for event, vote in announcements(run):
+        if vote in range(run.config.devices) and vote not in leaders:
+            hint = f"which larger device was alive, and why has device {event.device} not waited?"
+            reason = f"device {event.device} announces device {vote} as leader"
+            return run.wrong(reason, event, hint=hint * (vote == event.device))
+    crashes = list(run.trace.of("crash"))
+    for device in living:
+        if found[device] not in leaders:
+            whom = "knows no leader" if found[device] is None else f"follows device {found[device]}"
+            wanted = " or ".join(map(str, sorted(leaders)))
+            reason = f"device {device} {whom}; the leader is device {wanted}{waiting(run)}"
+            return run.wrong(reason, *crashes, at_end=True)
     if len(set(found.values())) > 1:
-        return f"the devices follow different leaders: {found}"
+        return run.wrong(f"the devices follow different leaders: {found}", *crashes, at_end=True)
     heard = {(event.device, event.envelope.sender) for event in run.trace.of("receive")}
     for device in living:
         if found[device] != device and (device, found[device]) not in heard:
-            return f"device {device} never hears from its leader, device {found[device]}"
+            return run.wrong(
+                f"device {device} never hears from its leader, device {found[device]}",
+                hint="a leader is known by its announcement: the largest index may have failed",
+            )
     return None
 
 
@@ -73,32 +109,40 @@ def the_election_ends(run):
     return None
 
 
-def absent(run):
-    """The devices that the file itself lets fail: they say nothing at all, and know no leader."""
-    said = {event.device for event in run.trace.of("send")}
-    returned = {event.device for event in run.trace.of("end")}
-    asked = {message.destination for _, message in run.messages()} & {*range(run.config.devices)}
-    deaf = asked - {event.device for event in run.trace.of("receive")}
-    return {device for device in (returned | deaf) - said if leader(run, device) is None}
-
-
 def the_largest_alive_wins(run):
     """All devices that are alive follow the largest index that is alive."""
-    failed = {event.device for event in run.trace.of("crash")} | absent(run)
+    failed = {event.device for event in run.trace.of("crash")}
+    for device in original.switched_off(run) - failed if run.config.template == "original" else ():
+        if leader(run, device) is None:
+            run.exempt(device, "it never says a word, and counts as failed")
+            failed.add(device)
     living = [device for device in range(run.config.devices) if device not in failed]
     return all_follow(run, living, {living[-1]}) if living else "no device says anything"
 
 
+def somebody_else_starts(run):
+    """A device that hears of no leader for a long time starts an election."""
+    if any(run.trace.of("send")):
+        return the_largest_alive_wins(run)
+    return run.wrong(
+        "device 0, the starter, has failed, and nobody else starts an election",
+        *run.trace.of("crash"),
+        hint="a long silence starts an election, also at a device that has not held one yet",
+    )
+
+
 def the_living_agree(run):
-    """All devices that are alive follow one leader: the one that failed late, or the next."""
-    devices = run.config.devices
-    return all_follow(run, range(devices - 2), {devices - 2, devices - 3})
+    """All devices that are alive follow one leader: the next, or the failed one if it had won."""
+    late = run.config.devices - 2
+    has_won = leader(run, late) == late or late in (vote for _, vote in announcements(run))
+    can_tell = has_leader(run.devices[late])
+    return all_follow(run, range(late), {late - 1, *[late] * (has_won or not can_tell)})
 
 
 @case("Bully", bonus=True, task="3", hint="who is asked, who answers, and who announces itself?")
 def test_the_largest_becomes_the_leader(submission):
     """All devices follow the one with the largest index."""
-    submission.runs(devices=(2, 3, 5, 9), seeds=8, **ROUNDS).satisfy(the_largest_alive_wins)
+    runs(submission, devices=(2, 3, 5, 9), seeds=8, **ROUNDS).satisfy(the_largest_alive_wins)
 
 
 @case(
@@ -110,7 +154,7 @@ def test_the_largest_becomes_the_leader(submission):
 )
 def test_every_election_ends(submission):
     """The election comes to an end when all know their leader."""
-    submission.runs(devices=(2, 5, 8), seeds=5, **ROUNDS).satisfy(the_election_ends)
+    runs(submission, devices=(2, 5, 8), seeds=5, **ROUNDS).satisfy(the_election_ends)
 
 
 @case(
@@ -118,13 +162,19 @@ def test_every_election_ends(submission):
     bonus=True,
     task="3",
     needs=[test_the_largest_becomes_the_leader],
-    hint="how long is silence to last until it means “failed”?",
+    hint="how long is silence to last until it means “failed”, and what is to be done then?",
 )
 def test_the_largest_alive_becomes_the_leader(submission):
-    """When a large device has failed, all others follow the largest that is alive."""
-    submission.runs(devices=(3, 5, 8), seeds=4, network=one_has_failed, **ROUNDS).satisfy(
+    """When a device has failed, all others follow the largest that is alive."""
+    runs(submission, devices=(3, 5, 8), seeds=4, network=one_has_failed, **ROUNDS).satisfy(
         the_largest_alive_wins
     )
+    if not submission.is_original:
+        starter = 0 if submission.constant("STARTER", 0) > 0 else None
+        late = runs(
+            submission, starter, devices=(4,), seeds=1, network=the_starter_has_failed, **ROUNDS
+        )
+        replace(late, case=None).satisfy(somebody_else_starts)  # silence has a reason of its own
 
 
 @case(
@@ -136,7 +186,7 @@ def test_the_largest_alive_becomes_the_leader(submission):
 )
 def test_a_leader_that_fails_in_the_election(submission):
     """When a device fails that was about to lead, the others elect the next."""
-    submission.runs(devices=(3, 4, 6), seeds=12, network=two_fail, **ROUNDS).satisfy(
+    runs(submission, devices=(3, 4, 6), seeds=12, network=two_fail, **ROUNDS).satisfy(
         the_living_agree
     )
 
@@ -146,30 +196,18 @@ def test_a_leader_that_fails_in_the_election(submission):
     bonus=True,
     task="3",
     needs=[test_the_largest_becomes_the_leader],
-    hint="in async an answer may take more than two rounds: how long does a device wait for it?",
+    hint="how long does a device wait for an answer? In async it may take more than two rounds",
 )
 def test_in_an_async_network(submission):
     """In an async network, too, the largest that is alive leads, and the election ends."""
     try:
-        elects_in_async(submission)
-    except Failed as failed:
-        if re.search(r"^STARTER\b|exercises\.exercise7", submission.text, re.MULTILINE):
-            raise
-        raise NotYetImplemented(
-            f"the original course and the textbook ask for sync only; in async {failed.happened}"
-        ) from None
-
-
-def elects_in_async(submission):
-    submission.runs(devices=(2, 3, 5, 9), seeds=8, **ASYNC).satisfy(
-        the_largest_alive_wins, the_election_ends
-    )
-    try:
-        submission.runs(devices=(3,), seeds=4, network=one_has_failed, **ROUNDS).satisfy(
+        runs(submission, devices=(2, 3, 5, 9), seeds=8, **ASYNC).satisfy(
+            the_largest_alive_wins, the_election_ends
+        )
+        runs(submission, devices=(3, 5, 8), seeds=4, network=one_has_failed, **ASYNC).satisfy(
             the_largest_alive_wins
         )
-    except Failed:
-        return  # in rounds, too: there it has lost its point
-    submission.runs(devices=(3, 5, 8), seeds=4, network=one_has_failed, **ASYNC).satisfy(
-        the_largest_alive_wins
-    )
+    except Failed as failed:
+        if submission.is_original:
+            raise NotAsked(f"{original.ROUNDS_ONLY}; in async {failed.happened}") from None
+        raise

@@ -192,7 +192,10 @@ def test_what_is_right_violates_nothing_and_what_is_wrong_is_told(row):
         (asked("mutual_exclusion"), "enter 0; leave 0 |", ""),
         (broadcast.Validity(), "say 0 a | 0", "nothing was delivered"),
         (asked("fifo", 5), "say 0 a |", "nothing was delivered"),
-        (asked("fifo", 5), "say 0 a; deliver 1 a |", ""),
+        (asked("fifo", 5), "say 0 a; deliver 1 a |", "no device has delivered two contents"),
+        (asked("fifo", 5), "say 0 a; say 0 b; deliver 1 a; deliver 1 b |", ""),
+        (asked("everyone_enters"), "ask 0 | 5", "no request was granted"),
+        (broadcast.Integrity(), "say 0 a |", "nothing was delivered"),
         (asked("agreement", 6), "propose 0 1 2 3 |", "nobody has decided"),
         (
             asked("byzantine_integrity", 6),
@@ -270,10 +273,9 @@ def test_leaders_and_decisions_are_read_from_the_devices(one, history, leaders, 
 
 
 def test_a_group_is_found_by_the_messages_that_carry_the_content():
-    grouped = [device(index, _groups={}) for index in range(3)]
-    one = asked("agreement", 5)
+    one = properties_of(5, "FifoGroupMulticast")["agreement"].make({})
     history = "say 0 a; carry 0 1 a; carry 0 2 a; deliver 1 a |"
-    assert judged(one, history, grouped) == "device 1 has delivered 'a', device 2 has not"
+    assert judged(one, history) == "device 1 has delivered 'a', device 2 has not"
 
 
 def test_a_device_that_still_works_off_its_inbox_is_slow_and_not_wrong():

@@ -174,6 +174,8 @@ def on_original(lecture, folder, change, seeds=2, about=()):
     cases = suite(lecture)
     judged = {case.algorithm for case in cases if case.name in about or not about}
     submission = Submission(lecture, folder, seeds=seeds, in_turns=True, evidence=False)
+    if lecture == 5:  # this file has the style of the original template, and none of its classes
+        submission = replace(submission, rests_on="original")
     found = Judging([case for case in cases if case.algorithm in judged], submission).verdicts()
     return [one for one in found if one.outcome is not Outcome.NOT_YET_IMPLEMENTED]
 

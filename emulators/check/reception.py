@@ -1,0 +1,70 @@
+"""Property of reception: no device ends while a message to it is unread."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from emulators.check.property import Property, is_a
+from emulators.trace.events import RawEvent
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+
+class AllReceived(Property):
+    """Property that each message of the class `of` is received before its destination ends."""
+
+    name = "all_received"
+    sentence = "No device ends before it has received the messages that are sent to it."
+
+    def __init__(self, of: str) -> None:
+        super().__init__()
+        self._of = of
+        self.unread: dict[tuple[int, int], int] = {}  # destination, sender -> how many
+        self.crashed: set[int] = set()
+        self._latest: dict[tuple[int, int], RawEvent] = {}
+        self._sent = self._received = 0
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note a message that its destination has to receive."""
+        if is_a(event[3], self._of):
+            way = (event[3][3], event[3][2])
+            self.unread[way] = self.unread.get(way, 0) + 1
+            self._latest[way] = event
+            self._sent += 1
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Note that a message is read. A second copy stands for none."""
+        way = (event[3][3], event[3][2])
+        if way in self.unread and is_a(event[3], self._of):
+            self._received += 1
+            self.unread[way] -= 1
+            if not self.unread[way]:
+                del self.unread[way]
+
+    def on_crash(self, event: RawEvent) -> None:
+        """Leave a crashed device out: it need not receive."""
+        self.crashed.add(event[2])
+
+    def end(self, run: Simulation) -> None:
+        """Report a device that has ended too early. One that has not ended may still receive."""
+        for device, sender in sorted(self.unread):
+            if device not in self.crashed and device not in run.standing:
+                self.violated(
+                    f"device {device} ends without having received a {self._of} "
+                    f"that device {sender} sends to it",
+                    self._latest[device, sender],
+                    hint=f"what tells device {device} that it is done?",
+                )
+
+    def not_judged(self) -> str:
+        """Return that no such message was received."""
+        return "" if self._received else f"no {self._of} was received"
+
+    def looked_at(self) -> str:
+        """Return how many of the messages were received."""
+        return f"{self._received:,} of {self._sent:,} messages were received"
+
+    def exempt(self) -> dict[int, str]:
+        """Return the crashed devices."""
+        return dict.fromkeys(self.crashed, "it has crashed")
