@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Hashable
-from itertools import combinations, pairwise
+from itertools import combinations, pairwise, permutations
 from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.check.property import Missing, Property, frozen
@@ -336,6 +336,7 @@ class TotalOrder(Ordered):
         self.places: dict[int, dict[Delivery, int]] = {}
         self.complete: dict[int, set[Delivery]] = {}
         self.latest: dict[tuple[int, int], int] = {}
+        self.common: list[Delivery] | None = []  # while all deliver the beginning of one sequence
 
     def on_send(self, event: RawEvent) -> None:
         """Note a send, or compare a delivery with the order on other devices."""
@@ -352,14 +353,30 @@ class TotalOrder(Ordered):
         self.counts[device, content] = count
         one = (content, count)
         mine = self.places.setdefault(device, {})
+        is_common = self._follows_the_others(len(mine), one)
         mine[one] = len(mine)
         self._gets[device, one] = event
         if count == self.times[content]:
             self.complete.setdefault(device, set()).add(one)
-        if self.times[content] == 1:
+        if self.times[content] == 1 and not is_common:
             self._compare(device, one)
 
     on_receive = on_call = on_send
+
+    def _follows_the_others(self, place: int, delivery: Delivery) -> bool:
+        """Return whether all devices still deliver one sequence, and need not be compared."""
+        common = self.common
+        if common is None:
+            return False
+        if place == len(common):
+            common.append(delivery)
+        if common[place] == delivery and self.times[delivery[0]] == 1:
+            return True
+        self.common = None
+        for (device, mine), (other, theirs) in permutations(self.places.items(), 2):
+            if mine and theirs:
+                self.latest[device, other] = min(len(mine), len(theirs)) - 1
+        return False
 
     def _compare(self, device: int, one: Delivery) -> None:
         """Report two devices that deliver two contents in different orders.

@@ -272,6 +272,50 @@ def test_leaders_and_decisions_are_read_from_the_devices(one, history, leaders, 
     assert said.startswith(told) if told else not said
 
 
+def test_an_election_without_the_attribute_cannot_be_told():
+    guard = SafeProperty(asked("leader_known", 7))
+    verdict(guard, steps_of(ALL), [device(index, chief=2) for index in range(3)])
+    assert guard.violation is None
+    assert "has no leader, which the grader reads" in str(guard.fault)
+
+
+def test_a_device_that_ends_without_a_word_has_not_failed_unless_it_is_named():
+    there = [device(index, _leader=None) for index in range(3)]
+    named = properties_of(7)["leader_known"].make({"FAILED": 2})
+    assert judged(named, "end 0; end 1; end 2 |", there).startswith("devices 0 and 1 know no")
+    assert named.exempt() == {2: "it is named as failed"}
+
+
+def test_a_leader_may_crash_after_it_has_won():
+    there = [device(index, _leader=2) for index in range(3)]
+    assert not judged(asked("largest_leads", 7), f"{ALL} crash 2 |", there)
+    assert judged(asked("largest_leads", 7), f"{GONE} crash 2 |", there)
+
+
+def test_a_name_makes_no_group():
+    there = [device(index, _groups={}) for index in range(3)]
+    history = "say 0 a; carry 0 1 a; deliver 1 a |"
+    assert judged(asked("agreement", 5), history, there).endswith("devices 0 and 2 have not")
+
+
+def test_a_lost_message_gives_a_request_time_anew():
+    assert not judged(asked("everyone_enters"), f"ask 1; {SHORT['LONG']} lose 1 0 1 | 140")
+    assert judged(asked("everyone_enters"), f"ask 1; {SHORT['LONG']} | 140")
+
+
+@pytest.mark.parametrize(
+    ("one", "history", "words"),
+    [
+        (asked("mutual_exclusion"), "enter 0; leave 0; enter 0 |", "2 entries by 1 of 3 devices"),
+        (asked("everyone_enters"), "ask 0; enter 0; ask 1 | 9", "1 of 2 requests were granted, "),
+        (asked("agreement", 5), "say 0 a; deliver 0 1 2 a |", "1 of 1 contents reached the whole"),
+    ],
+)
+def test_a_property_that_holds_says_of_what(one, history, words):
+    assert not judged(one, history)
+    assert one.looked_at().startswith(words)
+
+
 def test_a_group_is_found_by_the_messages_that_carry_the_content():
     one = properties_of(5, "FifoGroupMulticast")["agreement"].make({})
     history = "say 0 a; carry 0 1 a; carry 0 2 a; deliver 1 a |"
