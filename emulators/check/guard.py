@@ -11,6 +11,7 @@ from time import perf_counter
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
+from emulators.check.allowance import Allowance, Exhausted
 from emulators.check.device_copies import (
     DeviceCopies,
     show_devices,
@@ -27,7 +28,6 @@ from emulators.check.judgement import (
     Judgement,
 )
 from emulators.check.mistakes import RAISED, PropertyMistake, blamed, is_outside, mistake_in
-from emulators.check.time_limit import OutOfTime, time_limit
 from emulators.check.violation import CannotTell
 from emulators.EmulatorStub import set_active_emulator
 from emulators.errors import Unresponsive, UsageError, describe, listed
@@ -120,7 +120,7 @@ class SafeProperty(Observer):
     What it raises is kept as its `fault`: in the middle of a run it would look as if the device had
     raised it. After that, and after a final violation, it is told no more. With `raises`, the end
     of the run raises the fault. `modules` have the classes that the property knows, if the devices
-    have their own. One with `patience` is judged unasked: after so many real seconds it cannot
+    have their own. One with `patience` is judged unasked: after so many seconds of work it cannot
     tell, and it never keeps a run from beginning.
     """
 
@@ -131,8 +131,7 @@ class SafeProperty(Observer):
         raises: bool = False,
         patience: float | None = None,
     ) -> None:
-        self.patience = patience
-        self._spent = 0.0
+        self.allowance = None if patience is None else Allowance(patience)
         self._told: Counter[str] = Counter()
         self.is_over = self._end_has_looked = False
         self._judgement: Judgement | None = None
@@ -153,17 +152,17 @@ class SafeProperty(Observer):
                 setattr(self, f"on_{kind}", self._timed(hear))
 
     def _timed(self, work: Callable[[Any], None]) -> Callable[[Any], None]:
-        """Return a function that does some work as long as the patience lasts."""
-        patience = self.patience
-        if patience is None:
+        """Return a function that does some work as long as the allowance lasts."""
+        allowance = self.allowance
+        if allowance is None:
             return work
 
         def timed(argument: object) -> None:
-            began = perf_counter()
-            work(argument)
-            self._spent += perf_counter() - began
-            if self._spent > patience and self._is_listening:
-                self.fault = self._too_slow()
+            if self.fault is None:
+                began = perf_counter()
+                work(argument)
+                if not allowance.spend(perf_counter() - began) and self._is_listening:
+                    self.fault = self._too_slow()
 
         return timed
 
@@ -247,7 +246,7 @@ class SafeProperty(Observer):
             with without_endless_loop(self.judge.sealed):
                 ask(self.judge, self.judge.begin, {}, number_of_devices)
         except Exception as error:
-            if self.patience is None and not isinstance(error, CannotTell):
+            if self.allowance is None and not isinstance(error, CannotTell):
                 raise
             self.fault = error
 
@@ -275,14 +274,14 @@ class SafeProperty(Observer):
         if not has_end(judge):
             return
         devices = _NotedDevices(self._devices())
-        if self.patience is None:
+        if self.allowance is None:
             with without_endless_loop(judge.sealed and judge.is_of_the_end()):
                 ask(judge, judge.end, devices, seen)
         else:
             try:
-                with time_limit(self.patience):
+                with self.allowance.watched():
                     ask(judge, judge.end, devices, seen)
-            except OutOfTime:
+            except Exhausted:
                 raise self._too_slow() from None
         self._end_has_looked = devices.was_read or getattr(seen, "was_read", True)
 
@@ -392,5 +391,5 @@ class _NotedDevices(Mapping[int, Any]):
 def raise_mistake(guards: Iterable[SafeProperty]) -> None:
     """Raise the first `PropertyMistake` of the properties that a run was asked to check."""
     for guard in guards:
-        if isinstance(guard.fault, PropertyMistake) and guard.patience is None:
+        if isinstance(guard.fault, PropertyMistake) and guard.allowance is None:
             raise guard.fault

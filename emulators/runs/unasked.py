@@ -14,7 +14,7 @@ from emulators.runs.config import UNASKED, RunConfig
 from emulators.trace.events import RawEvent
 
 PATIENCE = 3.0
-"""Real seconds that a promise may add to a run, and once more to its end."""
+"""Seconds of processor time that a promise may add to a run, and once more to its end."""
 _MOST_PLACES = 100_000
 """Events whose lines of code are kept. A report names the first violation."""
 

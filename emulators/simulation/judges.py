@@ -34,6 +34,12 @@ class Judge(Protocol):
         """Check what can only be decided when the run is over."""
 
 
+def traitors(judges: Iterable[Judge]) -> set[int]:
+    """Return the devices that some properties take for `faulty` before their run begins."""
+    known = (getattr(getattr(judge, "judge", judge), "faulty", None) for judge in judges)
+    return {index for faulty in known if isinstance(faulty, set) for index in faulty}
+
+
 class Judges:
     """The properties of one run, which become its observers."""
 

@@ -39,7 +39,7 @@ from emulators.simulation.device_code import DeviceCode, print_result
 from emulators.simulation.device_lifecycle import DeviceLifecycle
 from emulators.simulation.fault_injector import FaultInjector
 from emulators.simulation.findings import Findings
-from emulators.simulation.judges import Judge, Judges
+from emulators.simulation.judges import Judge, Judges, traitors
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import (
     ControlledPort,
@@ -134,6 +134,7 @@ class Simulation(EmulatorStub):
         for observer in (*observers, *([self.statistics] if statistics else [])):
             self.observe(observer)
         attached = [judge.attach_to(self) for judge in self.properties]
+        self._traitors = traitors(self.properties)
         self._judges = Judges(attached, self.observers, number_of_devices)
         console = console or Console(messages=not quiet, reports=reports)
         self.observe(console)
@@ -214,9 +215,10 @@ class Simulation(EmulatorStub):
 
     @property
     def liars(self) -> set[int]:
-        """The devices that the scenario makes byzantine."""
+        """The devices that a scenario or a constant of the exercise makes byzantine."""
         injector = self.fault_injector
-        return set() if injector is None else {*injector.liars, *injector.places}
+        named = set() if injector is None else {*injector.liars, *injector.places}
+        return named | self._traitors
 
     def device_at(self, index: int) -> Device | None:
         """Return the device with an index, or None if there is none yet."""

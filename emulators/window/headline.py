@@ -168,11 +168,13 @@ class Headline(QWidget):
         return metrics.horizontalAdvance(self.text) > width
 
     def _wrap(self, painter: QPainter, size: float) -> None:
-        """Write a long verdict over both lines."""
-        painter.setFont(sized(self.font(), 0.75 * size, bold=True))
+        """Write a long verdict over both lines; a violation with what is said beside it."""
+        has_note = self._ink == BAD and bool(self._detail)
+        text = f"{self.text}; {self._detail}" if has_note else self.text
+        painter.setFont(sized(self.font(), (_SMALLER if has_note else 0.75) * size, bold=True))
         painter.setPen(color(self._session.theme.of_tone(self._ink)))
         area = QRectF(self.rect()).adjusted(20, 0, -20, 0)
-        painter.drawText(area, int(_MIDDLE | Qt.TextFlag.TextWordWrap), self.text)
+        painter.drawText(area, int(_MIDDLE | Qt.TextFlag.TextWordWrap), text)
 
     def _write(
         self, painter: QPainter, parts: Sequence[Part], area: QRectF, size: float, bold: bool

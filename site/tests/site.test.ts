@@ -104,11 +104,13 @@ test("a course of one's own is shown, run and graded", { skip: skip || (!ownSite
     await python();
     await click("#grade");
     assert.match((await page.textContent("#verdict"))!, /^0 of 3 points/);
+    assert.notEqual(await page.getAttribute("#verdict", "data-tone"), "good");
     await write(42, solution(42));
     await click("#go");
     assert.match((await page.textContent("#verdict"))!, /^Finished/);
     await click("#grade");
     assert.match((await page.textContent("#verdict"))!, /^3 of 3 points/);
+    assert.equal(await page.getAttribute("#verdict", "data-tone"), "good");
     await write(43, solution(43)); // it has data, and a module that is given
     await click("#grade");
     assert.match((await page.textContent("#verdict"))!, /^1 of 1 points/);

@@ -7,7 +7,7 @@ import json
 
 import pytest
 
-from tests.framework.commands import PING, ROOT, command
+from tests.framework.commands import PING, ROOT, command, process
 
 SOLVED = ("--exercises", ROOT / "tests/solutions")
 GOSSIP = ("--lecture", 1, "--algorithm", "Gossip", "--seed", 1)
@@ -137,3 +137,34 @@ def test_a_liar_is_marked_in_the_log_and_the_results(tmp_path):
         True,
         False,
     ]
+
+
+CLUMSY = """
+from emulators.check.property import Property
+from emulators.course.declaration import Lecture
+
+class Unmade(Property):
+    def __init__(self):
+        1 / 0
+
+class Clumsy(Property):
+    def on_send(self, event):
+        1 / 0
+
+LECTURE = Lecture("Own", promises=("unmade", "clumsy"), properties=(Unmade, Clumsy))
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("way", [(), ("explore",)])
+def test_a_promise_with_a_mistake_keeps_nothing_from_running(tmp_path, way):
+    for name, text in (
+        ("lectures/lecture42_own/__init__.py", CLUMSY),
+        ("exercises/exercise42.py", (ROOT / "exercises/demo.py").read_text(encoding="utf-8")),
+    ):
+        (tmp_path / name).parent.mkdir(parents=True)
+        (tmp_path / name).write_text(text, encoding="utf-8")
+    own = ("--course", str(tmp_path), "--lecture", "42", "--algorithm", "PingPong")
+    done = process("exercise_runner.py", *way, *own)
+    line = done.stdout.splitlines()[-1]
+    assert (done.returncode, line.count("ZeroDivisionError")) == (0, 2), done

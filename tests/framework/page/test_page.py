@@ -187,6 +187,20 @@ def test_a_notebook_plays_a_run_and_a_script_records_nothing(monkeypatch):
     assert notebook._repr_html_().startswith('<iframe sandbox="allow-scripts"')
 
 
+def test_a_notebook_judges_a_class_of_an_exercise_file_by_its_promises(monkeypatch):
+    from exercises.exercise1 import Gossip
+
+    class Mute(Gossip):
+        def run(self):
+            self.medium.receive_all()
+
+    monkeypatch.setitem(sys.modules, "ipykernel", ModuleType("ipykernel"))
+    notebook = AsyncEmulator(3, Mute, quiet=True)
+    notebook.run()
+    assert "Finished, but device 0" in notebook._repr_html_()
+    assert notebook.properties == []
+
+
 def test_a_notebook_needs_to_import_no_more_than_an_emulator():
     code = """
 import sys
