@@ -49,17 +49,24 @@ class Consensus(Property):
         self._events: dict[tuple[int, Hashable], RawEvent] = {}
         self._reasons: dict[int, str] = {}
         self._lies: list[RawEvent] = []
+        self._ends: dict[int, RawEvent] = {}
         self._slip = ""
 
     def hears(self, kind: str) -> bool:
-        """Return whether events of a kind matter; messages are only kept to be shown."""
-        only_shown = kind == "send" and type(self).on_send is Consensus.on_send
+        """Return whether events of a kind matter; messages and ends are only kept to be shown."""
+        only_shown = kind == "end" or (kind == "send" and type(self).on_send is Consensus.on_send)
         return not only_shown and super().hears(kind)
 
     def on_send(self, event: RawEvent) -> None:
         """Keep what a liar sends."""
         if event[2] in self.faulty and event[2] not in self._reasons:
             self._lies.append(event)
+
+    def on_end(self, event: RawEvent) -> None:
+        """Keep the end of a device, so that what is shown with lies leads up to its decision."""
+        self._ends[event[2]] = event
+        if self._lies and self.violation:
+            self._judge()
 
     def on_crash(self, event: RawEvent) -> None:
         """Leave a crashed device out of the check."""
@@ -122,7 +129,8 @@ class Consensus(Property):
         deciders = {device for device, _ in decisions}
         lies = [event for event in self._lies if event[3][3] in deciders]
         decided = [self._events[decision] for decision in decisions if decision in self._events]
-        return [*lies[-_MOST_LIES:], *decided]
+        ends = [event for device, event in self._ends.items() if lies and device in deciders]
+        return [*lies[-_MOST_LIES:], *decided, *ends]
 
     def violated(self, reason: str, *events: RawEvent, hint: str = "") -> None:
         """Store a violation. If something was decided that is no value, that is its cause."""

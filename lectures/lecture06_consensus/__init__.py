@@ -38,7 +38,10 @@ def _of_a_faulty_first_king() -> Sequence[Declared]:
 _CONSENSUS = ("agreement", "validity", "termination")
 _LOYAL = ("agreement", "byzantine_integrity")
 _KING = Algorithm(
-    (*_LOYAL, "termination", "validity"), ("byzantine",), in_rounds=True, properties=_of_kings
+    (*_LOYAL, "termination", "validity", "own_vote"),
+    ("byzantine",),
+    in_rounds=True,
+    properties=_of_kings,
 )
 _FAULTY_KING = _KING._replace(promises=(*_LOYAL, "termination"), properties=_of_a_faulty_first_king)
 

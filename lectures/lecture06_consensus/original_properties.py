@@ -15,8 +15,9 @@ from io import StringIO
 from typing import TYPE_CHECKING
 
 from emulators.check import consensus
-from emulators.check.property import carried, field, frozen, is_a
+from emulators.check.property import Property, carried, field, frozen, is_a
 from emulators.trace.events import RawEvent
+from lectures.lecture06_consensus import properties
 
 if TYPE_CHECKING:
     from emulators.Device import Device
@@ -185,7 +186,17 @@ class Decision(Observed, consensus.Decision):
         return "nobody calls consensus_reached" if self._is_unknown else super().not_judged()
 
 
-OF_ALL = (Agreement, ByzantineIntegrity, Validity, Decision)
+class OwnVote(Property):
+    """Stands for a property that is not asked: these devices may choose what they vote for."""
+
+    name, sentence = properties.OwnVote.name, properties.OwnVote.sentence
+
+    def not_judged(self) -> str:
+        """Return that this is not asked."""
+        return "the original course lets a device choose its value"
+
+
+OF_ALL = (Agreement, ByzantineIntegrity, Validity, Decision, OwnVote)
 
 
 def seen_to_lie(run: GradedRun) -> set[int]:

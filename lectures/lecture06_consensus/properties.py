@@ -2,12 +2,58 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from typing import Any
 
 from emulators.check import consensus
+from emulators.check.describe_violations import listed
 from emulators.check.factories import Constants, Declared, PropertyFactory
-from emulators.check.property import Property
+from emulators.check.property import Property, carried, frozen
+from emulators.trace.events import RawEvent
+
+
+class OwnVote(consensus.Consensus):
+    """Property that the first message of a correct device carries the number that it proposes."""
+
+    name = "own_vote"
+    sentence = "The first vote of a correct device is the value that it proposes."
+    final = True
+    vacuous = ("_compared", "nobody has proposed a number, and then sent one")
+
+    def __init__(self, faulty: Collection[int] = ()) -> None:
+        super().__init__(faulty=faulty)
+        self.senders: set[int] = set()
+        self._compared = 0
+
+    def on_call(self, event: RawEvent) -> None:
+        """Note a proposal."""
+        if event[3][0] == "initial_value":
+            self.proposals.setdefault(event[2], frozen(event[3][1]))
+
+    def on_crash(self, event: RawEvent) -> None:
+        """Do nothing: a device votes before it crashes, as all others do."""
+
+    def on_send(self, event: RawEvent) -> None:
+        """Report a first message that has numbers, but not the proposal."""
+        device = event[2]
+        if device in self.senders or device in self.faulty:
+            return
+        self.senders.add(device)
+        proposal = self.proposals.get(device)
+        numbers = [part for part in carried(event[3]) if type(part) is int]
+        if numbers and type(proposal) is int:
+            self._compared += 1
+            if proposal not in numbers:
+                self.violated(
+                    f"device {device} proposes {proposal}, and its first vote carries "
+                    f"{listed(map(str, numbers))}",
+                    event,
+                    hint="a device begins with its own value, as in Propose(value)",
+                )
+
+    def looked_at(self) -> str:
+        """Return how many votes were compared."""
+        return f"{self._compared} first votes"
 
 
 def _traitors(constants: Constants) -> set[int]:
@@ -26,6 +72,7 @@ def _of_the_loyal(kind: type[Property], *liars: int, **options: Any) -> Property
 _KINDS = (consensus.Agreement, consensus.Validity, consensus.Decision, consensus.ByzantineIntegrity)
 OF_ALL: tuple[Declared, ...] = (
     *map(_of_the_loyal, _KINDS),
+    _of_the_loyal(OwnVote),
     consensus.OneChosen,
     consensus.OwnNumbers,
 )

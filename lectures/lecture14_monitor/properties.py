@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from emulators.check.property import Property, field, is_a
+from emulators.check.property import Property, is_a, required_field
 from emulators.trace.events import RawEvent
 
 
@@ -11,10 +11,13 @@ class OneToken(Property):
 
     name = "one_token"
     sentence = "Only who has the token sends it."
+    vacuous = ("_sent", "no MonitorToken was sent")
 
     def __init__(self) -> None:
         super().__init__()
         self.holder: int | None = 0
+        self._sent = 0
+        self._last: tuple[RawEvent, ...] = ()
 
     def on_send(self, event: RawEvent) -> None:
         """Report a token from a device that does not have it."""
@@ -25,15 +28,26 @@ class OneToken(Property):
             where = "on its way" if self.holder is None else f"at device {self.holder}"
             self.violated(
                 f"device {device} sends the token {self.when(event)}, and it is {where}",
+                *self._last,
                 event,
                 hint="who has sent the token has it no more, until it comes back",
             )
         self.holder = None
+        self._sent += 1
+        self._last = (event,)
 
     def on_receive(self, event: RawEvent) -> None:
         """Note which device has received the token."""
         if is_a(event[3], "MonitorToken"):
             self.holder = event[2]
+
+    def looked_at(self) -> str:
+        """Return how often the token was sent."""
+        return f"sent {_times(self._sent)}"
+
+
+def _times(number: int) -> str:
+    return "once" if number == 1 else f"{number:,} times"
 
 
 class StateOfAll(Property):
@@ -44,12 +58,13 @@ class StateOfAll(Property):
 
     name = "no_task_lost"
     sentence = "The state of the token shows every task that was executed, and each once."
-    vacuous = ("executed", "nobody has entered the critical section")
+    vacuous = ("_compared", "no MonitorToken with the state of the template was sent")
 
     def __init__(self) -> None:
         super().__init__()
         self.executed: dict[int, int] = {}
         self.crashed = False
+        self._compared = 0
 
     def on_enter(self, event: RawEvent) -> None:
         """Count an entry into the critical section."""
@@ -61,8 +76,11 @@ class StateOfAll(Property):
 
     def on_send(self, event: RawEvent) -> None:
         """Report a token whose state does not fit the number of entries so far."""
-        state = field(event[3], "state") if is_a(event[3], "MonitorToken") else None
-        if isinstance(state, bytes) and not self.crashed:
+        if self.crashed or not is_a(event[3], "MonitorToken"):
+            return
+        state = required_field(event[3], "state")
+        if isinstance(state, bytes) and self.understands(state):
+            self._compared += 1
             wrong = self.wrong(state)
             if wrong:
                 self.violated(
@@ -70,6 +88,22 @@ class StateOfAll(Property):
                     event,
                     hint="the state must be made from the token's bytes whenever the token comes",
                 )
+
+    def not_judged(self) -> str:
+        """Return why no state was compared, where that is so."""
+        if not self.executed:
+            return "nobody has entered the critical section"
+        return (
+            "a device has crashed" if self.crashed and not self._compared else super().not_judged()
+        )
+
+    def looked_at(self) -> str:
+        """Return how many states were compared."""
+        return f"compared {_times(self._compared)}" + ", until a device crashed" * self.crashed
+
+    def understands(self, state: bytes) -> bool:
+        """Return whether some bytes are a state of the kind that is judged here."""
+        return True
 
     def wrong(self, state: bytes) -> str:
         """Return in words what is wrong with a state, or an empty text. Subclasses override
@@ -80,6 +114,10 @@ class StateOfAll(Property):
 
 class AllCounted(StateOfAll):
     """Property that the counter in the token of MonitorDevice equals the number of entries."""
+
+    def understands(self, state: bytes) -> bool:
+        """Return whether some bytes can be a counter: another program has another state."""
+        return len(state) == 4
 
     def wrong(self, state: bytes) -> str:
         """Compare the counter with the number of entries."""

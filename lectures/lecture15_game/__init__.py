@@ -33,6 +33,10 @@ LECTURE = Lecture(
     promises=("linearizable",),
     survives=("loss", "duplicate", "delay", "partition", "crash"),
     limits=Limits(rounds=5000, time=500.0, messages=1_000_000),
+    reads=(
+        *("ClientReadRequest", "ClientWriteRequest", "LeaderMessage"),
+        *("level", "ROUTING", "NUMBER_OF_CLIENTS"),
+    ),
     network=_of_the_level,
     data=("exercises/server.py",),
     commands={

@@ -10,6 +10,7 @@ from collections import Counter, defaultdict
 
 from emulators.check.deadlock_and_termination import Termination
 from emulators.check.mutex import MutualExclusion
+from emulators.check.property import is_a, required
 from emulators.grading import case
 
 ASK = ("MonitorDevice.request", "MonitorDevice.handle_request")
@@ -20,13 +21,33 @@ SLOW = {"types": ("async",), "latency": (0, 0.6), "settings": {"FINISH_ROUNDS": 
 BUSY = {"settings": {"ENTRIES": 8, "THINKING": 0}, **LONG}
 
 
+MOST_ENTRIES = 2
+"""So often may a device enter while it knows that another one waits. A queue allows it once."""
+
+
+def traffic(run, *others):
+    """Requests and tokens that are sent and received, and `others` kinds of events, in order.
+
+    Each comes with what it is, such as ``send token``, and with its message.
+    """
+    for name in ("MonitorRequest", "MonitorToken"):
+        any(run.messages(of=name))  # without these classes nothing can be told
+    for event in run.trace.of("receive", "send", *others):
+        if event.kind in others:
+            yield event.kind, event, None
+        elif is_a(event.subject, "MonitorRequest"):
+            yield f"{event.kind} request", event, event.message
+        elif is_a(event.subject, "MonitorToken"):
+            yield f"{event.kind} token", event, event.message
+
+
 def asks_everybody(run):
     """Whoever needs the token asks each other device once, with the number 1 at first."""
     for device in range(1, run.config.devices):
         first = {}
         for event, message in run.messages(of="MonitorRequest"):
             if event.device == device:
-                first.setdefault(message.destination, message.number)
+                first.setdefault(message.destination, required(message, "number"))
         others = set(range(run.config.devices)) - {device}
         if set(first) != others:
             return f"device {device} asks {sorted(first)}; it has to ask {sorted(others)}"
@@ -38,16 +59,16 @@ def asks_everybody(run):
 def nobody_asks_anew(run):
     """One entry needs one number: a request may be repeated, but not under the next one."""
     has_had = {0}  # the token
-    for event in run.trace.of("receive", "send"):
-        name = event.subject[4].__name__
-        if event.kind == "receive" and name == "MonitorToken":
+    for what, event, message in traffic(run):
+        if what == "receive token":
             has_had.add(event.device)
-        elif event.kind == "send" and name == "MonitorRequest" and event.device not in has_had:
-            number = event.message.number
+        elif what == "send request" and event.device not in has_had:
+            number = required(message, "number")
             if number > 1:
                 return run.wrong(
                     f"device {event.device} sends request {number} before it has had the token",
                     event,
+                    hint="one entry needs one number: add one to rn once for each request",
                 )
     return None
 
@@ -57,7 +78,7 @@ def nobody_asks_anew(run):
     points=1,
     task="2",
     parts=("MonitorDevice.request",),
-    hint="self.medium.ids are all devices, this one included",
+    hint="add one to your own rn, and send it to all of self.medium.ids but yourself",
 )
 def test_who_needs_the_token_asks_all_others(submission):
     """Whoever needs the token asks every other device, and numbers its requests."""
@@ -86,6 +107,21 @@ def test_a_token_that_is_not_used_is_given_away(submission):
     )
 
 
+def the_token_is_used(run):
+    """The token does not vanish: a second device gets in."""
+    if len({event.device for event in run.trace.of("enter")}) > 1:
+        return None
+    came = [event for event, _ in run.messages("receive", of="MonitorToken")][:1]
+    return run.wrong(
+        f"device {came[0].device} receives the token, and still no second device ever enters"
+        if came
+        else "the token never reaches a second device",
+        *came,
+        hint="keep the token that comes, take over its state, and hand it on afterwards",
+        at_end=True,
+    )
+
+
 @case(
     ("MonitorDevice", "BoundedBuffer"),
     points=1,
@@ -96,7 +132,9 @@ def test_a_token_that_is_not_used_is_given_away(submission):
 )
 def test_never_two_are_inside(submission):
     """{algorithm}: there is one token, and at most one device is inside."""
-    submission.runs(devices=(2, 3, 5), seeds=5, **LONG).satisfy(MutualExclusion, "one_token")
+    submission.runs(devices=(2, 3, 5), seeds=5, **LONG).satisfy(
+        MutualExclusion, "one_token", the_token_is_used
+    )
     submission.runs(devices=(3, 5), seeds=5, **SLOW).satisfy(MutualExclusion, "one_token")
 
 
@@ -110,8 +148,48 @@ def test_never_two_are_inside(submission):
 )
 def test_everybody_gets_in(submission):
     """{algorithm}: every device executes all its tasks, and the run ends by itself."""
-    submission.runs(devices=(2, 3, 5), seeds=6, **LONG).satisfy(Termination)
-    submission.runs(devices=(3, 8), seeds=4, **SLOW).satisfy(Termination)
+    entries, items = submission.constant("ENTRIES", 3), submission.constant("ITEMS", 20)
+
+    def all_tasks_are_executed(run):
+        """Every task of the programs is executed."""
+        is_buffer = submission.algorithm == "BoundedBuffer"
+        tasks = 2 * items if is_buffer else entries * run.config.devices
+        executed = sum(1 for _ in run.trace.of("enter"))
+        if executed < tasks and not run.violations:  # or else somebody waits, which says more
+            return run.wrong(f"{executed} of {tasks} tasks are executed", at_end=True)
+        return None
+
+    for devices, seeds, options in (((2, 3, 5), 6, LONG), ((3, 8), 4, SLOW)):
+        runs = submission.runs(devices=devices, seeds=seeds, **options)
+        runs.satisfy(Termination, all_tasks_are_executed)
+
+
+def nobody_starves(run):
+    """While a device waits, none that has heard its request enters again and again."""
+    waits = {}  # device -> the number of its open request
+    heard = defaultdict(dict)  # device -> waiting device -> the request's arrival, entries since
+    for what, event, message in traffic(run, "enter"):
+        device = event.device
+        if what == "send request":
+            waits[device] = message.number
+        elif what == "receive request" and waits.get(message.source) == message.number:
+            heard[device].setdefault(message.source, [event])
+        elif what == "receive token":
+            waits.pop(device, None)
+            for known in heard.values():
+                known.pop(device, None)
+        elif what == "enter":
+            for other, events in heard[device].items():
+                events.append(event)
+                if len(events) - 1 > MOST_ENTRIES:
+                    return run.wrong(
+                        f"device {other} starves: device {device} has heard its request, and "
+                        f"enters {len(events) - 1} times while device {other} still waits",
+                        *events,
+                        hint="who has waited longest goes first: append to the queue of the "
+                        "token, and take its head",
+                    )
+    return None
 
 
 @case(
@@ -123,23 +201,25 @@ def test_everybody_gets_in(submission):
     hint="all ask all the time now: whom does the holder forget, and who is asked in vain?",
 )
 def test_everybody_gets_in_when_all_want_to(submission):
-    """Every device gets in, also when all want to all the time."""
-    submission.runs(devices=(2, 5, 12), seeds=4, **BUSY).satisfy(Termination, "no_task_lost")
+    """Every device gets in and nobody starves, also when all want to all the time."""
+    submission.runs(devices=(2, 5, 12), seeds=4, **BUSY).satisfy(
+        Termination, "no_task_lost", nobody_starves
+    )
 
 
-def nothing_twice(run):
-    """Every item is consumed once: the numbers 1 to 20."""
-    received = [
-        int(number)
-        for text in run.results
-        for found in re.findall(r"received \[([^\]]*)\]", text)
-        for number in re.findall(r"\d+", found)
-    ]
-    if sorted(received) != list(range(1, 21)):
-        missing = sorted(set(range(1, 21)) - set(received))
-        twice = [number for number, count in Counter(received).items() if count > 1]
+def nothing_twice(items):
+    """Demand that the consumers get so many items."""
+
+    def each_once(run):
+        """Every item is consumed once."""
+        received = Counter(item for device in run.devices for item in required(device, "received"))
+        if received == Counter(range(1, items + 1)):
+            return None
+        missing = [item for item in range(1, items + 1) if item not in received]
+        twice = [item for item, count in received.items() if count > 1]
         return f"missing are {missing}, received twice {twice}"
-    return None
+
+    return each_once
 
 
 @case(
@@ -166,7 +246,8 @@ def test_no_task_is_lost(submission):
 )
 def test_every_item_is_consumed_once(submission):
     """Every item that is produced is consumed once."""
-    submission.runs(devices=(2, 3, 6), seeds=6, **LONG).satisfy(nothing_twice)
+    each_once = nothing_twice(submission.constant("ITEMS", 20))
+    submission.runs(devices=(2, 3, 6), seeds=6, **LONG).satisfy(each_once)
 
 
 def one_request_for_an_entry(run):
@@ -176,7 +257,8 @@ def one_request_for_an_entry(run):
         entries = sum(event.device == device for event in run.trace.of("enter"))
         asked = sum(event.device == device for event, _ in run.messages(of="MonitorRequest"))
         if asked > others * entries:
-            return f"device {device} has sent {asked} requests for {entries} entries"
+            reason = f"device {device} has sent {asked} requests for {entries} entries"
+            return run.wrong(reason, hint="ask each other device once, and only without the token")
     tokens = sum(1 for _ in run.messages(of="MonitorToken"))
     entries = sum(1 for _ in run.trace.of("enter"))
     if tokens > entries:
@@ -202,12 +284,11 @@ def who_gets_the_token_has_asked(run):
     """The token is sent to a device whose request was received and is not served yet."""
     heard = Counter()  # sender and receiver of a request -> its largest number
     served = defaultdict(int)  # device -> the largest number that was known when it got the token
-    for event in run.trace.of("receive", "send"):
-        name, message = event.subject[4].__name__, event.message
-        if event.kind == "receive" and name == "MonitorRequest":
+    for what, event, message in traffic(run):
+        if what == "receive request":
             pair = message.source, event.device
             heard[pair] = max(heard[pair], message.number)
-        elif event.kind == "send" and name == "MonitorToken":
+        elif what == "send token":
             to = message.destination
             number = max(heard[to, holder] for holder in range(run.config.devices))
             if number <= served[to]:
@@ -225,17 +306,16 @@ def nobody_is_forgotten(run):
 
     Who keeps no queue at all may find out in another way who waits.
     """
-    if not any(message.queue for _, message in run.messages(of="MonitorToken")):
-        return None
+    if not any(required(message, "queue") for _, message in run.messages(of="MonitorToken")):
+        return run.nothing_to_judge("no token has a queue")
     heard = {}  # receiver and sender of a request -> its largest number, and when it came
-    for event in run.trace.of("receive", "send"):
-        name, message = event.subject[4].__name__, event.message
-        if event.kind == "receive" and name == "MonitorRequest":
+    for what, event, message in traffic(run):
+        if what == "receive request":
             pair = event.device, message.source
             heard[pair] = max(heard.get(pair, (0, 0)), (message.number, event.time))
-        elif event.kind == "send" and name == "MonitorToken":
+        elif what == "send token":
             served = {message.destination, *message.queue}
-            for other, last in enumerate(message.ln):
+            for other, last in enumerate(required(message, "ln")):
                 number, time = heard.get((event.device, other), (0, 0))
                 if number > last and other not in served and time < event.time:
                     return run.wrong(
@@ -279,15 +359,17 @@ MANY_READERS = {  # who read for long, and one writer only: writers may have the
 
 def writers_are_alone(run):
     """While a device writes, no other one reads or writes."""
-    at_work = {}
+    at_work, began = {}, {}
     for event in run.trace.of("log"):
         said, others = str(event.subject), sorted(set(at_work) - {event.device})
         if said in ("reads", "writes"):
-            at_work[event.device] = said
+            at_work[event.device], began[event.device] = said, event
             bad = [one for one in others if "writes" in (said, at_work[one])]
             if bad:
                 return run.wrong(
-                    f"device {event.device} {said} while device {bad[0]} {at_work[bad[0]]}", event
+                    f"device {event.device} {said} while device {bad[0]} {at_work[bad[0]]}",
+                    began[bad[0]],
+                    event,
                 )
         elif said in ("has read", "has written"):
             at_work.pop(event.device, None)
@@ -352,6 +434,8 @@ def those_that_live_are_done(run):
     """Every device that has not failed executes all its tasks."""
     failed = {event.device for event in run.trace.of("crash")}
     entries = Counter(event.device for event in run.trace.of("enter"))
+    for device in failed:
+        run.exempt(device, "crashed")
     for device in set(range(run.config.devices)) - failed:
         if entries[device] < 6:
             return f"device {device} has executed {entries[device]} of 6 tasks"
@@ -365,9 +449,11 @@ def the_counter_is_right(run):
     printed = [int(value) for text in living for value in re.findall(r"counter\D{0,3}(\d+)", text)]
     least = 6 * len(living)
     most = sum(1 for _ in run.trace.of("enter"))
-    if printed and least <= max(printed) <= most:
+    if not printed:
+        hint = "let print_result print the newest state that the device knows, as in `counter 9`"
+        return run.wrong("no living device prints the counter", hint=hint, at_end=True)
+    if least <= (found := max(printed)) <= most:
         return None
-    found = max(printed) if printed else "none"
     return (
         f"the largest counter that is printed is {found}; the living devices have added {least}, "
         f"and there were {most} tasks together"

@@ -7,12 +7,9 @@ from collections import Counter
 from typing import NamedTuple
 
 from emulators.check.property import is_a
-from emulators.errors import UsageError
 from emulators.grading import case
 from emulators.kernel.time_units import ROUND
 from emulators.network.scenario import Network
-from emulators.runs.config import load
-from emulators.runs.run import RunConfig
 
 GATEWAY = 0
 CLIENTS = 3
@@ -43,6 +40,18 @@ ONE_IS_SLOW = {
     "delay_self": False,
     "link": [{"from": FIRST, "to": "all", "latency": late(30, 0.8)}, PROMPT],
 }
+TWO_ARE_FAR = {
+    "latency": "0.2r:0.5r",
+    "delay_self": False,
+    "link": [
+        {"from": FIRST, "to": "all", "latency": "25r"},
+        {"from": FIRST, "to": FIRST + 1, "latency": "0.3r"},
+        {"from": FIRST + 1, "to": "all", "latency": "10r"},
+        {"from": FIRST + 1, "to": FIRST, "latency": "8r"},
+        {**PROMPT, "latency": "0.1r:0.3r"},
+    ],
+}
+"""Of five nodes the second hears early of what the first writes, and is slow to tell the others."""
 ONE_IS_ALONE = {
     "latency": "1r:3r",
     "delay_self": False,
@@ -67,15 +76,11 @@ def each_is_cut_off(devices, seed):
     return {"latency": late(10), "delay_self": False, "link": [PROMPT], "partition": cuts}
 
 
-def known(submission, algorithm, **constants):
-    """Settings, as far as the files of the submission have such constants."""
-    config = RunConfig(15, submission.name_of(algorithm), devices=8, exercises=submission.folder)
-    try:
-        loader, _, _ = load(config)
-    except UsageError:
-        return {}  # the runs say what is wrong
-    modules = loader.modules()
-    return {name: constants[name] for name in constants if any(hasattr(m, name) for m in modules)}
+def runs(submission, settings=(), **options):
+    """Runs with as many clients as the scenarios count on."""
+    is_changed = submission.constant("NUMBER_OF_CLIENTS", CLIENTS) != CLIENTS
+    clients = {"NUMBER_OF_CLIENTS": CLIENTS} if is_changed else {}
+    return submission.runs(settings={**clients, **dict(settings)}, **options)
 
 
 # -- what is seen of a run
@@ -160,6 +165,9 @@ def nothing_stale_is_read(run):
                     read.call,
                     read.answer,
                 )
+    first = min((write.answer.time for write in done), default=float("inf"))
+    if not any(read.is_read and read.answer and read.call.time > first for read in everything):
+        return run.nothing_to_judge("no read is answered after a write that is done")
     return None
 
 
@@ -190,7 +198,9 @@ def every_request_goes_to_a_node(run):
 )
 def test_the_gateway_hands_on_requests(submission):
     """The gateway hands every request of a client to one node."""
-    submission.runs(devices=(7, 8), seeds=1, network=level(1)).satisfy(every_request_goes_to_a_node)
+    runs(submission, devices=(7, 8), seeds=1, network=level(1)).satisfy(
+        every_request_goes_to_a_node
+    )
 
 
 # -- the register
@@ -198,10 +208,10 @@ def test_the_gateway_hands_on_requests(submission):
 GAME = "ReplicationNetwork"
 
 
-def played(submission, number, algorithm=GAME, **options):
+def played(submission, number, **options):
     """Runs on a level."""
-    settings = known(submission, algorithm, level=number)
-    return submission.runs(network=level(number), settings=settings, **options)
+    settings = {"level": number} if submission.constant("level", -1) >= 0 else {}
+    return runs(submission, network=level(number), settings=settings, **options)
 
 
 @case(GAME, task="1", hint="what does an endpoint return, and when?")
@@ -231,7 +241,7 @@ def test_what_is_written_can_be_read_everywhere(submission):
 )
 def test_no_read_misses_a_finished_write(submission):
     """When messages are late and overtake each other, a read finds the last write that is done."""
-    submission.runs(devices=(8,), seeds=6, network=VERY_LATE).satisfy(nothing_stale_is_read)
+    runs(submission, devices=(8,), seeds=6, network=VERY_LATE).satisfy(nothing_stale_is_read)
     played(submission, 2, devices=(9,), seeds=1).satisfy(nothing_stale_is_read)
 
 
@@ -244,7 +254,9 @@ def test_no_read_misses_a_finished_write(submission):
 )
 def test_the_register_is_linearizable(submission):
     """All operations fit one order, also while writes are slow: linearizable."""
-    submission.runs(devices=(7,), seeds=7, network=ONE_IS_SLOW).satisfy("linearizable")
+    far = runs(submission, types=("async",), devices=(9,), seeds=6, network=TWO_ARE_FAR)
+    far.satisfy("linearizable")
+    runs(submission, devices=(7,), seeds=7, network=ONE_IS_SLOW).satisfy("linearizable")
     played(submission, 2, devices=(8,), seeds=2).satisfy("linearizable")
 
 
@@ -257,7 +269,7 @@ def test_the_register_is_linearizable(submission):
 )
 def test_a_node_may_crash(submission):
     """When one node crashes, whichever, reads and writes go on."""
-    submission.runs(devices=(8,), seeds=4, network=crash_of_any).satisfy(
+    runs(submission, devices=(8,), seeds=4, network=crash_of_any).satisfy(
         share(0.3, since=CALM), nothing_stale_is_read
     )
 
@@ -271,7 +283,7 @@ def test_a_node_may_crash(submission):
 )
 def test_lost_messages_are_sent_again(submission):
     """When every third message between nodes is lost, many operations are still answered."""
-    submission.runs(devices=(8,), seeds=4, network=LOSSY).satisfy(share(0.4))
+    runs(submission, devices=(8,), seeds=4, network=LOSSY).satisfy(share(0.4))
 
 
 @case(
@@ -283,7 +295,7 @@ def test_lost_messages_are_sent_again(submission):
 )
 def test_all_levels_are_linearizable(submission):
     """With loss, a crash, partitions and doubled messages, too, it is linearizable."""
-    submission.runs(devices=(8,), seeds=1, network=ONE_IS_ALONE).satisfy(nothing_stale_is_read)
+    runs(submission, devices=(8,), seeds=1, network=ONE_IS_ALONE).satisfy(nothing_stale_is_read)
     for number in (3, 4, 5, 6):
         played(submission, number, devices=(8,), seeds=2).satisfy("linearizable")
 
@@ -291,11 +303,7 @@ def test_all_levels_are_linearizable(submission):
 # -- bonus: a leader
 
 LEADER = "LeaderNetwork"
-
-
-def led(submission):
-    """Settings for a network with a leader."""
-    return known(submission, LEADER, ROUTING="leader")
+LED = {"ROUTING": "leader"}
 
 
 def one_node_gets_all(run):
@@ -308,6 +316,8 @@ def one_node_gets_all(run):
         for event in run.trace.of("send")
         if event.device == GATEWAY and is_a(event.subject, *kinds)
     ]
+    if not sent:
+        return "the gateway hands on no request"
     later = Counter(sent[len(sent) // 2 :])
     if len(later) > 1:
         return f"without faults, the later requests go to nodes {sorted(later)}, not to one leader"
@@ -317,7 +327,7 @@ def one_node_gets_all(run):
 @case(LEADER, bonus=True, task="6", hint="who decides that it is the leader, and who hears of it?")
 def test_a_leader_gets_the_requests(submission):
     """A leader tells the gateway so, and answers the clients."""
-    submission.runs(devices=(7, 8), seeds=2, network=level(1), settings=led(submission)).satisfy(
+    runs(submission, devices=(7, 8), seeds=2, network=level(1), settings=LED).satisfy(
         one_node_gets_all, share(0.8)
     )
 
@@ -332,7 +342,7 @@ def test_a_leader_gets_the_requests(submission):
 )
 def test_another_leader_takes_over(submission):
     """When a node crashes, the leader or another, reads and writes go on."""
-    submission.runs(devices=(8,), seeds=4, network=crash_of_any, settings=led(submission)).satisfy(
+    runs(submission, devices=(8,), seeds=4, network=crash_of_any, settings=LED).satisfy(
         share(0.3, since=CALM)
     )
 
@@ -347,8 +357,7 @@ def test_another_leader_takes_over(submission):
 )
 def test_two_leaders_do_no_harm(submission):
     """Though leaders are cut off and come back, it is linearizable."""
-    settings = led(submission)
     for network, seeds in ((each_is_cut_off, 4), (level(5), 1)):
-        submission.runs(devices=(8,), seeds=seeds, network=network, settings=settings).satisfy(
+        runs(submission, devices=(8,), seeds=seeds, network=network, settings=LED).satisfy(
             "linearizable"
         )
