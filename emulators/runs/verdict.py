@@ -88,7 +88,7 @@ def verdict_of(result: Result) -> Verdict:
         first, *others = violated
         word = "and" if ending.startswith("Not") else "but"
         also = [f"also violated: {listed(other.name for other in others)}"] if others else []
-        headline = f"{ending}, {word} {' '.join(first.detail.split())}"
+        headline = f"{ending}, {word} {''.join(first.detail.splitlines()[:1])}"
         return Verdict(BAD, headline, [*also, *exempt, *beyond], judgements)
     if not judgements:
         return Verdict(OPEN, ending, [f"nothing was checked ({_why_unchecked(config)})"])

@@ -6,7 +6,7 @@ import pytest
 
 from emulators.network.byzantine import DoubleVoter
 from emulators.network.scenario import Network
-from emulators.runs.run import RunConfig, run
+from emulators.runs.run import RunConfig, prepared
 
 KING = """
 from exercises.exercise6 import King as Given, Propose, most_common
@@ -21,9 +21,15 @@ class King(Given):
 """
 
 
+def run(folder, check, **options):
+    config = RunConfig(6, "King", "sync", 5, 1, folder, checks=(check,), **options)
+    with prepared(config, quiet=True) as made:
+        return made.go()
+
+
 def result_of(folder, check, vote="Propose(value)", read="message.value()", **options):
     (folder / "exercise6.py").write_text(KING.format(vote=vote, read=read), encoding="utf-8")
-    return run(RunConfig(6, "King", "sync", 5, 1, folder, checks=(check,), **options), quiet=True)
+    return run(folder, check, **options)
 
 
 def test_a_vote_that_is_not_the_proposal_is_named(tmp_path):
@@ -49,5 +55,5 @@ def test_a_disagreement_shows_the_lies_and_names_the_liar(tmp_path):
 
 def test_decisions_that_are_only_printed_are_not_missed_in_a_run():
     folder = Path(__file__).parents[1] / "grading" / "originals"
-    result = run(RunConfig(6, "King", "sync", 5, 1, folder, checks=("termination",)), quiet=True)
+    result = run(folder, "termination")
     assert result.properties[0].not_judged() == "nobody calls consensus_reached"
