@@ -23,6 +23,7 @@ Messages
                       (source and destination are the two ends of one link, as always)
 
 Given: both messages, exchange of tables, routing.
+The grader reads RipMessage and RoutableMessage: keep their names and their fields.
 To do: the ring in `__init__`, `merge_tables`, then `routing_table_complete`, `use_network`
     and `may_stop`. The bonus classes are called TerminatingRip and LinkFailureRip.
 
@@ -81,6 +82,7 @@ class RipCommunication(Device):
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         # The devices stand in a line, 0 - 1 - 2 - ... Make it a ring.
+        # The grader reads neighbors and routing_table: keep their names.
         self.neighbors = [i for i in (index - 1, index + 1) if 0 <= i < number_of_devices]
         todo("RipCommunication.__init__: close the line of devices to a ring")
 
@@ -123,7 +125,10 @@ class RipCommunication(Device):
         return None
 
     def routing_table_complete(self) -> bool:
-        """Can I know that my table is complete? Asked whenever the table has changed."""
+        """Can I know that my table is complete? Asked whenever the table has changed.
+
+        The grader reads routing_table_complete: it asks it of tables of its own choice.
+        """
         todo("routing_table_complete: find a rule, and count how often it says yes")
         return False
 

@@ -7,8 +7,10 @@ from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from emulators.check.describe_violations import listed
-from emulators.check.property import Property, attribute, field, frozen
-from emulators.trace.events import RawEvent
+from emulators.check.property import Missing, Property, attribute, field, frozen, required
+from emulators.legacy_syntax import CallableInt
+from emulators.trace.events import RawEvent, all_immutable
+from lectures.lecture02_routing.properties import under_way
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -20,40 +22,79 @@ def secrets_of(device: Any) -> Collection[Hashable] | None:
     return None if found is None else _secrets_in(found)
 
 
+def required_secrets(device: Any) -> set[Hashable]:
+    """Return the attribute `_secrets` of a device, as a set. Raises `Missing`."""
+    try:
+        found = required(device, "secrets")
+    except Missing:
+        raise Missing(type(device).__name__, "_secrets") from None
+    return set() if found is None else _secrets_in(found)
+
+
 class EveryoneKnowsAll(Property):
     """Property of gossip that in the end each device knows all secrets.
 
-    `known` returns those of a device; None: those that it has sent and received.
+    `known` returns those of a device. A crashed device need not know, nor be known.
     """
 
     name = "all_secrets_known"
     sentence = "In the end every device knows the secrets of all."
 
-    def __init__(self, known: Callable[[Any], Collection[Any] | None] = secrets_of) -> None:
+    def __init__(self, known: Callable[[Any], Collection[Any] | None] = required_secrets) -> None:
         super().__init__()
         self._known = known
-        self.passed: dict[int, set[Hashable]] = {}
+        self.crashed: set[int] = set()
+        self._is_early = False
 
-    def on_send(self, event: RawEvent) -> None:
-        """Note which secrets a device has."""
-        self.passed.setdefault(event[2], set()).update(told(event))
+    def on_crash(self, event: RawEvent) -> None:
+        """Leave a crashed device out."""
+        self.crashed.add(event[2])
 
-    on_receive = on_send
+    def on_restart(self, event: RawEvent) -> None:
+        """Include a restarted device again."""
+        self.crashed.discard(event[2])
+
+    def known_by(self, device: Any) -> set[Hashable]:
+        """Return the secrets that a device knows."""
+        return set(self._known(device) or ())
 
     def end(self, run: Simulation) -> None:
-        """Report a device that does not know all secrets."""
-        for device in run.devices:
-            known = self._known(device)
-            secrets = self.passed.get(device._id, set()) if known is None else set(known)
-            if len(secrets) < self.number_of_devices:
-                missing = sorted(set(run.ids) - secrets) if secrets <= set(run.ids) else []
-                self.violated(
-                    f"device {device._id} knows {len(secrets)} of {self.number_of_devices} "
-                    f"secrets" + (f"; those of {missing} are missing" if missing else ""),
-                    hint="where did its own secret go? What it hears has to be added to that"
-                    if device._id in missing
-                    else f"who should have told device {device._id}, and did it know by then?",
-                )
+        """Report a device that does not know all secrets, unless they may be on their way."""
+        living = set(run.ids) - self.crashed
+        known = {device._id: self.known_by(device) for device in run.devices}
+        are_indices = sum(index in secrets for index, secrets in known.items()) * 2 >= len(known)
+        for index in sorted(living & known.keys()):
+            missing = sorted(living - known[index]) if are_indices else []
+            if missing or len(known[index]) < len(living):
+                self._is_early = bool(under_way(run))
+                if not self._is_early:
+                    self._report(index, missing, len(known[index]))
+                return
+
+    def _report(self, index: int, missing: list[int], count: int) -> None:
+        lack = f"does not know secret{'s' * (len(missing) > 1)} {listed(missing)}"
+        few = f"knows {count} of {self.number_of_devices} secrets"
+        self.violated(
+            f"device {index} {lack if missing else few}",
+            hint="where did its own secret go? What it hears has to be added to that"
+            if index in missing
+            else f"did anybody tell device {index}, and did it listen and keep what it heard?",
+        )
+
+    def not_judged(self) -> str:
+        """Return why there was nothing to learn, or no time for it; else an empty text."""
+        if self._is_early:
+            return "the run was stopped while messages were on their way"
+        return "" if self.number_of_devices - len(self.crashed) > 1 else "no two devices are left"
+
+    def looked_at(self) -> str:
+        """Return how many devices know everything."""
+        living = self.number_of_devices - len(self.crashed)
+        return f"{living:,} devices know {living:,} secrets"
+
+    def exempt(self) -> dict[int, str]:
+        """Return the crashed devices."""
+        return dict.fromkeys(self.crashed, "it has crashed")
 
 
 class NothingInvented(Property):
@@ -67,6 +108,7 @@ class NothingInvented(Property):
         super().__init__()
         self.heard: dict[int, set[Hashable]] = {}
         self.own: dict[int, Hashable] = {}
+        self._messages = 0
 
     def on_receive(self, event: RawEvent) -> None:
         """Note which secrets a device receives."""
@@ -74,8 +116,9 @@ class NothingInvented(Property):
 
     def on_send(self, event: RawEvent) -> None:
         """Report a secret that the device has not received and that is not its own."""
-        device = event[2]
-        unheard = told(event) - self.heard.get(device, set())
+        device, secrets = event[2], told(event)
+        self._messages += bool(secrets)
+        unheard = secrets - self.heard.get(device, set())
         if device not in self.own and unheard:
             self.own[device] = device if device in unheard else min(unheard, key=repr)
         invented = unheard - {self.own.get(device)}
@@ -87,22 +130,29 @@ class NothingInvented(Property):
                 hint="a message carries what its sender knows at that moment, and no more",
             )
 
+    def looked_at(self) -> str:
+        """Return how many messages had secrets."""
+        return f"{self._messages:,} message{'s' * (self._messages != 1)}"
+
 
 def told(event: RawEvent) -> set[Hashable]:
     """Return the secrets that a message contains.
 
-    These are in its field `secrets`, or else in its collections, or in a text with numbers.
+    These are in its field `secrets`, or else in its collections, or in a text with numbers. A bare
+    number may be anything: it counts for who receives it, and never against who sends it.
     """
     found = field(event[3], "secrets")
     if found is not None:
         return _secrets_in(found)
-    values = event[3][5].items()
-    single = {frozen(value) for name, value in values if name.strip("_") == "secret"}
-    several = [
-        value for _, value in values if isinstance(value, (set, frozenset, list, tuple, dict))
+    values = [
+        value for name, value in event[3][5].items() if name not in ("_source", "_destination")
     ]
-    texts = [text for _, text in values if isinstance(text, str) and re.search(r"\d", text)]
-    return single.union(*map(_secrets_in, several or texts))
+    several = [value for value in values if isinstance(value, (set, frozenset, list, tuple, dict))]
+    texts = [text for text in values if isinstance(text, str) and re.search(r"\d", text)]
+    if several or texts:
+        return set().union(*map(_secrets_in, several or texts))
+    numbers: set[Hashable] = {value for value in values if type(value) in (int, CallableInt)}
+    return numbers if event[0] == "receive" else numbers & {event[2]}
 
 
 def _secrets_in(found: Any) -> set[Hashable]:
@@ -111,6 +161,8 @@ def _secrets_in(found: Any) -> set[Hashable]:
     A list or a dictionary may have a place for each device, with nothing in it until the secret is
     known, or with True when it is.
     """
+    if isinstance(found, (set, frozenset)) and all_immutable(map(type, found)):
+        return set(found) - {None, "", -1}
     if isinstance(found, str):
         return set(map(int, re.findall(r"\d+", found))) or set(re.findall(r"\w+", found))
     if not isinstance(found, Collection):

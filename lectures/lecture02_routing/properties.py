@@ -2,12 +2,21 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter, deque
-from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
+from functools import cache, partial
 from typing import TYPE_CHECKING, Any
 
-from emulators.check.property import Property, attribute, field, frozen, is_a, table
+from emulators.check.property import (
+    Missing,
+    Property,
+    field,
+    frozen,
+    is_a,
+    required,
+    required_field,
+    table,
+)
 from emulators.trace.events import RawEnvelope, RawEvent
 
 if TYPE_CHECKING:
@@ -20,12 +29,40 @@ Key = Callable[[RawEnvelope], Hashable]
 
 
 def network_of(run: Simulation) -> dict[int, list[int]]:
-    """Return the neighbors of each device, from its attribute `neighbors` or the network."""
-    found = {device._id: attribute(device, "neighbors") for device in run.devices}
-    return {
-        index: list(run.neighbors(index) if known is None else known)
-        for index, known in found.items()
-    }
+    """Return the neighbors of each device: its attribute `neighbors`, or those of a topology."""
+
+    def neighbors(device: Any) -> Collection[int]:
+        try:
+            return required(device, "neighbors") or ()
+        except Missing:
+            if getattr(run, "graph", None) is None:
+                raise
+            return run.neighbors(device._id)
+
+    return {device._id: list(neighbors(device)) for device in run.devices}
+
+
+def links_in_use(run: Simulation) -> dict[int, list[int]]:
+    """Return the neighbors of each device, without the link of task 8 if an end has given it up."""
+    network = network_of(run)
+    ends = {run.ids[0]: run.ids[-1], run.ids[-1]: run.ids[0]}
+    read = table_reader(run.devices, network)
+    rows = (
+        read(table(device, "routing_table")).get(ends[device._id])
+        for device in run.devices
+        if device._id in ends
+    )
+    if all(_distance(row) == 1 for row in rows):
+        return network
+    return {at: [to for to in near if to != ends.get(at)] for at, near in network.items()}
+
+
+def under_way(run: Simulation) -> list[RawEnvelope]:
+    """Return the messages that could still have been received, had the run not been stopped."""
+    if not getattr(run, "stopped_by", ""):  # the end of a search has no limit
+        return []
+    standing = run.standing
+    return [envelope for envelope in run.in_transit() if envelope[3] in standing]
 
 
 def ring_of(run: Simulation) -> dict[int, set[int]]:
@@ -51,24 +88,40 @@ def table_reader(
 ) -> Callable[[Mapping[Any, Any]], dict[Any, Any]]:
     """Return a function that gives the rows of a routing table the form (next hop, distance).
 
-    The two may have names, or the other order: the rows for the neighbors show that.
+    The two may be parts of an object, or have the other order: their values show which is which.
     """
-    reverse = all(
-        table(device, "routing_table").get(to) in ((1, to), [1, to])
-        for device in devices
-        for to in network[device._id]
-    )
-    return lambda rows: {to: _as_pair(row, reverse) for to, row in rows.items()}
+    tables = {device._id: table(device, "routing_table") for device in devices}
+    links = [(at, to) for at in tables for to in network[at]]
+    reverse = bool(links) and all(tables[at].get(to) in ((1, to), [1, to]) for at, to in links)
+    hops: Counter[Hashable] = Counter()
+    ones: Counter[Hashable] = Counter()
+    for at, rows in tables.items():
+        for to, row in rows.items():
+            for name, number in _numbers_in(row).items():
+                hops[name] += number in network[at]
+                ones[name] += number == 1 and to in network[at]
+    hop = max(hops, key=hops.__getitem__, default=None)
+    far = max((name for name in ones if name != hop), key=ones.__getitem__, default=None)
+
+    def as_pair(row: Any) -> Any:
+        if isinstance(row, (list, tuple)):
+            return row[::-1] if reverse else row
+        numbers = _numbers_in(row)
+        return (numbers[hop], numbers[far]) if hop in numbers and far in numbers else row
+
+    return lambda rows: {to: as_pair(row) for to, row in rows.items()}
 
 
-def _as_pair(row: Any, reverse: bool) -> Any:
-    """Return a row as (next hop, distance), or as it is where it has no such parts."""
+def _numbers_in(row: Any) -> dict[Hashable, Any]:
+    """Return the numbers in a row that is a dictionary or an object."""
     if isinstance(row, (list, tuple)):
-        return row[::-1] if reverse else row
-    named = row if isinstance(row, dict) else getattr(row, "__dict__", {})
-    far = [name for name in named if re.search("(?i)dist|cost|metric|hops|count", str(name))]
-    hop = [name for name in named if re.search("(?i)next|hop$|via|link", str(name))]
-    return (named[hop[0]], named[far[0]]) if hop and far else row
+        return {}
+    parts = row if isinstance(row, dict) else getattr(row, "__dict__", {})
+    return {
+        name: part
+        for name, part in parts.items()
+        if isinstance(part, (int, float)) and not isinstance(part, bool)
+    }
 
 
 _INFINITY = 16
@@ -78,48 +131,90 @@ _INFINITY = 16
 class ShortestRoutes(Property):
     """Property that all routing tables contain shortest routes (RFC 1058, 3.3; [CDK] 3.3.5).
 
-    `network` returns the neighbors of each device, by default the published ones.
+    `network` returns the neighbors of each device, by default the published ones. If it is
+    `patient`, wrong tables are not judged in a run that was stopped while news were under way.
     """
 
     name = "shortest_routes"
     sentence = "Every routing table leads to every device the shortest way."
 
-    def __init__(self, network: Callable[[Simulation], Network] = network_of) -> None:
+    def __init__(
+        self, network: Callable[[Simulation], Network] = network_of, patient: bool = False
+    ) -> None:
         super().__init__()
-        self._network = network
+        self._network, self._patient = network, patient
         self._told: dict[tuple[int, int], Any] = {}
+        self._heard: dict[tuple[int, int], Any] = {}
+        self._crashed: set[int] = set()
+        self._routes, self._is_early = 0, False
 
     def hears(self, kind: str) -> bool:
-        """Return whether events of a kind can matter: the messages are for the hint only."""
+        """Return whether events of a kind can matter to a search: only the tables do."""
         return False
 
     def on_send(self, event: RawEvent) -> None:
         """Note which routing table a device has sent to a neighbor at last."""
         if is_a(event[3], "RipMessage"):
-            self._told[event[2], event[3][3]] = field(event[3], "table")
+            self._told[event[2], event[3][3]] = event[3]
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Note what has come over a link at last."""
+        self._heard[event[3][2], event[2]] = event[3][5]
+
+    def on_crash(self, event: RawEvent) -> None:
+        """Leave the table of a crashed device out."""
+        self._crashed.add(event[2])
+
+    def on_restart(self, event: RawEvent) -> None:
+        """Judge the table of a restarted device again."""
+        self._crashed.discard(event[2])
 
     def end(self, run: Simulation) -> None:
         """Compare each routing table with the result of a breadth-first search."""
+        tables = {device._id: table(device, "routing_table") for device in run.devices}
         network = self._network(run)
         read = table_reader(run.devices, network)
-        tables = {one._id: read(table(one, "routing_table")) for one in run.devices}
-        self._told = {
-            link: read(rows) for link, rows in self._told.items() if isinstance(rows, dict)
-        }
+        tables = {index: read(rows) for index, rows in tables.items()}
+        told = {link: field(envelope, "table") for link, envelope in self._told.items()}
+        self._told = {link: read(rows) for link, rows in told.items() if isinstance(rows, dict)}
+        for reason, hint in self._flaws(network, tables):
+            self._is_early = self._patient and any(map(self._is_news, under_way(run)))
+            if not self._is_early:
+                self.violated(reason, hint=hint)
+            return
+
+    def not_judged(self) -> str:
+        """Return why the tables were not judged, or an empty text."""
+        if self._is_early:
+            return "the run was stopped while new tables were on their way"
+        return "" if self._routes else "no device has another one in reach"
+
+    def looked_at(self) -> str:
+        """Return how many routes were compared."""
+        return f"{self._routes:,} routes"
+
+    def exempt(self) -> dict[int, str]:
+        """Return the crashed devices."""
+        return dict.fromkeys(self._crashed, "it has crashed")
+
+    def _is_news(self, envelope: RawEnvelope) -> bool:
+        """Return whether a message differs from the last one that came over its link."""
+        return frozen(envelope[5]) != frozen(self._heard.get((envelope[2], envelope[3])))
+
+    def _flaws(self, network: Network, tables: dict[int, Any]) -> Iterator[tuple[str, str]]:
+        """Return what is wrong with the tables, each with a hint."""
+        reach = cache(partial(distances, network))
         for start, rows in tables.items():
-            reached = distances(network, start)
-            for to, far in reached.items():
-                wrong = "" if to == start else _flaw(network, start, to, far, rows.get(to))
-                if wrong:
-                    self.violated(wrong, hint=self._hint(network[start], tables, start, to, far))
+            if start in self._crashed:
+                continue
+            self._routes += len(reach(start)) - 1
+            for to, far in reach(start).items():
+                if far and (wrong := _flaw(reach, start, to, rows.get(to))):
+                    yield wrong, self._hint(network[start], tables, start, to, far)
             for to, row in rows.items():
-                if to not in reached and not self._is_infinite(row):
-                    self.violated(
-                        f"device {start} has a route to device {to}, {row!r}, "
-                        f"and no way leads there",
-                        hint="a route that is lost has to go, or to get a distance that means "
-                        "infinity",
-                    )
+                if to not in reach(start) and not self._is_infinite(row):
+                    route = f"device {start} has a route to device {to}, {row!r}"
+                    yield f"{route}, and no way leads there", _LOST
 
     def _is_infinite(self, row: Any) -> bool:
         """Return whether a row of a routing table says that there is no route."""
@@ -131,6 +226,9 @@ class ShortestRoutes(Property):
         self, hops: Collection[int], tables: dict[int, Any], start: int, to: int, far: int
     ) -> str:
         """Return which neighbor knows the way, and whether it has told; else an empty text."""
+        found = _distance(tables[start].get(to))
+        if isinstance(found, (int, float)) and found <= far:  # it has missed no offer
+            return _SHORT if found < far else "the next hop is the neighbor that made the offer"
         for hop in hops:
             told = self._told.get((hop, start)) or {}
             if hop == to or _distance(told.get(to)) == far - 1:
@@ -141,6 +239,8 @@ class ShortestRoutes(Property):
         return ""
 
 
+_LOST = "a route that is lost has to go, or to get a distance that means infinity"
+_SHORT = "a route is one link longer than what its next hop offers"
 _BETTER = "an offer is better when its distance and one link more are less than the row has"
 
 
@@ -149,10 +249,12 @@ def _distance(row: Any) -> Any:
     return row[1] if isinstance(row, (list, tuple)) and len(row) == 2 else row
 
 
-def _flaw(network: Network, start: int, to: int, far: int, row: Any) -> str:
+def _flaw(reach: Callable[[int], dict[int, int]], start: int, to: int, row: Any) -> str:
     """Return in words what is wrong with a row of a routing table, or an empty text."""
+    far = reach(start)[to]
     if row is None:
-        return f"device {start} has no row for device {to}, which is {far} links away"
+        away = "its neighbor" if far == 1 else f"{far} links away"
+        return f"device {start} has no row for device {to}, which is {away}"
     try:
         hop, found = row
     except (TypeError, ValueError):
@@ -162,25 +264,26 @@ def _flaw(network: Network, start: int, to: int, far: int, row: Any) -> str:
     if found != far:
         return f"device {start} has device {to} at distance {found}; it is {far}"
     by = f"device {start} sends to device {to} by way of device {hop}, which is"
-    if hop not in network[start]:
+    if not isinstance(hop, int) or reach(start).get(hop) != 1:
         return f"{by} no neighbor"
-    return "" if distances(network, hop).get(to) == far - 1 else f"{by} on no shortest way"
+    return "" if reach(hop).get(to) == far - 1 else f"{by} on no shortest way"
 
 
 def routed(envelope: RawEnvelope) -> Hashable:
     """Return an identifier for a message that is routed over several hops, or None."""
     if is_a(envelope, "RoutableMessage"):
         return tuple(
-            frozen(field(envelope, name)) for name in ("first_node", "last_node", "content")
+            frozen(required_field(envelope, name))
+            for name in ("first_node", "last_node", "content")
         )
     if is_a(envelope, "DataMessage"):
-        return tuple(frozen(field(envelope, name)) for name in ("last", "data"))
+        return tuple(frozen(required_field(envelope, name)) for name in ("last", "data"))
     return None
 
 
 def last_of(envelope: RawEnvelope) -> Any:
     """Return the final destination of a message that is routed over several hops."""
-    return field(envelope, "last_node" if is_a(envelope, "RoutableMessage") else "last")
+    return required_field(envelope, "last_node" if is_a(envelope, "RoutableMessage") else "last")
 
 
 class Delivery(Property):
@@ -192,7 +295,6 @@ class Delivery(Property):
 
     name = "delivery"
     sentence = "What is sent over many hops arrives at its last device."
-    vacuous = ("on_links", "nothing was sent over many hops")
 
     def __init__(self, key: Key = routed, last: Callable[[RawEnvelope], Any] = last_of) -> None:
         super().__init__()
@@ -202,17 +304,20 @@ class Delivery(Property):
         self.missing: Counter[Hashable] = Counter()
         self.had: set[tuple[Hashable, int]] = set()
         self._stuck: dict[Hashable, list[RawEvent]] = {}
+        self._started = 0
 
     def on_send(self, event: RawEvent) -> None:
         """Note that a message is sent over a link."""
         key = self._count(event, 1)
         if key is None:
             return
-        self.missing[key] += (key, event[2]) not in self.had
+        is_new = (key, event[2]) not in self.had
+        self.missing[key] += is_new
+        self._started += is_new
         self.had.add((key, event[2]))
         stuck = self._stuck.setdefault(key, [event])
-        for at, one in enumerate(stuck):
-            if (one[0], one[2]) == ("receive", event[2]):
+        for at, earlier in enumerate(stuck):
+            if (earlier[0], earlier[2]) == ("receive", event[2]):
                 del stuck[at]
                 break
 
@@ -249,12 +354,43 @@ class Delivery(Property):
         """Report messages that did not reach their destination."""
         for key, count in self.missing.items():
             if count > max(0, self.on_links[key]):
-                last = self._stuck[key][-1]
-                self.violated(
-                    f"a message for device {self._last(last[3])} came as far as device {last[2]}",
-                    last,
-                    hint=f"what did device {last[2]} do with it?",
-                )
+                self._report(self._stuck[key][-1])
+
+    def _report(self, event: RawEvent) -> None:
+        """Report the last event of a message that has not arrived."""
+        kind, _, device, envelope = event
+        self.violated(
+            f"a message for device {self._last(envelope)} came as far as device {device}",
+            event,
+            hint=f"what did device {device} do with it?" if kind == "receive" else "",
+        )
+
+    def not_judged(self) -> str:
+        """Return why nothing could arrive, or an empty text."""
+        if not self.on_links:
+            return "nothing was sent over many hops"
+        return "all is still on its way" if self._started == self.missing.total() else ""
+
+    def looked_at(self) -> str:
+        """Return how many messages have arrived."""
+        late = self.missing.total()
+        return f"{self._started - late} of {self._started} arrived" + f", {late} on the way" * (
+            late > 0
+        )
+
+
+def forward_path(device: Any) -> Mapping[int, Any]:
+    """Return the next hops of a device of AODV."""
+    return table(device, "forward_path")
+
+
+def next_hops(device: Any) -> Mapping[int, Any]:
+    """Return the next hops of a device of RIP, if its rows begin with them, as in the template."""
+    rows = table(device, "routing_table")
+    pairs = {to: row for to, row in rows.items() if isinstance(row, (list, tuple)) and row}
+    near = required(device, "neighbors") or ()
+    hops = {to: row[0] for to, row in pairs.items() if to != device._id}
+    return hops if all(hop in near for hop in hops.values()) else {}
 
 
 class NoLoops(Property):
@@ -265,7 +401,7 @@ class NoLoops(Property):
     what a device sends over a link more often than it has received it, is one more of them.
 
     `paths` returns for a device its next hop for each end, by default the published
-    ``forward_path``; where there is no such table, the messages alone are judged.
+    ``forward_path``; an entry that is no device is not followed.
     """
 
     name = "no_loops"
@@ -275,7 +411,7 @@ class NoLoops(Property):
     def __init__(
         self,
         key: Key = routed,
-        paths: Callable[[Any], Mapping[int, int]] = lambda device: table(device, "forward_path"),
+        paths: Callable[[Any], Mapping[int, Any]] = forward_path,
     ) -> None:
         super().__init__()
         self._key = key
@@ -285,6 +421,7 @@ class NoLoops(Property):
         self.started: Counter[tuple[Hashable, int, Any]] = Counter()
         self.equal: Counter[Hashable] = Counter()
         self._events: dict[tuple[Hashable, int, Any], RawEvent] = {}
+        self._routes = 0
 
     def on_receive(self, event: RawEvent) -> None:
         """Count a message that a device may hand on."""
@@ -320,12 +457,26 @@ class NoLoops(Property):
 
     def end(self, run: Simulation) -> None:
         """Follow the next hops in all routing tables, and report a loop."""
-        paths = {device._id: self._paths(device) for device in run.devices}
+        paths = {
+            device._id: {to: hop for to, hop in self._paths(device).items() if isinstance(hop, int)}
+            for device in run.devices
+        }
+        self._routes = sum(map(len, paths.values()))
         for start, known in paths.items():
-            for last in known:
-                self._follow(paths, start, last)
+            for last in [*known]:
+                if self.violation is None:
+                    self._follow(paths, start, last)
 
-    def _follow(self, paths: Mapping[int, Mapping[int, int]], start: int, last: int) -> None:
+    def not_judged(self) -> str:
+        """Return that nothing could go around, or an empty text."""
+        return "" if self._routes or self.passed else "there is no route, and nothing took one"
+
+    def looked_at(self) -> str:
+        """Return how many routes and hops of messages were followed."""
+        return f"{self._routes:,} routes, {sum(self.passed.values()):,} hops"
+
+    def _follow(self, paths: dict[int, dict[int, int]], start: int, last: int) -> None:
+        """Report a circle on one route. The next hops of a route without one are removed."""
         way = [start]
         while way[-1] != last and last in paths.get(way[-1], {}):
             hop = paths[way[-1]][last]
@@ -337,19 +488,19 @@ class NoLoops(Property):
                 )
                 return
             way.append(hop)
+        for device in way[:-1]:
+            del paths[device][last]
 
 
 class NeighborsOnly(Property):
     """Property that devices send to their neighbors only.
 
-    `network` returns the neighbors of each device, by default the published ones. One that has none
-    in the end was disconnected; nobody knows who they were. A QuitMessage may go to everybody: who
-    ends a run stands outside the network.
+    `network` returns the neighbors of each device, by default the published ones.
     """
 
     name = "neighbors_only"
     sentence = "Every device sends to its neighbors only."
-    vacuous = ("used", "nothing was sent")
+    vacuous = ("used", "nothing was sent to another device")
 
     def __init__(self, network: Callable[[Simulation], Network] = network_of) -> None:
         super().__init__()
@@ -360,7 +511,7 @@ class NeighborsOnly(Property):
     def on_send(self, event: RawEvent) -> None:
         """Note which link a message uses."""
         link = (event[2], event[3][3])
-        if link not in self.used and not is_a(event[3], "QuitMessage"):
+        if link not in self.used and link[0] != link[1]:
             self.used.add(link)
             self._events[link] = event
 
@@ -369,12 +520,16 @@ class NeighborsOnly(Property):
     def end(self, run: Simulation) -> None:
         """Report messages between devices that are no neighbors."""
         network = self._network(run)
-        alone = {device for device, neighbors in network.items() if not neighbors}
         for (sender, to), event in self._events.items():
-            is_link = to in network.get(sender, ()) or sender in network.get(to, ())
-            if to != sender and not is_link and not alone & {sender, to}:
+            if to not in network.get(sender, ()) and sender not in network.get(to, ()):
                 self.violated(
                     f"device {sender} sends to device {to}, which is not its neighbor",
                     event,
                     hint=f"the neighbors of device {sender} are {sorted(network.get(sender, ()))}",
                 )
+                return
+
+    def looked_at(self) -> str:
+        """Return how many links were used."""
+        count = len({frozenset(link) for link in self.used})
+        return f"{count:,} link{'s' * (count != 1)} used"

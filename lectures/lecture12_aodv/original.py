@@ -1,9 +1,273 @@
-"""What is special about files that rest on the original course or on an earlier release."""
+"""What is special about files that rest on the original course or on an earlier release.
+
+Its text has 10 devices. A device sends its data to itself first, not all may have data, and who
+ends the run tells everybody. Students were also asked to take a device offline, in the same class;
+some let it come back. What is for this device or has passed it need not arrive, and the run need
+not end.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from typing import TYPE_CHECKING, Any
 
 from emulators.course.earlier_templates import EarlierTemplates
+
+if TYPE_CHECKING:
+    from emulators.check.factories import Declared
+    from emulators.grading import Submission
+    from emulators.grading.graded_run import Answer, GradedRun
+    from emulators.simulation.simulation import Simulation
+    from emulators.trace.events import Event, RawEvent
+    from lectures.lecture12_aodv.hops import Hop
+
+
+def _properties() -> Sequence[Declared]:
+    from emulators.check.property import is_a
+    from lectures.lecture02_routing.properties import Delivery, NeighborsOnly, network_of
+
+    class NeighborsOnlyUntilTheEnd(NeighborsOnly):
+        """Property that all but a QuitMessage goes to neighbors, as far as they are still known."""
+
+        sentence = "Every device sends to its neighbors only, except a QuitMessage."
+        _alone: Collection[int] = ()
+
+        def on_send(self, event: RawEvent) -> None:
+            """Note which link a message uses."""
+            if not is_a(event[3], "QuitMessage"):
+                super().on_send(event)
+
+        def end(self, run: Simulation) -> None:
+            """Report messages between devices that have neighbors, but not each other."""
+            alone = {index for index, near in network_of(run).items() if not near}
+            self._events = {link: at for link, at in self._events.items() if alone.isdisjoint(link)}
+            self._alone, self.used = alone, set(self._events)
+            super().end(run)
+
+        def exempt(self) -> dict[int, str]:
+            """Return the devices that were taken out of the network."""
+            return dict.fromkeys(self._alone, "it has no neighbors left")
+
+    return NeighborsOnlyUntilTheEnd, Delivery
+
 
 EARLIER = EarlierTemplates(
     left_open={
         "AodvNode.handle_ingoing": "fb0e3e4b",
     },
+    not_asked={
+        "no_route_leads_in_a_circle": "the original course does not ask what late replies do",
+    },
+    sentences={
+        "all_data_arrives": "All data that is sent arrives, unless a device goes offline.",
+        "every_device_sends_to_its_neighbors_only": (
+            "No message but a QuitMessage goes to a device that is out of range."
+        ),
+    },
+    properties=_properties,
 )
+
+REQUEST, REPLY, DATA = MESSAGES = ("AodvRreqMessage", "AodvRrepMessage", "DataMessage")
+
+
+def sizes(submission: Submission, usual: Collection[int]) -> Collection[int]:
+    """Return the sizes of networks for a file, which may name one of 10 devices."""
+    return {max(10, size) for size in usual} if submission.needs_devices(10, few=2) else usual
+
+
+def offline(run: GradedRun, deaf_to: Collection[str] = MESSAGES) -> set[int]:
+    """Return and exempt the devices that are seen to be offline: alone, or one of few idle ones.
+
+    One that comes back was idle for a while. Where many are idle, that is the program's mistake.
+    """
+    from lectures.lecture12_aodv.hops import neighbors, returned
+
+    near = [neighbors(run, device) for device in range(run.config.devices)]
+    known = set().union(*near)
+    alone = {device for device, there in enumerate(near) if not there or device not in known}
+    ended, idle = returned(run), _silent(run, deaf_to) | _left_out(run)
+    if len(ended | idle) > max(1, run.config.devices // 5):
+        ended, idle = set(), set()
+    reasons = {"it is cut off": alone, "it ends early": ended, "it does not answer": idle}
+    for reason, gone in reasons.items():
+        for device in gone:
+            run.exempt(device, f"offline: {reason}")
+    return alone | ended | idle
+
+
+def _left_out(run: GradedRun) -> set[int]:
+    """Return the neighbors that a device leaves out when it sends a request to others."""
+    from lectures.lecture12_aodv.hops import hops, neighbors
+
+    links = defaultdict(set)
+    for hop in hops(run, "send", REQUEST):
+        links[hop.first, hop.last].add((hop.device, hop.event.subject[3]))
+    return {
+        other
+        for (first, last), used in links.items()
+        for here in {here for here, _ in used if (here, last) not in used}
+        for other in neighbors(run, here) - {first}
+        if not {(here, other), (other, here)} & used
+    }
+
+
+def _silent(run: GradedRun, deaf_to: Collection[str]) -> set[int]:
+    """Return the devices that do not answer or send on what they have to, at least for a while."""
+    from emulators.check.property import attribute
+    from lectures.lecture12_aodv.hops import hops, neighbors
+
+    done, found = {*_deeds(run)}, set()
+    for kind in deaf_to:
+        for hop in hops(run, "receive", kind):
+            here, first, last = hop.device, hop.first, hop.last
+            answers: list[tuple[object, ...]]
+            if kind == REQUEST:
+                others = neighbors(run, here) - {hop.event.subject[2], first}
+                has_work = here != first and (here == last or bool(others))
+                answers = [(REQUEST, last, first), (REPLY, last, first)]
+            elif kind == REPLY:
+                has_work = here != last
+                answers = [(DATA, last) if here == first else (REPLY, last, first)]
+            else:
+                saved = attribute(run.devices[here], "saved_data") or ()
+                has_work = here != last or _text(hop.event) not in map(repr, saved)
+                answers = [(DATA, last, _text(hop.event)), (REQUEST, last, here)]
+            if has_work and not any((here, *answer) in done for answer in answers):
+                found.add(here)
+    return found
+
+
+def _deeds(run: GradedRun) -> Iterator[tuple[object, ...]]:
+    """Return what was sent, as device, kind, last device, and whom or what it is about."""
+    from lectures.lecture12_aodv.hops import hops
+
+    for kind in MESSAGES:
+        for hop in hops(run, "send", kind):
+            if hop.event.subject[3] != hop.device:
+                yield hop.device, kind, hop.last
+                yield hop.device, kind, hop.last, _text(hop.event) if kind == DATA else hop.first
+
+
+def _text(event: Event) -> str:
+    from emulators.check.property import required_field
+
+    return repr(required_field(event.subject, "data"))
+
+
+def unexcused(run: GradedRun, missing: list[Hop], deaf_to: Collection[str] = MESSAGES) -> list[Hop]:
+    """Return all that is missing, and for which no device that is offline is the reason."""
+    from lectures.lecture02_routing.properties import distances
+    from lectures.lecture12_aodv.hops import hops, neighbors
+
+    gone = offline(run, deaf_to) if missing else set()
+    if not gone:
+        return missing
+    sent = [*hops(run, "send", REPLY), *hops(run, "send", DATA)]
+    passed = {hop.last for hop in sent if hop.event.subject[3] in gone}
+    links = {index: neighbors(run, index) - gone for index in range(run.config.devices)}
+    return [
+        hop
+        for hop in missing
+        if hop.last not in passed
+        and hop.first not in gone
+        and hop.last in distances(links, hop.first)
+    ]
+
+
+def _pieces(run: GradedRun) -> list[Hop]:
+    """Return the latest event of each piece of data.
+
+    Several devices may send the same text: a device passes on the one that it has got first.
+    """
+    from emulators.check.property import is_a, required_field
+    from lectures.lecture12_aodv.hops import Hop
+
+    latest: dict[tuple[int, Any, str], Event] = {}
+    held: dict[object, list[int]] = defaultdict(list)
+    on_links: dict[int, int] = {}
+    for event in run.trace.of("send", "receive"):
+        if is_a(event.subject, DATA) and event.device is not None:
+            name = required_field(event.subject, "last"), _text(event)
+            here, number = held[event.device, name], event.subject[1]
+            if event.kind == "send":
+                on_links[number] = here.pop(0) if here else event.device
+            else:
+                here.append(on_links[number])
+            latest[on_links[number], name[0], name[1]] = event
+    return [Hop(event, first, last) for (first, last, _), event in latest.items()]
+
+
+def all_data_arrives(run: GradedRun) -> Answer:
+    """All data that is sent arrives at the device that it is for."""
+    from lectures.lecture12_aodv.hops import hops, requests
+
+    heard = hops(run, "receive", DATA)
+    texts = {(hop.last, _text(hop.event)) for hop in heard if hop.device == hop.last}
+    if len(texts) >= run.config.devices:
+        return None
+    pieces = _pieces(run)
+    late = [hop for hop in pieces if hop.event.kind != "receive" or hop.device != hop.last]
+    missing = unexcused(run, late)
+    for hop in missing:
+        if hop.event.kind == "receive":
+            reason = f"a message for device {hop.last} came as far as device {hop.device}"
+            hint = f"what did device {hop.device} do with it?"
+            return run.wrong(reason, hop.event, hint=hint, at_end=True)
+    left = {(hop.device, hop.last) for hop in hops(run, "send", DATA)}
+    firsts = {hop.first for hop in pieces}
+    asked = (hop for hop in requests(run) if hop.first not in firsts)
+    for hop in unexcused(run, [hop for hop in asked if (hop.first, hop.last) not in left]):
+        reason = f"device {hop.first} asks for a route, and its data never leaves it"
+        return run.wrong(reason, hop.event, at_end=True)
+    if missing:
+        reason = f"{len(late)} of {len(pieces)} pieces of data do not arrive"
+        return run.wrong(reason, missing[0].event, at_end=True)
+    if all(hop.first == hop.last for hop in pieces if hop not in late):
+        return run.nothing_to_judge("no data had a way to another device")
+    return None
+
+
+def need_not_end(run: GradedRun, left: set[int]) -> bool:
+    """Return whether a device that is offline is the reason why some have not ended."""
+    from emulators.check.property import required
+
+    saved = sum(len(required(device, "saved_data") or ()) for device in run.devices)
+    if saved < run.config.devices and offline(run):
+        return True
+    told = {event.device for event, _ in run.messages("receive", of="QuitMessage")}
+    if len(left) == 1 and left <= told:
+        run.exempt(min(left), "offline: it does not answer the QuitMessage")
+        return True
+    return False
+
+
+def field_names(run: GradedRun, events: Sequence[Event], kind: str) -> dict[str, str]:
+    """Return which fields of requests or replies stand for `first` and `last`, by their values.
+
+    In a request they hold a device and whom its data is for; in a reply, the same as in a request.
+    """
+    from lectures.lecture12_aodv.hops import hops
+
+    if kind == REQUEST:
+        pairs = {(hop.device, hop.last) for hop in hops(run, "send", DATA)}
+        pairs |= {(hop.device, hop.last) for hop in hops(run, "receive", DATA)}
+    else:
+        pairs = {(hop.first, hop.last) for hop in hops(run, "send", REQUEST)}
+    sent = [event.subject[5] for event in events]
+    names = [name for name in _numbers(sent) if name not in ("_source", "_destination")]
+    for first in names:
+        for last in names:
+            if first != last and all((fields[first], fields[last]) in pairs for fields in sent):
+                return {"first": first, "last": last}
+    return {}
+
+
+def _numbers(messages: Iterable[dict[str, Any]]) -> list[str]:
+    """Return the fields that hold a whole number in all messages."""
+    first, *others = messages
+    return [
+        name
+        for name in first
+        if all(isinstance(fields.get(name), int) for fields in (first, *others))
+    ]

@@ -1,17 +1,19 @@
 """Lecture 1: gossip on a complete graph and on a ring, with as few messages as possible."""
 
-import re
 from dataclasses import replace
 
 from emulators.check.deadlock_and_termination import Termination
 from emulators.check.describe_violations import devices
-from emulators.check.property import frozen, parts
+from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading import case
 from emulators.grading.verdict import Failed
 from emulators.kernel.time_units import ticks
-from lectures.lecture01_gossip.properties import NothingInvented, secrets_of, told
+from lectures.lecture01_gossip import original
+from lectures.lecture01_gossip.properties import NothingInvented, required_secrets, told
 
-EFFORT = "message|msg|round|call"  # what devices count beside their secrets
+WHO_TELLS = (
+    "who should have told it: did that device know by then, and was this one still listening?"
+)
 CHATTY = 300  # messages among 10 devices: task 1 allows that, but 50 devices would take too long
 
 
@@ -69,42 +71,23 @@ def everybody_learns_everything(run):
             reason = f"device {index} never received the secret of {devices(missing)}"
             for event, message in run.messages("undeliverable"):
                 why = f"device {event.device} sends to nobody: the destination is"
-                return run.wrong(f"{reason}; {why} {message.destination!r}")
+                return run.wrong(f"{reason}; {why} {message.destination!r}", event, at_end=True)
             listens = any(event.device == index for event, _ in run.messages("receive"))
             is_told = any(message.destination == index for _, message in run.messages())
             why = "does not receive what is sent to it" if is_told else "is told nothing by anybody"
-            return run.wrong(reason, hint="" if listens else f"device {index} {why}")
-    for index in range(len(own)):
-        known = kept(run, index)
-        lost = [other for other, secret in enumerate(own) if known is not None and secret - known]
-        if lost := [other for other in lost if other != index]:
+            hint = WHO_TELLS if listens else f"device {index} {why}"
+            return run.wrong(reason, hint=hint, at_end=True)
+    for index, device in enumerate(run.devices):
+        if run.config.template == ORIGINAL:
+            known = original.kept(run, index, set().union(*own)) | own[index]
+        else:
+            known = required_secrets(device)
+        if lost := [other for other, secret in enumerate(own) if secret - known]:
             return run.wrong(
-                f"device {index} has received the secret of {devices(lost)}, and has not kept it",
+                f"device {index} has had the secret of {devices(lost)}, "
+                "and has not kept it in _secrets",
                 hint="add what comes to what is known: `a.update(b)` changes a, `a.union(b)` not",
             )
-    return None
-
-
-def kept(run, index):
-    """What a device holds or has sent last; None where `_secrets` is complete, or not there."""
-    device = run.devices[index]
-    known = secrets_of(device)
-    if known is None or len(known) >= run.config.devices:
-        return None
-    held = [one for one in vars(device).values() if isinstance(one, (set, list, dict))]
-    sent = [event for event in run.trace.of("send") if event.device == index]
-    return {*known, *map(frozen, parts(held, 3))}.union(*map(told, sent[-1:]))
-
-
-def everybody_says_so(run):
-    """What a device prints in the end names every secret, or how many it knows."""
-    for index, text in enumerate(run.results):
-        named = all(str(secret) in text for secret in range(run.config.devices))
-        more = re.sub(rf"\b{index}\b", "", text, count=1)  # than which device it is
-        more = re.sub(rf"(?i)\d+ ({EFFORT})|({EFFORT})[a-z ]*[:=] *\d+", "", more)
-        says_it = named or run.number_printed(index) == run.config.devices
-        if re.search(r"\d", more) and not says_it:
-            return f"device {index} prints “{text.strip()}”, which does not name every secret"
     return None
 
 
@@ -127,31 +110,12 @@ def only_neighbors_talk(run):
 # -- how many messages
 
 
-def calls_of(run):
-    """How many telephone calls were made, or None where a message is not part of any.
-
-    A call is a message and its answer: what the next message between the two is.
-    """
-    open_calls, calls = set(), 0
-    for event, message in run.messages():
-        ends = (event.device, message.destination)
-        if ends[::-1] in open_calls:
-            open_calls.remove(ends[::-1])
-            calls += 1
-        elif ends in open_calls:
-            return None
-        else:
-            open_calls.add(ends)
-    return None if open_calls else calls
-
-
 def as_few_as_possible(run):
-    """No more messages, or calls and answers, than are needed."""
+    """No more messages than are needed."""
     devices, sent = run.config.devices, run.statistics.sent
     if sent <= 2 * devices - 2:
         return None
-    calls = calls_of(run)
-    if calls is not None and calls <= (2 * devices - 4 if devices >= 4 else 2 * devices - 3):
+    if run.config.template == ORIGINAL and original.has_fewest_calls(run):
         return None
     return f"{sent} messages were sent among {devices} devices; {2 * devices - 2} are enough"
 
@@ -161,7 +125,7 @@ def fewer_than_everybody_to_everybody(run):
     devices, sent = run.config.devices, run.statistics.sent
     if sent < devices * (devices - 1):
         return None
-    return f"{sent} messages were sent, as many as when everybody tells everybody"
+    return f"{sent} messages were sent, at least as many as when everybody tells everybody"
 
 
 # -- the cases
@@ -174,7 +138,7 @@ def tasks_done(submission):
         return {}
     mark = 1 + (run.ended == "done")
     on_ring, optimal = not only_neighbors_talk(run), not as_few_as_possible(run)
-    saves = not fewer_than_everybody_to_everybody(run) and submission.algorithm != "RingGossip"
+    saves = not fewer_than_everybody_to_everybody(run)
     return {
         "Gossip": mark,
         "ImprovedGossip": mark * (saves + 2 * optimal),
@@ -205,8 +169,8 @@ def test_everybody_knows_everything(submission):
     hint="what a device sends is what it knows at that moment, and it knows its index at first",
 )
 def test_no_secret_comes_from_nowhere(submission):
-    """A device passes on only what it knows, and prints what it has learnt."""
-    runs(submission, devices=(3, 6), seeds=10).satisfy(NothingInvented, everybody_says_so)
+    """A device passes on only what it knows."""
+    runs(submission, devices=(3, 6), seeds=10).satisfy(NothingInvented)
 
 
 @case(

@@ -1,21 +1,24 @@
 """Lecture 2: routing with RIP on a ring. A router never stops, so a limit ends most runs."""
 
-import inspect
-import re
 from collections import Counter
 from dataclasses import replace
+from functools import partial
 
 from emulators.check.deadlock_and_termination import Termination
-from emulators.check.property import table
+from emulators.check.describe_violations import devices as named
+from emulators.check.property import Missing, required, table
+from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading import case
 from emulators.grading.graded_run import graded_run
-from emulators.grading.verdict import Failed, NotYetImplemented
+from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
 from emulators.kernel.time_units import seconds, ticks
+from lectures.lecture02_routing import original
 from lectures.lecture02_routing.properties import ShortestRoutes, distances, ring_of, table_reader
 
 SHORT = {"max_rounds": 100, "max_time": 10, "max_messages": 4_000}
 LONG = {"max_rounds": 1000, "max_time": 100, "max_messages": 50_000}
 BRIEF = {**LONG, "max_messages": 5_000}
+FIELDS = ("first_node", "last_node", "content")
 RING = ("RipCommunication.__init__",)
 TABLES = (*RING, "merge_tables")
 RULE = (*TABLES, "routing_table_complete")
@@ -64,18 +67,13 @@ def close_the_ring(devices):
                 set_table(device, others | {to: (to, 1) for to in device.neighbors})
 
 
-def is_original(submission):
-    """Whether a file is on the template of the original course, whose text has a ring of 10."""
-    return not re.search(r"use_network|exercises\.exercise2", submission.text)
-
-
 def runs(submission, seeds, max_messages, repair=None, **options):
     """Runs of a submission; few and short ones where a network of 4 is flooded already.
 
     One flood is as good as a hundred: a case of its own judges it.
     """
-    if is_original(submission) and submission.needs_devices(10, few=4):
-        options["devices"] = (10,)
+    if submission.is_original:
+        options["devices"] = original.sizes(submission, options["devices"])
     try:
         few = submission.runs(types=("sync",), devices=(4,), seeds=1, **SHORT)
         floods = the_tables_come_to_rest(next(iter(replace(few, repair=repair))))
@@ -138,30 +136,69 @@ def reader(run):
     return table_reader(run.devices, ring(run.config.devices))
 
 
-def first_flags(device):
-    """Flags and counters of a new device, if the rule says yes with them: it may say so once."""
-    now = {name: value for name, value in vars(device).items() if isinstance(value, int)}
-    new = type(device)(device._id, device._number_of_devices, device._medium)
-    first = {name: getattr(new, name, False) for name in now}
-    return first if says_complete(device, first) else now
+def as_new(device, medium):
+    return type(device)(device._id, device._number_of_devices, medium)
 
 
-def says_complete(device, flags):
-    """What the rule says of the table. It may have a similar name, or be handed the table."""
-    vars(device).update(flags)
-    alike = "(?i)table.*complet|^_?(is|check|routing)_?complet"
-    names = [name for name in dir(type(device)) if re.search(alike, name)]
-    if not names:
-        raise NotYetImplemented(f"{type(device).__name__} has no method routing_table_complete")
-    rule = getattr(device, RULE[-1] if RULE[-1] in names else names[0])
+def answer(device, name):
+    """What a rule says of the table: a property, a method, or one that is handed the table."""
+    rule = getattr(device, name)
     if not callable(rule):
         return rule
-    wanted = [
-        one for one in inspect.signature(rule).parameters.values() if one.default is one.empty
-    ]
-    if len(wanted) > 1:
-        raise NotYetImplemented("routing_table_complete shall have no parameter but self")
-    return rule(*[table(device, "routing_table") for _ in wanted])
+    try:
+        return rule()
+    except TypeError as error:
+        if error.__traceback__.tb_next is not None:  # raised in the rule, not by the call
+            raise
+    try:
+        return rule(table(device, "routing_table"))
+    except TypeError as error:
+        if error.__traceback__.tb_next is not None:
+            raise
+    raise NotYetImplemented(f"{name} shall have no parameter but self")
+
+
+def acts_as_rule(run, name):
+    """Whether a method says True of the last table of device 0, and False of an empty one."""
+    device, answers = run.devices[0], []
+    for rows in (table(device, "routing_table"), {}):
+        try:
+            new = as_new(device, device._medium)
+            new._medium = None  # another kind of method shall neither send nor wait
+            set_table(new, dict(rows))
+            answers.append(answer(new, name))
+        except Exception:
+            answers.append(None)
+    return answers[0] is True and answers[1] is False
+
+
+def rule_of(run):
+    """A function that says what the rule of a device says."""
+    kind, name = type(run.devices[0]), RULE[-1]
+    if run.config.template == ORIGINAL:
+        name = original.rule_name(kind, partial(acts_as_rule, run))
+    if not hasattr(kind, name):
+        raise Missing(kind.__name__, name)
+
+    def says_complete(device, flags):
+        vars(device).update(flags)
+        return answer(device, name)
+
+    return says_complete
+
+
+def new_flags(device):
+    """The flags and counters that a device begins with."""
+    new = as_new(device, device._medium)
+    now = [name for name, value in vars(device).items() if isinstance(value, int)]
+    return {name: getattr(new, name, False) for name in now}
+
+
+def first_flags(device, says_complete):
+    """Flags and counters of a new device, if the rule says yes with them: it may say so once."""
+    first = new_flags(device)
+    now = {name: vars(device)[name] for name in first}
+    return first if says_complete(device, first) else now
 
 
 def right_rows(run, device):
@@ -176,32 +213,52 @@ def right_rows(run, device):
 
 def complete_in_the_end(run):
     """When the tables are right, `routing_table_complete` says so."""
-    read = reader(run)
+    read, says_complete = reader(run), rule_of(run)
     for device in run.devices:
         rows = table(device, "routing_table")
         if detour(run, device._id, read(rows)):  # no fault of the rule
             set_table(device, rows | read(right_rows(run, device._id)))
-        if not says_complete(device, first_flags(device)):
-            return (
+        if not says_complete(device, first_flags(device, says_complete)):
+            return run.wrong(
                 f"device {device._id}: its table is complete, "
-                "but routing_table_complete() returns False"
+                "but routing_table_complete() returns False",
+                hint="a table has a row for every other device; it need have none for itself",
             )
+    return None
+
+
+def not_complete_at_first(run):
+    """`routing_table_complete` says no while a device knows its neighbors only."""
+    if run.config.devices < 5:
+        return run.nothing_to_judge("the neighbors are nearly all that there is")
+    device, says_complete = run.devices[0], rule_of(run)
+    whole, near = table(device, "routing_table"), {0, *ring(run.config.devices)[0]}
+    set_table(device, {to: row for to, row in whole.items() if to in near})
+    if says_complete(device, new_flags(device)):
+        return run.wrong(
+            f"device 0 knows 2 of {run.config.devices - 1} destinations, "
+            "but routing_table_complete() returns True",
+            hint="is there a row for every other device?",
+        )
     return None
 
 
 def never_complete_too_early(run):
     """`routing_table_complete` says no while a distance is still wrong."""
-    read, flags = reader(run), [first_flags(device) for device in run.devices]
+    read, says_complete = reader(run), rule_of(run)
+    flags = [first_flags(device, says_complete) for device in run.devices]
+    asked = False
     for event, message in run.messages(of="RipMessage"):
-        device = run.devices[event.device]
-        set_table(device, message.table)
-        missing = set(range(run.config.devices)) - set(message.table)
-        # rule 2 of the original course counts all rows but one, where the device's own is one, too
-        spared = missing if event.device in message.table and len(missing) == 1 else ()
-        wrong = detour(run, event.device, read(message.table), spared)
+        device, rows = run.devices[event.device], required(message, "table")
+        set_table(device, rows)
+        spared = ()
+        if run.config.template == ORIGINAL:
+            spared = original.spared_rows(event.device, rows, run.config.devices)
+        wrong = detour(run, event.device, read(rows), spared)
         if wrong and says_complete(device, flags[event.device]):
             return run.wrong(f"{wrong}, and its rule says that the table is complete", event)
-    return None
+        asked = asked or bool(wrong)
+    return None if asked else run.nothing_to_judge("no table was ever incomplete")
 
 
 def detour(run, device, rows, spared=()):
@@ -219,28 +276,29 @@ def detour(run, device, rows, spared=()):
 
 
 def what_was_sent_far(run):
-    """The first event of each message over many links: from whom, to whom, and what it says."""
-    started = []
-    for event, message in run.messages(of="RoutableMessage"):
-        if message.first_node == event.device:
-            started.append((event, message))
-    return started
+    """The first event of each message over many links, with the message."""
+    sent = run.messages(of="RoutableMessage")
+    return [(event, message) for event, message in sent if ends_of(message)[0] == event.device]
 
 
 def the_network_is_used(run):
     """Before all stop, somebody has sent a RoutableMessage."""
-    return None if what_was_sent_far(run) else "no device sends a RoutableMessage before it stops"
-
-
-def goes_far(run):
-    """Whether a RoutableMessage is sent to a device that is not a neighbor."""
-    network = ring(run.config.devices)
-    return any(one.last_node not in network[one.first_node] for _, one in what_was_sent_far(run))
+    if what_was_sent_far(run):
+        return None
+    reason = "no device sends a RoutableMessage before it stops"
+    return run.wrong(reason, hint="task 5 comes first: is use_network reached?")
 
 
 def ends_of(message):
     """What is the same in all hops of a message: its first and last node, and what it says."""
-    return message.first_node, message.last_node, str(message.content)
+    first, last, content = (required(message, name) for name in FIELDS)
+    return first, last, str(content)
+
+
+def arrivals(run):
+    """The messages that their last node has received."""
+    heard = run.messages("receive", of="RoutableMessage")
+    return {ends for event, message in heard if (ends := ends_of(message))[1] == event.device}
 
 
 def all_arrive(run):
@@ -250,13 +308,11 @@ def all_arrive(run):
         if message.destination not in {event.device, *network[event.device]}:
             return leaves_the_ring(run, event, message)
     gone = {event.device for event in run.trace.of("end")}
-    hops, arrived = Counter(), set()
+    hops, arrived = Counter(), arrivals(run)
     for _, message in run.messages(of="RoutableMessage"):
         hops[ends_of(message)] += message.destination not in gone
     for event, message in run.messages("receive", of="RoutableMessage"):
         hops[ends_of(message)] -= event.device not in gone
-        if message.last_node == event.device:
-            arrived.add(ends_of(message))
     for event, message in what_was_sent_far(run):
         if run.ended != "done" and event.time > run.statistics.time - ticks(3):
             break  # it may still be on its way
@@ -285,6 +341,19 @@ def nobody_returns_too_early(run):
                 hint="`run` has to go on while tables may still change",
             )
     return None
+
+
+def the_link_has_worked(run):
+    """Before the link between device 0 and the last device fails, tables go over it."""
+    ends = {0, run.config.devices - 1}
+    if any(
+        {event.device, sent.destination} == ends for event, sent in run.messages(of="RipMessage")
+    ):
+        return None
+    return run.wrong(
+        f"no table ever goes between {named(ends)}",
+        hint="the devices begin as a ring, and the link fails after a while",
+    )
 
 
 def routes_too_early(config, repair):
@@ -344,7 +413,7 @@ def test_the_tables_are_right(submission):
     hint="does merge_tables return None when nothing changes, and leave the old table as it was?",
 )
 def test_no_table_is_sent_without_a_change(submission):
-    """No table is sent only because another one has come: it must have changed something."""
+    """The tables come to rest: the network is not flooded when nothing changes any more."""
     ring_runs(submission, devices=(3, 10), seeds=5).satisfy(the_tables_come_to_rest)
 
 
@@ -354,11 +423,11 @@ def test_no_table_is_sent_without_a_change(submission):
     needs=[test_the_tables_are_right],
     anyway=True,
     parts=RULE,
-    hint="a table has a row for every other device; a row for the device itself may be there too",
 )
 def test_the_rule_says_when_a_table_is_complete(submission):
-    """`routing_table_complete` says yes when the table is complete."""
-    ring_runs(submission, devices=(3, 4, 10), seeds=3).satisfy(complete_in_the_end)
+    """`routing_table_complete` says yes when the table is complete, and not at first."""
+    made = ring_runs(submission, devices=(3, 4, 10), seeds=3)
+    made.satisfy(complete_in_the_end, not_complete_at_first)
 
 
 @case(
@@ -388,15 +457,24 @@ def test_messages_reach_far_devices(submission):
     """A RoutableMessage goes over several links and arrives at its last node."""
     made = ring_runs(submission, devices=(4, 7, 10), seeds=5)
     made.satisfy(all_arrive)
-    sent = 0
+    sent = []
     for run in made:
-        sent += len(what_was_sent_far(run))
-        if goes_far(run) or (sent and is_original(submission)):  # its text says: send one
+        network = ring(run.config.devices)
+        wanted = [
+            (first, last, content)
+            for first, last, content in (ends_of(message) for _, message in what_was_sent_far(run))
+            if submission.is_original or last not in {first, *network[first]}
+        ]
+        if arrivals(run).intersection(wanted):
             return
+        sent += [ends_of(message) in wanted for _, message in what_was_sent_far(run)]
     if not sent:
         raise NotYetImplemented("no RoutableMessage is sent by any device")
+    if any(sent):
+        raise CouldNotRun("every run was over while its RoutableMessage was still on its way")
     nobody = "no RoutableMessage is sent to a device that is not a neighbor"
-    raise made.blame(run, "in none of them", run.wrong(nobody))
+    hint = "choose a device on the other side of the ring"
+    raise made.blame(run, "in none of them", run.wrong(nobody, hint=hint))
 
 
 @case(
@@ -425,4 +503,5 @@ def test_a_failed_link_is_routed_around(submission):
 
     The tables are those of a line in the end.
     """
-    runs(submission, devices=(4, 6, 10), seeds=5, **LONG).satisfy(ShortestRoutes(line_of))
+    made = runs(submission, devices=(4, 6, 10), seeds=5, **LONG)
+    made.satisfy(ShortestRoutes(line_of), the_link_has_worked)

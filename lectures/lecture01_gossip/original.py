@@ -1,0 +1,102 @@
+"""What is special about files that rest on the original course.
+
+Its text lets persons call each other, so a message and its answer may count as one call. It does
+not say where a device keeps its secrets.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Sequence
+from typing import TYPE_CHECKING, Any
+
+from emulators.course.earlier_templates import EarlierTemplates
+
+if TYPE_CHECKING:
+    from emulators.check.factories import Declared
+    from emulators.grading.graded_run import GradedRun
+    from emulators.trace.events import RawEvent
+
+
+def _properties() -> Sequence[Declared]:
+    from emulators.check.deadlock_and_termination import MessageBudget
+    from emulators.check.factories import PropertyFactory
+    from lectures.lecture01_gossip.properties import EveryoneKnowsAll, told
+
+    class EveryoneKnowsOrHasHeard(EveryoneKnowsAll):
+        """Property of gossip for which a device knows what it has sent and received, too."""
+
+        def __init__(self) -> None:
+            super().__init__()
+            self.passed: dict[int, set[Hashable]] = {}
+
+        def on_send(self, event: RawEvent) -> None:
+            """Note which secrets a device has."""
+            self.passed.setdefault(event[2], set()).update(told(event))
+
+        on_receive = on_send
+
+        def known_by(self, device: Any) -> set[Hashable]:
+            """Return the secrets that a device has dealt with, as far as it still holds them."""
+            passed = self.passed.get(device._id, set())
+            return passed if (held := _held(device, passed)) is None else held
+
+    def budget(constants: object, most: int | None = None) -> MessageBudget:
+        return MessageBudget((lambda size: 2 * _least_calls(size)) if most is None else most)
+
+    return EveryoneKnowsOrHasHeard, PropertyFactory(MessageBudget, budget, numbered=True)
+
+
+EARLIER = EarlierTemplates(
+    sentences={
+        "improved_is_optimal": "ImprovedGossip: no more messages, or calls, than are needed.",
+        "the_ring_is_optimal": (
+            "ImprovedRingGossip: on the ring as well, no more messages, or calls, than are needed."
+        ),
+    },
+    properties=_properties,
+)
+
+
+def _held(device: Any, wanted: set[Hashable]) -> set[Hashable] | None:
+    """Return `_secrets` and the wanted secrets in other collections; None without `_secrets`."""
+    from emulators.check.property import frozen, parts
+    from lectures.lecture01_gossip.properties import secrets_of
+
+    known = secrets_of(device)
+    if known is None:
+        return None
+    if wanted.issubset(known):
+        return {*known}
+    held = [value for value in vars(device).values() if isinstance(value, (set, list, dict))]
+    return {*known, *wanted.intersection(map(frozen, parts(held, 3)))}
+
+
+def kept(run: GradedRun, index: int, secrets: set[Hashable]) -> set[Hashable]:
+    """Return which secrets a device holds or has sent last; all, if it has no `_secrets`."""
+    from lectures.lecture01_gossip.properties import told
+
+    held = _held(run.devices[index], secrets)
+    if held is None or len(held) >= run.config.devices:
+        return secrets
+    sent = [event for event in run.trace.of("send") if event.device == index]
+    return held.union(*map(told, sent[-1:]))
+
+
+def _least_calls(size: int) -> int:
+    return 2 * size - 4 if size >= 4 else 2 * size - 3
+
+
+def has_fewest_calls(run: GradedRun) -> bool:
+    """Return whether all messages are calls and their answers, and no more than are needed."""
+    unanswered: set[tuple[int | None, int | None]] = set()
+    calls = 0
+    for event, message in run.messages():
+        ends = (event.device, message.destination)
+        if ends[::-1] in unanswered:
+            unanswered.remove(ends[::-1])
+            calls += 1
+        elif ends in unanswered:
+            return False
+        else:
+            unanswered.add(ends)
+    return not unanswered and calls <= _least_calls(run.config.devices)

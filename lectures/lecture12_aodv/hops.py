@@ -1,0 +1,67 @@
+"""Hops of requests, replies and data in a graded run."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from emulators.check.property import Missing, is_a, required, required_field
+from emulators.course.earlier_templates import ORIGINAL
+from emulators.trace.events import Event
+from lectures.lecture12_aodv import original
+
+if TYPE_CHECKING:
+    from emulators.grading.graded_run import GradedRun
+
+
+class Hop(NamedTuple):
+    """An event of a message, with the first and the last device of its path; data has no first."""
+
+    event: Event
+    first: Any
+    last: Any
+
+    @property
+    def device(self) -> int:
+        """The device that sends or receives."""
+        assert self.event.device is not None
+        return self.event.device
+
+
+def hops(run: GradedRun, kind: str, of: str) -> list[Hop]:
+    """Return the events of a kind with messages of a class. Raises `Missing`."""
+    events = [event for event in run.trace.of(kind) if is_a(event.subject, of)]
+    if not events:
+        next(run.messages(kind, of), None)  # it says so if there is no such class
+    if of == "DataMessage":
+        return [Hop(event, None, required_field(event.subject, "last")) for event in events]
+    try:
+        return _read(events, "first", "last")
+    except Missing:
+        if run.config.template == ORIGINAL and (names := original.field_names(run, events, of)):
+            return _read(events, **names)
+        raise
+
+
+def _read(events: list[Event], first: str, last: str) -> list[Hop]:
+    return [
+        Hop(event, required_field(event.subject, first), required_field(event.subject, last))
+        for event in events
+    ]
+
+
+def requests(run: GradedRun) -> list[Hop]:
+    """Return the route requests as they leave their first device."""
+    return [hop for hop in hops(run, "send", "AodvRreqMessage") if hop.device == hop.first]
+
+
+def neighbors(run: GradedRun, device: int) -> set[int]:
+    """Return the neighbors that a device has in the end. Raises `Missing`."""
+    return {*(required(run.devices[device], "neighbors") or ())}
+
+
+def returned(run: GradedRun) -> set[int]:
+    """Return the devices whose `run` has returned before anybody spoke of the end."""
+    events = run.trace.of("send", "receive")
+    told = {event.device for event in events if is_a(event.subject, "QuitMessage")}
+    ended = {event.device for event in run.trace.of("end")}
+    return {device for device in ended - told if device is not None}

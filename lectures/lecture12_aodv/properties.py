@@ -1,0 +1,121 @@
+"""Property of AODV: the data of every device arrives."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable
+from typing import TYPE_CHECKING
+
+from emulators.check.describe_violations import devices
+from emulators.check.property import is_a, required_field
+from emulators.trace.events import RawEvent
+from lectures.lecture02_routing.properties import Delivery, distances, network_of, routed, under_way
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+
+class DataArrives(Delivery):
+    """Property that the one piece of data that each device has reaches its destination.
+
+    A device's first request, or else its first data, shows whom its piece is for. Other data, such
+    as confirmations, is not judged, nor a piece for which crashes have left no way. If the property
+    is `patient`, nothing is missing in a run that was stopped while messages were under way.
+    """
+
+    sentence = "The data of every device arrives at the device that it is for."
+
+    def __init__(self, patient: bool = False) -> None:
+        super().__init__()
+        self._patient = patient
+        self.wanted: dict[int, int] = {}
+        self.pieces: dict[int, Hashable] = {}
+        self.crashed: set[int] = set()
+        self._asked: dict[int, RawEvent] = {}
+        self._last_hop: dict[Hashable, RawEvent] = {}
+        self._exempt: dict[int, str] = {}
+        self._arrived, self._is_early = 0, False
+
+    def on_crash(self, event: RawEvent) -> None:
+        """Note that no way leads through a device any more."""
+        self.crashed.add(event[2])
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note whom the data of a device is for, and follow it."""
+        _, _, device, envelope = event
+        if device not in self.wanted and is_a(envelope, "AodvRreqMessage"):
+            if required_field(envelope, "first") == device:
+                self.wanted[device] = required_field(envelope, "last")
+                self._asked[device] = event
+        elif device not in self.pieces and (key := routed(envelope)) is not None:
+            last = self._last(envelope)
+            if (key, device) not in self.had and self.wanted.setdefault(device, last) == last:
+                self.pieces[device] = key
+        super().on_send(event)
+
+    def _count(self, event: RawEvent, change: int) -> Hashable:
+        key = super()._count(event, change)
+        if key is not None and change > 0:
+            self._last_hop[key] = event
+        return key
+
+    def end(self, run: Simulation) -> None:
+        """Report data that has not left its device, or has not arrived."""
+        late = [
+            index
+            for index in run.ids
+            if index not in self.pieces or self.missing[self.pieces[index]]
+        ]
+        self._arrived = len(run.ids) - len(late)
+        if late and self.crashed:
+            self._excuse(run, late)
+        late = [index for index in late if index not in self._exempt]
+        self._is_early = bool(late and self._patient and under_way(run))
+        if not late or self._is_early:
+            return
+        count = f"{self._arrived} of {len(run.ids)} arrived"
+        if kept := [index for index in late if index not in self.pieces]:
+            self._report_kept(kept, count)
+            return
+        key = self.pieces[late[0]]
+        data = f"the data of device {late[0]} for device {self.wanted[late[0]]}"
+        if self.on_links[key] > 0 or not self._stuck[key]:
+            event = self._last_hop[key]
+            to = f"is still on its way from device {event[2]} to device {event[3][3]}"
+            self.violated(f"{data} {to} ({count})", event)
+            return
+        event = self._stuck[key][-1]
+        hint = f"what did device {event[2]} do with it?" if event[0] == "receive" else ""
+        self.violated(f"{data} came as far as device {event[2]} ({count})", event, hint=hint)
+
+    def _excuse(self, run: Simulation, late: list[int]) -> None:
+        """Exempt the devices whose data has no way but through crashed devices."""
+        links = {at: set(near) - self.crashed for at, near in network_of(run).items()}
+        for index in late:
+            if index in self.crashed:
+                self._exempt[index] = "it has crashed"
+            elif index in self.wanted and self.wanted[index] not in distances(links, index):
+                self._exempt[index] = "a crash has left its data no way"
+
+    def _report_kept(self, kept: list[int], count: str) -> None:
+        reason = f"the data of {devices(kept)} never left ({count})"
+        first = kept[0]
+        if first in self._asked:
+            hint = f"follow the request of device {first}: does a reply come back, and what then?"
+            self.violated(reason, self._asked[first], hint=hint)
+        else:
+            hint = f"device {first} sends no AodvRreqMessage with its own index as `first`"
+            self.violated(reason, hint=hint)
+
+    def not_judged(self) -> str:
+        """Return why the data was not judged, or an empty text."""
+        if self._is_early:
+            return f"the run was stopped while messages were on their way ({self.looked_at()})"
+        return "" if self._arrived else "no data had a way"
+
+    def looked_at(self) -> str:
+        """Return how many pieces have arrived."""
+        return f"{self._arrived} of {self.number_of_devices} arrived"
+
+    def exempt(self) -> dict[int, str]:
+        """Return the devices whose data had no way."""
+        return self._exempt
