@@ -10,7 +10,7 @@ from emulators.check.describe_violations import listed
 from emulators.check.property import Missing, Property, attribute, field, frozen, required
 from emulators.legacy_syntax import CallableInt
 from emulators.trace.events import RawEvent, all_immutable
-from lectures.lecture02_routing.properties import under_way
+from lectures.lecture02_routing.properties import counted, under_way
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -132,7 +132,7 @@ class NothingInvented(Property):
 
     def looked_at(self) -> str:
         """Return how many messages had secrets."""
-        return f"{self._messages:,} message{'s' * (self._messages != 1)}"
+        return counted(self._messages, "message")
 
 
 def told(event: RawEvent) -> set[Hashable]:

@@ -28,6 +28,11 @@ Key = Callable[[RawEnvelope], Hashable]
 """What identifies a message on all its hops."""
 
 
+def counted(number: int, thing: str) -> str:
+    """Return ``1 link`` or ``2 links``."""
+    return f"{number:,} {thing}{'s' * (number != 1)}"
+
+
 def network_of(run: Simulation) -> dict[int, list[int]]:
     """Return the neighbors of each device: its attribute `neighbors`, or those of a topology."""
 
@@ -473,7 +478,7 @@ class NoLoops(Property):
 
     def looked_at(self) -> str:
         """Return how many routes and hops of messages were followed."""
-        return f"{self._routes:,} routes, {sum(self.passed.values()):,} hops"
+        return f"{counted(self._routes, 'route')}, {counted(sum(self.passed.values()), 'hop')}"
 
     def _follow(self, paths: dict[int, dict[int, int]], start: int, last: int) -> None:
         """Report a circle on one route. The next hops of a route without one are removed."""
@@ -531,5 +536,4 @@ class NeighborsOnly(Property):
 
     def looked_at(self) -> str:
         """Return how many links were used."""
-        count = len({frozenset(link) for link in self.used})
-        return f"{count:,} link{'s' * (count != 1)} used"
+        return f"{counted(len({frozenset(link) for link in self.used}), 'link')} used"

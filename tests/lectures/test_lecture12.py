@@ -16,7 +16,7 @@ from emulators.grading.verdict import CouldNotRun, Failed
 from emulators.network.byzantine import Liar
 from lectures.lecture02_routing.properties import routed
 from lectures.lecture12_aodv import original
-from lectures.lecture12_aodv.hops import hops, requests, returned
+from lectures.lecture12_aodv.hops import hops, neighbors, requests, returned
 from lectures.lecture12_aodv.properties import DataArrives
 
 LONG = {"max_rounds": 3000, "max_time": 300}  # one message a round is enough
@@ -104,9 +104,26 @@ def requests_arrive(run):
         reason = f"the request of {first} for {last} does not reach device {last}"
         if early := sorted(returned(run)):
             reason += f"; {named(early)} ended without a QuitMessage"
-        hint = "does handle_ingoing return True in every other case?" if early else ""
-        return run.wrong(reason, event, hint=hint, at_end=True)
+            hint = "does handle_ingoing return True in every other case?"
+            return run.wrong(reason, event, hint=hint, at_end=True)
+        for hop in dead_ends(run, first, last):
+            hint = f"device {hop.device} gets it for the first time, and does not send it on: why?"
+            return run.wrong(reason, event, hop.event, hint=hint, at_end=True)
+        return run.wrong(reason, event, at_end=True)
     return None
+
+
+def dead_ends(run, first, last):
+    """Where a request arrives and goes no further, though a neighbor has not heard of it."""
+    heard, sent = (
+        [hop for hop in hops(run, kind, "AodvRreqMessage") if hop[1:] == (first, last)]
+        for kind in ("receive", "send")
+    )
+    senders = {hop.device for hop in sent}
+    reached = senders | {hop.device for hop in heard}
+    return [
+        hop for hop in heard if hop.device not in senders and neighbors(run, hop.device) - reached
+    ]
 
 
 def somebody_asks(run):
@@ -244,9 +261,9 @@ def excuse_exceptions(run):
 def test_all_data_arrives(submission):
     """The data of every device arrives, whatever the network looks like."""
     calm = without_flood(submission)
-    runs(submission, devices=(2, 5, 10, 20), seeds=6, **calm).satisfy(arrival(submission))
+    usual = runs(submission, devices=(2, 5, 10, 20), seeds=6, **calm)
     slow = runs(submission, types=("async",), devices=(10,), seeds=6, latency=(0, 0.5), **calm)
-    slow.satisfy(arrival(submission))
+    replace(usual, configs=usual.configs + slow.configs).satisfy(arrival(submission))
 
 
 @case(
@@ -404,4 +421,6 @@ def test_data_takes_another_way(submission):
     submission.runs(seeds=20, network=one_goes_offline, **options).satisfy(
         DataArrives, "neighbors_only", saved_once
     )
-    submission.runs(seeds=3, latency=(0, 2), **options).satisfy(saved_once)
+    slow = submission.runs(seeds=4, network=one_goes_offline, latency=(0, 0.5), **options)
+    slow.satisfy(DataArrives, saved_once)  # requests and replies are lost, too
+    submission.runs(seeds=2, latency=(0, 2), **options).satisfy(saved_once)

@@ -2,22 +2,46 @@
 
 import pytest
 
+from emulators.check.property import Missing
 from emulators.MessageStub import MessageStub
 from tests.framework.check.histories import asked, device, guilty, reason, verdict
+from tests.running import run
 
 
 def test_who_lacks_a_secret_is_named_with_it():
     devices = [device(0, _secrets={0, 1, 2}), device(1, _secrets=[0, 1]), device(2, _secrets=())]
     assert verdict(asked("all_secrets_known", 1), devices=devices) == (
-        "device 1 knows 2 of 3 secrets; those of [2] are missing"
+        "device 1 does not know secret 2"
     )
+
+
+def test_as_many_other_things_are_not_the_secrets():
+    devices = [device(0, _secrets={0, (1,)}), device(1, _secrets={0, 1})]
+    assert verdict(asked("all_secrets_known", 1), devices=devices).endswith("know secret 1")
+
+
+def test_a_crashed_device_need_not_know_nor_be_known():
+    devices = [device(0, _secrets={0, 1}), device(1, _secrets={0, 1}), device(2, _secrets={2})]
+    judge = asked("all_secrets_known", 1)
+    assert not verdict(judge, [("crash", 2)], devices)
+    assert (judge.looked_at(), [*judge.exempt()]) == ("2 devices know 2 secrets", [2])
+
+
+def test_secrets_that_are_on_their_way_at_the_limit_are_not_missing():
+    judge = asked("all_secrets_known", 1)
+    run(1, "RingGossip", "sync", 9, solution=True, properties=[judge], max_rounds=2)
+    assert not judge.violation
+    assert "on their way" in judge.not_judged()
 
 
 @pytest.mark.parametrize("secrets", [[0, None], [True, False], {0: "a", 1: None}, "0", [-1, 1]])
 def test_a_place_for_a_secret_is_no_secret(secrets):
     told = ("send", 0, 1, 1, {"secrets": secrets}, GossipMessage)
     assert not reason(asked("no_secret_invented", 1), [told])
-    assert verdict(asked("all_secrets_known", 1), devices=[device(0, _secrets=secrets), device(1)])
+    assert verdict(
+        asked("all_secrets_known", 1),
+        devices=[device(0, _secrets=secrets), device(1, _secrets={0, 1})],
+    )
 
 
 class GossipMessage(MessageStub):
@@ -33,15 +57,13 @@ def test_secrets_may_be_told_in_a_text():
     assert "passes on 7" in reason(asked("no_secret_invented", 1), [told])
 
 
-def test_who_keeps_them_somewhere_else_knows_what_it_was_told():
-    devices = [device(0, mine={0, 1}), device(1, mine={0, 1})]
-    history = [tell("send", 0, 1, 0), tell("receive", 0, 1, 0), tell("send", 1, 0, 0, 1)]
-    assert verdict(asked("all_secrets_known", 1), history, devices).startswith(
-        "device 0 knows 1 of 2"
-    )
-    assert not verdict(
-        asked("all_secrets_known", 1), [*history, tell("receive", 1, 0, 0, 1)], devices
-    )
+def test_secrets_that_are_kept_somewhere_else_cannot_be_judged():
+    with pytest.raises(Missing, match="_secrets"):
+        verdict(asked("all_secrets_known", 1), devices=[device(0, mine={0, 1})])
+
+
+def test_a_bare_number_in_a_message_is_no_invented_secret():
+    assert not reason(asked("no_secret_invented", 1), [("send", 0, 1, 1, {"secret": 7})])
 
 
 def test_a_secret_that_nobody_told_is_named():

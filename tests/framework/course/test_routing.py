@@ -4,6 +4,7 @@ from itertools import pairwise
 
 import pytest
 
+from emulators.check.property import Missing
 from emulators.MessageStub import MessageStub
 from tests.framework.check.histories import asked, device, guilty, reason, verdict
 from tests.running import run
@@ -21,14 +22,16 @@ def line(**changed):
     tables = {index: dict(table) for index, table in TABLES.items()}
     if "row" in changed:
         tables[0][2] = changed["row"]
-    return [device(i, neighbors=LINE[i], routing_table=tables[i]) for i in range(3)]
+    return [
+        device(i, neighbors=LINE[i], routing_table=tables[i], forward_path={}) for i in range(3)
+    ]
 
 
 @pytest.mark.parametrize(
     ("row", "answer"),
     [
         ((1, 2), ""),
-        ({"cost": 2, "next_hop": 1}, ""),
+        ({"a": 2, "b": 1}, ""),
         ((2, 1), "device 0 has device 2 at distance 1; it is 2"),
         ((1, 3), "device 0 has device 2 at distance 3; it is 2"),
         ((2, 2), "device 0 sends to device 2 by way of device 2, which is no neighbor"),
@@ -46,14 +49,14 @@ def hop(kind, sender, to, serial):
 
 def test_a_message_that_stays_on_the_way_is_named():
     history = [hop("send", 0, 1, 1), hop("receive", 0, 1, 1)]
-    one = asked("delivery", 12)
+    one = asked("delivery", 2)
     assert verdict(one, history) == "a message for device 2 came as far as device 1"
     assert guilty(one) == ["receive 1"]
     assert not verdict(
-        asked("delivery", 12), [*history, hop("send", 1, 2, 2), hop("receive", 1, 2, 2)]
+        asked("delivery", 2), [*history, hop("send", 1, 2, 2), hop("receive", 1, 2, 2)]
     )
-    assert not verdict(asked("delivery", 12), history[:1])  # it may arrive yet
-    assert verdict(asked("delivery", 12), [history[0], hop("lose", 0, 1, 1)])
+    assert not verdict(asked("delivery", 2), history[:1])  # it may arrive yet
+    assert verdict(asked("delivery", 2), [history[0], hop("lose", 0, 1, 1)])
 
 
 def hops(*ways):
@@ -64,19 +67,19 @@ def hops(*ways):
 
 def test_a_lost_message_is_not_made_up_for_by_an_equal_one_of_another_device():
     for ways in [(0, 1), (3, 2)], [(3, 2), (0, 1)], [(0, 1), (3, 1, 2)]:
-        assert verdict(asked("delivery", 12), hops(*ways)).endswith("came as far as device 1")
-    assert not verdict(asked("delivery", 12), hops((0, 1, 2), (3, 1, 2)))
+        assert verdict(asked("delivery", 2), hops(*ways)).endswith("came as far as device 1")
+    assert not verdict(asked("delivery", 2), hops((0, 1, 2), (3, 1, 2)))
 
 
 def test_a_message_that_is_repeated_or_flooded_has_to_arrive_only_once():
-    assert not verdict(asked("delivery", 12), hops((0, 1), (0, 3, 2)))
-    assert not verdict(asked("delivery", 12), hops((0, 1, 2), (1, 3)))
+    assert not verdict(asked("delivery", 2), hops((0, 1), (0, 3, 2)))
+    assert not verdict(asked("delivery", 2), hops((0, 1, 2), (1, 3)))
 
 
 def test_equal_messages_are_in_a_loop_only_if_one_goes_around():
     straight = [(0, 1, 2)] * 5
-    assert not verdict(asked("no_loops", 12), hops(*straight, (1, 2), (0, 1, 0, 1, 2)))
-    assert verdict(asked("no_loops", 12), hops(*straight, (0, 1) * 8))
+    assert not verdict(asked("no_loops", 12), hops(*straight, (1, 2), (0, 1, 0, 1, 2)), line())
+    assert verdict(asked("no_loops", 12), hops(*straight, (0, 1) * 8), line())
 
 
 def test_a_message_that_takes_one_link_three_times_is_in_a_loop():
@@ -86,7 +89,7 @@ def test_a_message_that_takes_one_link_three_times_is_in_a_loop():
         "device 0 sends the same message to device 1 a third time at 0.8 virtual seconds"
     )
     assert guilty(one) == ["send 0", "send 0"]
-    assert not verdict(asked("no_loops", 12), hops((0, 1, 0, 2)))  # the route has changed
+    assert not verdict(asked("no_loops", 12), hops((0, 1, 0, 2)), line())  # the route has changed
 
 
 def test_who_is_not_there_is_nobodys_neighbor():
@@ -107,3 +110,39 @@ def test_next_hops_that_point_at_each_other_are_a_loop():
     assert verdict(asked("no_loops", 12), devices=devices) == (
         "the next hops towards device 2 lead in a circle: 0 - 1 - 0"
     )
+
+
+def test_a_table_with_another_name_cannot_be_judged():
+    devices = [device(i, neighbors=LINE[i], routes=TABLES[i]) for i in range(3)]
+    with pytest.raises(Missing, match="routing_table"):
+        verdict(asked("shortest_routes", 2), devices=devices)
+
+
+def test_data_that_never_left_has_not_arrived():
+    assert verdict(asked("delivery", 12), hops((0, 1, 2))) == (
+        "the data of devices 1 and 2 never left (1 of 3 arrived)"
+    )
+
+
+def test_data_for_which_a_crash_has_left_no_way_is_exempt():
+    judge = asked("delivery", 12)
+    back = [(kind, 2, 1, 9, {"last": 0, "data": "hi"}, DataMessage) for kind in ("send", "lose")]
+    assert not verdict(judge, [("crash", 1), *hops((0, 1)), *back], line())
+    assert (sorted(judge.exempt()), judge.not_judged()) == ([0, 1, 2], "no data had a way")
+
+
+@pytest.mark.parametrize(
+    ("lecture", "algorithm", "name"),
+    [(2, "RipCommunication", "shortest_routes"), (12, "AodvNode", "delivery")],
+)
+def test_a_right_program_that_is_stopped_early_is_not_judged(lecture, algorithm, name):
+    judge = asked(name, lecture)
+    run(lecture, algorithm, "sync", 8, solution=True, properties=[judge], max_rounds=2)
+    assert not judge.violation
+    assert "on their way" in judge.not_judged()
+
+
+def test_a_failed_link_need_not_leave_the_list_of_neighbors():
+    ring = [device(i, neighbors=[*{0, 1, 2} - {i}], routing_table=TABLES[i]) for i in range(3)]
+    assert not verdict(asked("shortest_routes", 2, "LinkFailureRip"), devices=ring)
+    assert verdict(asked("shortest_routes", 2), devices=ring)

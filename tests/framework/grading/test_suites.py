@@ -32,7 +32,7 @@ each_lecture = pytest.mark.parametrize("lecture", lectures())
 
 def all_pass(verdicts):
     verdicts = list(verdicts)
-    wrong = [one for one in verdicts if one.outcome is not Outcome.PASSED]
+    wrong = [verdict for verdict in verdicts if not verdict.outcome.earns]
     assert verdicts
     assert wrong == [], told(wrong)
 

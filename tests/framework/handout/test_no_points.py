@@ -32,10 +32,9 @@ BLOCK = re.compile(r"^ *```\w*\n(.*?)^ *```$|<pre>(.*?)</pre>", re.MULTILINE | r
 
 GIVEN_ELSEWHERE = {
     ("exercises/exercise4.py", 7): {"the_largest_becomes_the_leader"},
-    ("exercises/exercise5.py", 1): {"everybody_knows_everything"},
 }
 """Templates with an algorithm that does the task of another lecture, and a case that shows it:
-Bully is the bonus task of lecture 7, and a reliable multicast spreads secrets as gossip does."""
+Bully is the bonus task of lecture 7."""
 
 
 def programs(files):
