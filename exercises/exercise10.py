@@ -15,7 +15,8 @@ Rules
     4. The longest chain rule: a miner that gets a longer VALID chain takes it in place of its own.
        (to do: BlockchainMiner.consider_chain)
     5. Two miners can find a block at the same time: a fork. One of the two blocks will be dropped.
-       Its transactions must not be lost.
+       Its transactions must not be lost. If no further block follows, two chains stay equally
+       long: all miners must choose the same of them, so that there is one chain in the end.
     6. A client that is done says QuitMessage to its miner, and the miner passes it on. A miner
        stops when the clients of all miners are done, its pool is empty, and its chain has not
        changed for LINGER rounds. A client gives up when the chain that it is shown has not
@@ -23,6 +24,7 @@ Rules
 
 Valid is a chain that begins with the genesis block, where each block has the next index, carries
 the hash of the block before, and has its proof of work. Blockchain.add_block checks one block.
+A miner may lie about anything in the chain that it sends, even about its first block.
 
 Time: mining is real computation, but virtual time passes only when a miner waits for the next
 round. More nonces per step is a faster miner. Timestamps are virtual time.
@@ -38,6 +40,7 @@ Bonus: a majority attack (AttackedBlockchainNetwork)
     class of their own, BlockchainAttacker. Together they mine a fork without the last 5 blocks of
     the chain, with true proofs of work, and hide it until it is the longest. Then all take it.
     The chain must grow for long enough: add --devices 10 --set TRANSACTIONS_PER_CLIENT=30.
+    Here the grader reads the names BlockchainAttacker and FRACTION_OF_ATTACKERS.
 
 Sources
     S. Nakamoto: Bitcoin: A Peer-to-Peer Electronic Cash System, 2008, sections 3 to 5.
@@ -57,7 +60,7 @@ from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.todo import todo
 
-TRANSACTIONS_PER_CLIENT = 3
+TRANSACTIONS_PER_CLIENT = 3  # the grader reads this
 NONCES_PER_STEP = 1  # the speed of a miner
 REQUEST_INTERVAL = 10  # rounds between two questions of a client
 PATIENCE = 25  # a client gives up after so many times the rounds that one block should take
@@ -65,7 +68,11 @@ LINGER = 20  # rounds that a miner stays at the end
 
 
 class Block:
-    """One block of the chain. Not a device."""
+    """One block of the chain. Not a device.
+
+    Keep the constructor: the grader reads index, transactions, timestamp, previous_hash and nonce,
+    and it makes blocks of its own. Of the rest the grader reads hash.
+    """
 
     def __init__(
         self, index: int, transactions: list, timestamp: float, previous_hash: str, nonce: int = 0
@@ -100,11 +107,11 @@ class Blockchain:
 
     # Leading zero bits: 2 ** difficulty nonces are needed on average. With 4 bits and 4 devices a
     # run takes about 50 rounds and a few hundredths of a second, and forks happen now and then.
-    difficulty = 4
+    difficulty = 4  # the grader reads this
 
     def __init__(self):
-        self.unconfirmed_transactions: list = []
-        self.chain: list[Block] = []
+        self.unconfirmed_transactions: list = []  # the grader reads this
+        self.chain: list[Block] = []  # the grader reads this
         self.create_genesis_block()
 
     def create_genesis_block(self) -> None:
@@ -143,7 +150,7 @@ class BlockchainMiner(Device):
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
         BlockchainNetwork.miners.append(index)
-        self.blockchain = Blockchain()
+        self.blockchain = Blockchain()  # the grader reads this
         self.next_nonce = 0
         self.blocks_mined = 0
         self.miners_done: set[int] = set()  # the miners whose client is done
@@ -200,8 +207,10 @@ class BlockchainMiner(Device):
     def consider_chain(self, chain: list[Block]) -> None:
         """Another miner has sent its chain: take it, or keep one's own?"""
         # TODO: the longest chain rule.
-        # - Is the chain valid? Blockchain.add_block checks one block on top of another.
-        # - Is it longer than self.blockchain.chain? What if both are equally long?
+        # - Is the chain valid? Blockchain.add_block checks one block on top of another. The first
+        #   block stands on none: it must be the genesis block.
+        # - Is it longer than self.blockchain.chain? What if both are equally long? All miners must
+        #   make the same choice.
         # - If you take it: which transactions of the old chain are not in the new one? They must
         #   go back into self.blockchain.unconfirmed_transactions. And what of this pool is in the
         #   new chain already?
@@ -318,7 +327,7 @@ class QuitMessage(MessageStub):
         return f"Quit {self.source} -> {self.destination}"
 
 
-class BlockchainMessage(MessageStub):
+class BlockchainMessage(MessageStub):  # the grader reads this
     """A whole chain, from the genesis block on."""
 
     def __init__(self, sender: int, destination: int, chain: list):
@@ -333,7 +342,7 @@ class BlockchainMessage(MessageStub):
         )
 
 
-class TransactionMessage(MessageStub):
+class TransactionMessage(MessageStub):  # the grader reads this
     """Please put this transaction into the chain."""
 
     def __init__(self, sender: int, destination: int, transaction: str):

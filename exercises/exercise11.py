@@ -17,7 +17,8 @@ The rules
     join      A new node asks any node of the ring for the owner of its own chord id: that will
               be its successor. The successor takes the new node as its prev and hands over
               the data that it no longer owns. Then the node before the new one must learn of
-              its new successor, and the other nodes of a better finger.
+              its new successor, and the other nodes of a better finger. In the end every prev and
+              every finger is right, those of the new node too, and all data is at its owner only.
 
 Sources
     Stoica, Morris, Karger, Kaashoek, Balakrishnan: "Chord: A Scalable Peer-to-peer Lookup
@@ -55,7 +56,7 @@ from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.todo import todo
 
-address_size = 6  # the circle has 2**address_size addresses
+address_size = 6  # the circle has 2**address_size addresses; the grader reads this
 number_of_puts = 10  # how many pieces of data the client stores
 entry_node = 2  # the one node of the ring that the client and device 1 know
 
@@ -70,9 +71,9 @@ class RoutingData:
         self, index: int, chord_id: int, prev: tuple[int, int], finger_table: list[tuple[int, int]]
     ):
         self.index = index
-        self.chord_id = chord_id
-        self.prev = prev
-        self.finger_table = finger_table
+        self.chord_id = chord_id  # the grader reads this
+        self.prev = prev  # the grader reads this
+        self.finger_table = finger_table  # the grader reads this
 
     def to_string(self) -> str:
         fingers = ", ".join(f"{node}" for _, node in self.finger_table)
@@ -111,8 +112,8 @@ class ChordNode(Device):
     ):
         super().__init__(index, number_of_devices, medium)
         self.connected = connected
-        self.routing_data = routing_data
-        self.saved_data: list[tuple[int, str]] = []  # pairs (guid, data)
+        self.routing_data = routing_data  # the grader reads this
+        self.saved_data: list[tuple[int, str]] = []  # pairs (guid, data); the grader reads this
 
     def run(self):
         while True:
@@ -326,7 +327,7 @@ class QuitMessage(MessageStub):
         return f"QuitMessage {self.source} -> {self.destination}"
 
 
-class PutMessage(MessageStub):
+class PutMessage(MessageStub):  # the grader reads this
     """Store data under a guid."""
 
     def __init__(self, sender: int, destination: int, guid: int, data: str):
@@ -338,7 +339,7 @@ class PutMessage(MessageStub):
         return f"PutMessage {self.source} -> {self.destination}: ({self.guid}, {self.data})"
 
 
-class GetReqMessage(MessageStub):
+class GetReqMessage(MessageStub):  # the grader reads this
     """What is stored under this guid? `client` asked first and stays when the message moves on."""
 
     def __init__(self, sender: int, destination: int, guid: int):
@@ -350,7 +351,7 @@ class GetReqMessage(MessageStub):
         return f"GetReqMessage {self.source} -> {self.destination}: ({self.guid})"
 
 
-class GetRspMessage(MessageStub):
+class GetRspMessage(MessageStub):  # the grader reads this
     """The answer to a GET: the data, or "" where nothing is stored under the guid."""
 
     def __init__(self, sender: int, destination: int, guid: int, data: str):
@@ -362,7 +363,7 @@ class GetRspMessage(MessageStub):
         return f"GetRspMessage {self.source} -> {self.destination}: ({self.guid}, {self.data})"
 
 
-class StartJoinMessage(MessageStub):
+class StartJoinMessage(MessageStub):  # the grader reads this
     """Client -> device 1: join the ring now."""
 
     def __init__(self, sender: int, destination: int):
@@ -372,7 +373,7 @@ class StartJoinMessage(MessageStub):
         return f"StartJoinMessage {self.source} -> {self.destination}"
 
 
-class JoinDoneMessage(MessageStub):
+class JoinDoneMessage(MessageStub):  # the grader reads this
     """Device 1 -> client: I am in the ring, and the ring is right again."""
 
     def __init__(self, sender: int, destination: int):

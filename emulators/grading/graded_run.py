@@ -358,7 +358,6 @@ def _printed(result: Result) -> list[str]:
 
 def _as_graded(made: Run, result: Result, output: str, printed: list[str]) -> GradedRun:
     assert made.trace is not None
-    injector = result.emulator.fault_injector
     return GradedRun(
         config=made.config,
         ended=result.ended,
@@ -370,7 +369,7 @@ def _as_graded(made: Run, result: Result, output: str, printed: list[str]) -> Gr
         output=output,
         printed=printed,
         warnings=result.emulator.warnings,
-        liars=set() if injector is None else set(injector.liars),
+        liars=result.emulator.liars,
     )
 
 

@@ -34,6 +34,8 @@ class Liar:
 
     probability = 1.0
     values: Mapping[str, tuple[Any, ...]] = MappingProxyType({})
+    is_truthful = False
+    """Whether it only helps a suite and tells no lie, so that no report calls it a liar."""
 
     def __init__(self, index: int, number_of_devices: int, choices: DecisionSource) -> None:
         self.index = index

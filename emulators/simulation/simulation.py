@@ -217,8 +217,10 @@ class Simulation(EmulatorStub):
     def liars(self) -> set[int]:
         """The devices that a scenario or a constant of the exercise makes byzantine."""
         injector = self.fault_injector
-        named = set() if injector is None else {*injector.liars, *injector.places}
-        return named | self._traitors
+        if injector is None:
+            return set(self._traitors)
+        lying = (index for index, liar in injector.liars.items() if not liar.is_truthful)
+        return {*lying, *injector.places, *self._traitors}
 
     def device_at(self, index: int) -> Device | None:
         """Return the device with an index, or None if there is none yet."""

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 def _properties() -> Sequence[Declared]:
     from lectures.lecture10_blockchain import properties as own
 
-    return own.ValidChains, own.CommonPrefix, own.LongestChain, own.NoTransactionLost
+    return own.ValidChains, own.OneChain, own.LongestChain, own.NoTransactionLost
 
 
 def _requires(devices: int, module: ModuleType) -> str:
@@ -48,6 +48,11 @@ LECTURE = Lecture(
     survives=("delay", "byzantine"),
     limits=Limits(rounds=10_000, time=1000.0, messages=1_000_000),
     properties=_properties,
-    reads=("blockchain",),
+    reads=(
+        *("blockchain", "chain", "unconfirmed_transactions", "difficulty"),
+        *("index", "transactions", "timestamp", "previous_hash", "nonce", "hash"),
+        *("BlockchainMessage", "TransactionMessage"),
+        *("BlockchainAttacker", "FRACTION_OF_ATTACKERS", "TRANSACTIONS_PER_CLIENT"),
+    ),
     picture=Picture(chain=_chain),
 )

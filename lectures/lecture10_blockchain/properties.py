@@ -1,223 +1,160 @@
 """Properties of lecture 10: valid blocks, one chain for all, and no transaction lost.
 
-Nakamoto, "Bitcoin: A Peer-to-Peer Electronic Cash System", 2008, sections 3 to 5. Looked at are the
-published classes: a device with a ``blockchain`` is a miner; blocks have ``index``, ``hash``,
-``previous_hash`` and ``transactions``.
+Nakamoto, "Bitcoin: A Peer-to-Peer Electronic Cash System", 2008, sections 3 to 5. A device with a
+``blockchain`` is a miner. Not judged are miners that have crashed, that the scenario makes
+byzantine, and those of the published class ``BlockchainAttacker``.
 """
 
 from __future__ import annotations
 
-import ast
-import inspect
-import re
 from collections import Counter
-from collections.abc import Iterator, Sequence
-from contextlib import suppress
-from functools import lru_cache
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
-from types import CodeType, FunctionType
 from typing import TYPE_CHECKING, Any
 
-from emulators.check.describe_violations import listed
-from emulators.check.property import Property, attribute, field, has_flag, is_a
+from emulators.check.property import Missing, Property, attribute, is_a, required, required_field
+from emulators.kernel.time_units import ROUND
+from emulators.network.byzantine import Liar
 from emulators.trace.events import RawEvent
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
 Chain = Sequence[Any]
-_MANY_MINERS = 5
-_ATTACK = re.compile(
-    r"(?i)attack|malicious|evil|cheat|rogue|honest|selfish|collu[ds]|adversar"
-    r"|(secret|private|hidden)_?(chain|fork)|- ?[56]\b|range\(5\)|\[0?:[^\]\n]*-(?! ?1\])"
-)
-"""Signs of an attack in code: a name for it, or that the last blocks of a chain are cut off."""
-_HARMLESS = re.compile(r"(?i)print|(\b|_)log|debug|sleep|create_genesis")
-_INDEX = {"index", "_id"}
-_PURE = {"index", "number_of_devices", "int", "len", "round", "range", "ceil", "floor", "max"}
+ATTACKER = "BlockchainAttacker"
+_PATIENCE = 25
+"""So many times the rounds that a block should take, a tie may last."""
+_MOST_EVENTS = 2_000
+"""So many messages with chains are kept, to show them in a report."""
 
 
-def attacks(device: Any) -> bool:
-    """Return whether a device calls itself an attacker: nobody expects it to keep the rules."""
-    if has_flag(device, "attacker malicious", value=False):  # one class for all miners
-        return False
-    names = " ".join(kind.__name__ for kind in type(device).__mro__).lower()
-    names += " ".join(name.lower() for name, value in vars(device).items() if value is True)
-    return any(word in names for word in ("attack", "malicious", "evil"))
+class Attacking(Liar):
+    """Marks a miner in a scenario as an attacker, for a `reason`. Its messages stay as they are."""
+
+    is_truthful = True
+    reason = "the task lets it attack"
 
 
-@lru_cache(maxsize=256)
-def _parsed(code: CodeType) -> ast.AST:
-    """Return the syntax tree of a method, or an empty one where its text is not known."""
-    try:
-        text = inspect.getsource(code)
-        return ast.parse(f"if True:\n{text}" if text[0].isspace() else text)
-    except (OSError, SyntaxError):
-        return ast.Pass()
-
-
-def _is_harmless(node: ast.AST) -> bool:
-    """Return whether code is about printing, sleeping, or who makes the genesis block."""
-    if isinstance(node, ast.If):
-        begins = isinstance(node.body[0], ast.Expr) and "genesis" in ast.unparse(node.body[0])
-        return begins or all(map(_is_harmless, node.body + node.orelse))
-    if isinstance(node, ast.Expr) and isinstance(node.value, ast.Call):
-        return bool(_HARMLESS.search(ast.unparse(node.value.func)))
-    return isinstance(node, ast.FunctionDef) and bool(_HARMLESS.search(node.name))
-
-
-def _walk(node: ast.AST) -> Iterator[ast.AST]:
-    """Yield the nodes of a syntax tree in the order of the text, without harmless code."""
-    if not _is_harmless(node):
-        yield node
-        for child in ast.iter_child_nodes(node):
-            yield from _walk(child)
-
-
-def _attributes(tree: ast.AST, use: type = ast.Load) -> set[str]:
-    """Return the attributes of ``self`` that code reads, or sets."""
-    found = (one for one in _walk(tree) if isinstance(one, ast.Attribute))
-    return {
-        one.attr
-        for one in found
-        if isinstance(one.ctx, use) and getattr(one.value, "id", "") == "self"
-    }
-
-
-@lru_cache(maxsize=16)
-def _shows_attack(kind: str, methods: tuple[CodeType, ...]) -> bool:
-    """Return whether the name of a class or the code of its methods has a sign of an attack."""
-    return bool(_ATTACK.search("\n".join([kind, *(ast.unparse(_parsed(one)) for one in methods)])))
-
-
-@lru_cache(maxsize=16)
-def _switches(methods: tuple[CodeType, ...]) -> list[tuple[CodeType, str, str]]:
-    """Return what may turn on an attack in a class: flags, and comparisons of the own index.
-
-    Each is a method, an expression that no run changes, and the local name that it gets, if any.
-    """
-    later = [one for one in methods if one.co_name != "__init__"]
-    changing = {"blockchain"}.union(*(_attributes(_parsed(one), ast.Store) for one in later))
-
-    def is_fixed(value: ast.AST) -> bool:
-        calls = (ast.unparse(one.func) for one in ast.walk(value) if isinstance(one, ast.Call))
-        return {one.split(".")[-1] for one in calls} <= _PURE and not _attributes(value) & changing
-
-    found = []
-    for method in later:
-        flags = _attributes(_parsed(method)) - changing
-        found += [(method, f"vars(self).get({flag!r}) is True", "") for flag in flags]
-        for node in _walk(_parsed(method)):
-            match node:
-                case ast.Assign(targets=[ast.Name(id=name)], value=value) if is_fixed(value):
-                    found.append((method, ast.unparse(value), name))
-                case ast.Compare() if _attributes(node) & _INDEX and is_fixed(node):
-                    found.append((method, ast.unparse(node), ""))
-    return found
-
-
-def _role(miner: Any) -> tuple[type, list[bool]] | None:
-    """Return a miner's class and how the switches of its attack stand; None if it has no attack."""
-    scopes = {
-        method.__code__: {**method.__globals__, "self": miner}
-        for kind in type(miner).__mro__
-        if not kind.__module__.startswith("emulators.")
-        for member in vars(kind).values()
-        if isinstance(method := getattr(member, "fget", member), FunctionType)
-    }
-    if not _shows_attack(type(miner).__name__, tuple(scopes)):
-        return None
-    positions = []
-    for method, expression, name in _switches(tuple(scopes)):
-        with suppress(Exception):  # it depends on a message, or on another local variable
-            value = eval(expression, scopes[method])
-            if name:
-                scopes[method][name] = value
-            else:
-                positions.append(bool(value))
-    return type(miner), positions
+def counted(number: int, noun: str) -> str:
+    """Return a number with its noun, as ``1 block`` or ``2 blocks``."""
+    return f"{number:,} {noun}{'s' * (number != 1)}"
 
 
 def miners_of(run: Simulation) -> list[Any]:
-    """Return the devices that have a chain."""
-    return [one for one in run.devices if hasattr(attribute(one, "blockchain"), "chain")]
+    """Return the devices that have a chain. Raises `Missing` if there is none."""
+    miners = [device for device in run.devices if attribute(device, "blockchain") is not None]
+    if not miners:
+        raise Missing("the miner", "blockchain")
+    return miners
+
+
+def _of_blockchain(miner: Any, name: str) -> Any:
+    return required(attribute(miner, "blockchain"), name)
+
+
+def chain_of(miner: Any) -> Chain:
+    """Return the chain of a miner. Raises `Missing` if it, or its first block, lacks something."""
+    chain = list(_of_blockchain(miner, "chain") or ())
+    for name in ("index", "transactions", "previous_hash", "hash") if chain else ():
+        required(chain[0], name)
+    return chain
+
+
+def _byzantine(run: Simulation) -> Mapping[int, Liar]:
+    liars: Mapping[int, Liar] = getattr(getattr(run, "fault_injector", None), "liars", {})
+    return liars
+
+
+def _liars(run: Simulation) -> set[int]:
+    return set(getattr(run, "liars", ()))
+
+
+def exempt_miners(run: Simulation) -> dict[int, str]:
+    """Return the miners that need not keep the rules, each with the reason."""
+    exempt = dict(getattr(run, "exempted", {}))  # a graded run knows what its properties found
+    byzantine, liars = _byzantine(run), _liars(run)
+    for miner in miners_of(run):
+        if any(base.__name__ == ATTACKER for base in type(miner).__mro__):
+            exempt[miner._id] = f"it is a {ATTACKER}"
+        elif miner._id in liars:
+            exempt[miner._id] = "it lies"
+        elif isinstance(mark := byzantine.get(miner._id), Attacking):
+            exempt[miner._id] = mark.reason
+    return exempt
 
 
 def chains(run: Simulation) -> dict[int, Chain]:
-    """Return the chain of each miner that does not attack.
-
-    Attackers have the small indices. So where names do not tell miners apart, those are honest that
-    have the role of the last one; of many alike in a class of attackers, only the last one is.
-    """
-    miners = miners_of(run)
-    honest = [one for one in miners if not attacks(one)]
-    if miners and len(honest) in (0, len(miners)):
-        given = [one for one in miners if type(one).__name__ == "BlockchainMiner"]
-        usual = _role((given or miners)[-1])
-        alike = [one for one in miners if _role(one) == usual]
-        honest = alike if len(alike) < len(miners) else honest
-    if not honest and len(miners) >= _MANY_MINERS and not has_flag(miners[-1], "attacker"):
-        honest = miners[-1:]
-    return {one._id: list(attribute(one, "blockchain").chain) for one in honest}
+    """Return the chain of each miner that is not exempt."""
+    exempt = exempt_miners(run)
+    return {miner._id: chain_of(miner) for miner in miners_of(run) if miner._id not in exempt}
 
 
 def chain_in(event: RawEvent) -> Chain:
     """Return the blocks in a BlockchainMessage, which may carry them in a whole Blockchain."""
-    found = field(event[3], "chain")
-    return getattr(found, "chain", found) or ()
+    found = required_field(event[3], "chain")
+    blocks = getattr(found, "chain", found)
+    return blocks if isinstance(blocks, (list, tuple)) else ()
+
+
+def hash_of(block: Any) -> str:
+    """Return the hash of a block, or an empty text for what is no block."""
+    return str(getattr(block, "hash", ""))
+
+
+def transactions(chain: Chain) -> list[Any]:
+    """Return all transactions in a chain."""
+    return [found for block in chain for found in getattr(block, "transactions", ())]
 
 
 def difficulty(run: Simulation) -> int:
     """Return how many zeros a valid proof of work begins with."""
-    found = (attribute(device, "blockchain") for device in run.devices)
-    return next((int(one.difficulty) for one in found if hasattr(one, "difficulty")), 0)
+    return int(_of_blockchain(miners_of(run)[0], "difficulty"))
 
 
-def flaw(chain: Chain, zeros: int) -> str:
-    """Return in words what is wrong with a chain, or an empty text."""
+def has_work(block: Any, zeros: int) -> bool:
+    """Return whether the hash of a block begins with so many zero bits."""
+    return f"{int(hash_of(block) or 'f' * 64, 16):0256b}".startswith("0" * zeros)
+
+
+def flaw(chain: Chain, zeros: int, genesis: str = "") -> str:
+    """Return in words what is wrong with a chain, or an empty text; `genesis` is a hash."""
     if not chain:
         return "it has no block"
+    if not all(hasattr(block, "previous_hash") for block in chain):
+        return "it holds something that is no block"
     if chain[0].index != 0:
         return f"it begins with block {chain[0].index} instead of the genesis block"
+    if genesis and chain[0].hash != genesis:
+        return "it does not begin with the genesis block"
     for before, block in pairwise(chain):
         if block.index != before.index + 1:
             return f"block {before.index} is followed by block {block.index}"
         if block.previous_hash != before.hash:
             return f"block {block.index} does not carry the hash of block {before.index}"
-        if not f"{int(block.hash, 16):0256b}".startswith("0" * zeros):
+        if not has_work(block, zeros):
             return f"block {block.index} has no proof of work: its hash lacks {zeros} leading zeros"
     return ""
 
 
-class ValidChains(Property):
-    """Property that every block has a link to the previous one and a valid proof of work."""
+class OfMiners(Property):
+    """Base class for properties of the chains that the miners have in the end.
 
-    name = "valid_chains"
-    sentence = "Every chain begins with the genesis block, and each block has its proof of work."
-
-    def end(self, run: Simulation) -> None:
-        """Check the chain of each miner, and report the first invalid block."""
-        zeros = difficulty(run)
-        genesis = {chain[0].hash for chain in chains(run).values() if chain}
-        for miner, chain in chains(run).items():
-            wrong = flaw(chain, zeros)
-            if wrong:
-                self.violated(
-                    f"the chain of miner {miner} is not valid: {wrong}",
-                    hint="check every block of a foreign chain before you take it",
-                )
-        if len(genesis) > 1:
-            self.violated("the miners do not begin with the same genesis block")
-
-
-class _IgnoresLastMessages(Property):
-    """Base class for properties that ignore messages which arrive together with the end of a
-    miner.
+    What a device receives at the very time at which it ends, or at which a limit stops the run, it
+    may not have heeded.
     """
 
     def __init__(self) -> None:
         super().__init__()
+        self.crashed: set[int] = set()
         self._latest: dict[int, list[RawEvent]] = {}
+        self._ended: dict[int, int] = {}
+        self._exempt: dict[int, str] = {}
+        self._looked_at = ""
+        self._idle = ""
+
+    def on_crash(self, event: RawEvent) -> None:
+        """Note a device that owes nothing any more."""
+        self.crashed.add(event[2])
 
     def on_receive(self, event: RawEvent) -> None:
         """Store the messages that a device receives at the same time."""
@@ -226,18 +163,78 @@ class _IgnoresLastMessages(Property):
             latest.clear()
         latest.append(event)
 
-    def came_with(self, end: RawEvent) -> list[RawEvent]:
-        """Return the messages that a device received at the time of its end."""
-        return [event for event in self._latest.get(end[2], []) if event[1] == end[1]]
+    def on_end(self, event: RawEvent) -> None:
+        """Note when a device has ended."""
+        self._ended[event[2]] = event[1]
+
+    def last_moment(self, run: Simulation, device: int) -> int | None:
+        """Return the time at which a device has ended or was stopped."""
+        return run.scheduler.now if device in run.standing else self._ended.get(device)
+
+    def came_last(self, run: Simulation, device: int) -> list[RawEvent]:
+        """Return the messages that a device received in its last moment."""
+        moment = self.last_moment(run, device)
+        return [event for event in self._latest.get(device, []) if event[1] == moment]
+
+    def excused(self, run: Simulation) -> dict[int, str]:
+        """Return the miners that are not judged, each with the reason."""
+        crashed = {index: "it has crashed" for index in self.crashed if index % 2 == 0}
+        return crashed | exempt_miners(run)
+
+    def end(self, run: Simulation) -> None:
+        """Judge the chains of the miners that are not exempt."""
+        self._exempt = self.excused(run)
+        judged = (miner for miner in miners_of(run) if miner._id not in self._exempt)
+        if found := {miner._id: chain_of(miner) for miner in judged}:
+            self.judge(run, found)
+        else:
+            self._idle = "no honest miner is left"
+
+    def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
+        """Report what is wrong with the chains of the honest miners; note what was looked at."""
+        raise NotImplementedError
+
+    def exempt(self) -> Mapping[int, str]:
+        """Return the miners that were not judged."""
+        return self._exempt
+
+    def looked_at(self) -> str:
+        """Return how much was judged."""
+        return self._looked_at
+
+    def not_judged(self) -> str:
+        """Return why there was nothing to judge."""
+        return self._idle
 
 
-class CommonPrefix(_IgnoresLastMessages):
+class ValidChains(OfMiners):
+    """Property that every block has a link to the previous one and a valid proof of work."""
+
+    name = "valid_chains"
+    sentence = "Every chain begins with the genesis block, and each block has its proof of work."
+
+    def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
+        """Check the chain of each miner, and report the first invalid block."""
+        zeros = difficulty(run)
+        for miner, chain in found.items():
+            may_come = miner in run.standing or self._exempt  # the first block, from another miner
+            if (chain or not may_come) and (wrong := flaw(chain, zeros)):
+                self.violated(f"the chain of miner {miner} is not valid: {wrong}")
+        if len({chain[0].hash for chain in found.values() if chain}) > 1:
+            self.violated("the miners do not begin with the same genesis block")
+        most = max(map(len, found.values()))
+        self._idle = "" if most > 1 else "no miner has found a block"
+        self._looked_at = f"{counted(len(found), 'chain')} of up to {most} blocks"
+
+
+class CommonPrefix(OfMiners):
     """Property that all chains are equal except for their last blocks (Garay et al., 2015).
 
     Chains of the same length are a tie, which only the next block decides: then nobody has to give
     way. In a run that a limit has stopped, `unsettled` blocks at the end may differ, too. Not
     compared are miners that could not heed all messages before the end of the run or their own:
-    they need not know of the last fork.
+    they need not know of the last fork. A miner that is exempt may have shown its chain to some
+    only: then a miner has to know just the chains that it was shown.
     """
 
     name = "common_prefix"
@@ -247,88 +244,171 @@ class CommonPrefix(_IgnoresLastMessages):
         super().__init__()
         self._unsettled = unsettled
         self.unheeded: Counter[Any] = Counter()
+        self._shown: dict[tuple[int, str], int] = {}
+        self._events: dict[tuple[int, str], RawEvent] = {}
 
     def on_send(self, event: RawEvent) -> None:
         """Note a message in transit."""
         self.unheeded[event[3][3]] += 1
 
+    def on_duplicate(self, event: RawEvent) -> None:
+        """Note one more message in transit."""
+        self.on_send(event)
+
     def on_receive(self, event: RawEvent) -> None:
-        """Note that a message has arrived."""
+        """Note that a message has arrived, and when a chain was first shown to a miner."""
         super().on_receive(event)
         self.unheeded[event[2]] -= 1
+        if event[2] % 2 == 0 and is_a(event[3], "BlockchainMessage") and (chain := chain_in(event)):
+            key = event[2], hash_of(chain[-1])
+            self._shown.setdefault(key, event[1])
+            if len(self._events) < _MOST_EVENTS:
+                self._events.setdefault(key, event)
 
-    def on_end(self, event: RawEvent) -> None:
-        """Treat messages that arrived at the time of the miner's end as not received."""
-        self.unheeded[event[2]] += max(0, len(self.came_with(event)) - 1)
+    def showing(self, *pairs: tuple[int, Chain]) -> list[RawEvent]:
+        """Return the messages that have shown these chains to these miners."""
+        events = (self._events.get((miner, hash_of(chain[-1]))) for miner, chain in pairs)
+        return sorted(filter(None, events), key=lambda event: event[1])
 
-    def end(self, run: Simulation) -> None:
+    def shown_at(self, run: Simulation, miner: int, chain: Chain) -> int | None:
+        """Return when a miner was first shown a chain, if that was before its last moment."""
+        time = self._shown.get((miner, hash_of(chain[-1])))
+        return None if time == self.last_moment(run, miner) else time
+
+    def informed(self, run: Simulation, found: dict[int, Chain]) -> dict[int, Chain]:
+        """Return the chains of the miners that have heeded all that was sent to them."""
+        return {
+            miner: chain
+            for miner, chain in found.items()
+            if self.unheeded[miner] <= 0 and len(self.came_last(run, miner)) <= 1
+        }
+
+    def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
         """Compare all chains with the longest, and report one that differs too early."""
-        found = chains(run)
-        all_chains = {miner: found[miner] for miner in found if self.unheeded[miner] <= 0}
+        informed = self.informed(run, found)
         open_blocks = self._unsettled if run.standing else 0
-        most = max(map(len, all_chains.values()), default=0)
-        longest = {miner: chain for miner, chain in all_chains.items() if len(chain) == most}
-        for miner, chain in all_chains.items():
-            settled = chain[: len(chain) - open_blocks]
-            forks = {other: _fork(settled, theirs) for other, theirs in longest.items()}
-            if miner not in longest and None not in forks.values():
-                other, block = next(iter(forks.items()))
-                self.violated(
-                    f"from block {block} on, the chain of miner {miner} is another one than that "
-                    f"of miner {other}, which has {most} blocks",
-                    hint="the longest valid chain takes the place of one's own",
-                )
+        most = max(map(len, informed.values()), default=0)
+        longest = {
+            hash_of(chain[-1]): miner for miner, chain in informed.items() if 0 < len(chain) == most
+        }
+        for miner, chain in informed.items():
+            settled = chain[: max(0, len(chain) - open_blocks)] if len(chain) < most else ()
+            forks = {other: _fork(settled, found[other]) for other in longest.values()}
+            for other, block in () if None in forks.values() else forks.items():
+                if not self._exempt or self.shown_at(run, miner, found[other]) is not None:
+                    self.violated(
+                        f"from block {block} on, the chain of miner {miner} is another one than "
+                        f"that of miner {other}, which has {most} blocks",
+                        *self.showing((miner, found[other])),
+                        hint="the longest valid chain takes the place of one's own",
+                    )
+        self._looked_at = f"{len(informed)} of {len(found)} chains compared"
+        if len(found) < 2:
+            self._idle = "there is only one chain"
+        elif len(informed) < 2:
+            self._idle = "fewer than two miners have read all their messages"
+        elif most < 2:
+            self._idle = "no miner has found a block"
+
+
+class OneChain(CommonPrefix):
+    """Property of a common prefix, where a tie does not last: mining ends with the transactions.
+
+    Two miners are in a tie if each has seen the chain of the other, and keeps its own. While one of
+    them has something to mine, the next block may still decide.
+    """
+
+    sentence = "In the end the miners have one chain; who has left early has its beginning."
+
+    def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
+        """Report a fork, or else a tie that nothing will break."""
+        super().judge(run, found)
+        resting = dict(self._resting(run, found))
+        kinds = {hash_of(chain[-1]): miner for miner, chain in reversed(resting.items())}
+        for miner, chain in resting.items():
+            for other in kinds.values():
+                theirs = resting[other]
+                is_tie = len(chain) == len(theirs) and hash_of(chain[-1]) != hash_of(theirs[-1])
+                if is_tie and self._keeps(run, miner, theirs) and self._keeps(run, other, chain):
+                    self.violated(
+                        f"miners {miner} and {other} end with different chains of {len(chain)} "
+                        f"blocks, from block {_fork(chain, theirs)} on",
+                        *self.showing((miner, theirs), (other, chain)),
+                        hint="each has seen the chain of the other: which of two equally long "
+                        "chains counts? All miners must make the same choice",
+                    )
+                    return
+
+    def _resting(self, run: Simulation, found: dict[int, Chain]) -> Iterator[tuple[int, Chain]]:
+        """Return the miners that wait for no news and will find no more blocks."""
+        for miner in miners_of(run):
+            index = miner._id
+            is_over = index not in run.standing
+            is_idle = is_over or not _of_blockchain(miner, "unconfirmed_transactions")
+            if found.get(index) and is_idle:
+                yield index, found[index]
+
+    def _keeps(self, run: Simulation, miner: int, other: Chain) -> bool:
+        """Return whether a miner has seen another chain, and has had the time to give way."""
+        since = self.shown_at(run, miner, other)
+        if since is None or miner not in run.standing:
+            return since is not None
+        return bool(run.scheduler.now - since > _PATIENCE * 2 ** difficulty(run) * ROUND)
 
 
 def _fork(chain: Chain, other: Chain) -> int | None:
-    """Return the index of the first block in which a chain differs from a longer one, or None."""
-    pairs = zip(chain, other, strict=False)
-    return next((one.index for one, theirs in pairs if one.hash != theirs.hash), None)
+    """Return the place of the first block in which a chain differs from another one, or None."""
+    pairs = enumerate(zip(chain, other, strict=False))
+    return next((place for place, (own, theirs) in pairs if hash_of(own) != hash_of(theirs)), None)
 
 
-class LongestChain(Property):
-    """Property that no miner keeps a chain after it has received a longer valid one."""
+class LongestChain(OfMiners):
+    """Property that no miner keeps a chain after it has received a longer valid one.
+
+    A liar's chain does not count: a miner may know better reasons to refuse it than this property.
+    """
 
     name = "longest_chain"
     sentence = "No miner keeps a chain that is shorter than a valid one it was shown."
-    vacuous = ("longest", "no miner was shown a chain")
 
     def __init__(self) -> None:
         super().__init__()
-        self._shown: dict[int, list[RawEvent]] = {}
         self.longest: dict[int, int] = {}
+        self._shown: dict[int, list[RawEvent]] = {}
+        self._received: Counter[int] = Counter()
 
     def on_receive(self, event: RawEvent) -> None:
         """Note a message that contains a longer chain than all before."""
         if not is_a(event[3], "BlockchainMessage"):
             return
         length = len(chain_in(event))
+        self._received[event[2]] += 1
         if length > self.longest.get(event[2], 0):
             self.longest[event[2]] = length
             self._shown.setdefault(event[2], []).append(event)
 
-    def on_end(self, event: RawEvent) -> None:
-        """Forget messages that arrived at the time of the miner's end."""
-        shown = self._shown.get(event[2], [])
-        self._shown[event[2]] = [one for one in shown if one[1] != event[1]]
-
-    def end(self, run: Simulation) -> None:
+    def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
         """Report a miner whose chain is shorter than one that it received."""
-        zeros = difficulty(run)
-        for miner, chain in chains(run).items():
+        zeros, liars = difficulty(run), _liars(run)
+        for miner, chain in found.items():
+            genesis = hash_of(chain[0]) if chain else ""
             for event in reversed(self._shown.get(miner, [])):
                 shown = chain_in(event)
-                if len(shown) > len(chain) and not flaw(shown, zeros):
+                counts = event[1] != self.last_moment(run, miner) and event[3][2] not in liars
+                if counts and len(shown) > len(chain) and not flaw(shown, zeros, genesis):
                     self.violated(
-                        f"miner {miner} ends with {len(chain)} blocks, and was shown a valid "
-                        f"chain of {len(shown)} by device {event[3][2]}",
+                        f"miner {miner} ends with {counted(len(chain), 'block')}, and was shown a "
+                        f"valid chain of {len(shown)} by device {event[3][2]}",
                         event,
                         hint="a longer valid chain takes the place of one's own",
                     )
-                    break
+                    return
+        received = sum(self._received[miner] for miner in found)
+        self._idle = "" if received else "no miner was shown a chain"
+        self._looked_at = f"{counted(received, 'chain')} shown"
 
 
-class NoTransactionLost(_IgnoresLastMessages):
+class NoTransactionLost(OfMiners):
     """Property that each transaction is in a chain, and not more often than it was sent.
 
     Which of several chains wins is not asked here. In a run that a limit has stopped, or whose
@@ -338,7 +418,6 @@ class NoTransactionLost(_IgnoresLastMessages):
 
     name = "no_transaction_lost"
     sentence = "Every transaction is in the chain exactly once, or waits for its block."
-    vacuous = ("sent", "no transaction was sent")
 
     def __init__(self, dropped_with_blocks: bool = False) -> None:
         super().__init__()
@@ -351,43 +430,42 @@ class NoTransactionLost(_IgnoresLastMessages):
     def on_send(self, event: RawEvent) -> None:
         """Note a transaction that a client sends."""
         if is_a(event[3], "TransactionMessage"):
-            text = str(field(event[3], "transaction"))
+            text = _text(event)
             self.sent[text] += 1
             self.on_links[text] += 1
             self._events.setdefault(text, event)
         elif self._dropped_with_blocks and is_a(event[3], "BlockchainMessage"):
-            for block in chain_in(event):
-                self.mined.update(map(str, block.transactions))
+            self.mined.update(map(str, transactions(chain_in(event))))
+
+    def on_duplicate(self, event: RawEvent) -> None:
+        """Note a transaction that the network sends once more."""
+        self.on_send(event)
 
     def on_receive(self, event: RawEvent) -> None:
         """Note that a transaction has arrived at a miner."""
         super().on_receive(event)
-        self._count(event, -1)
-
-    def on_end(self, event: RawEvent) -> None:
-        """Forget transactions that arrived at the time of the miner's end."""
-        for one in self.came_with(event):
-            self._count(one, 1)
-
-    def _count(self, event: RawEvent, change: int) -> None:
         if is_a(event[3], "TransactionMessage"):
-            self.on_links[str(field(event[3], "transaction"))] += change
+            self.on_links[_text(event)] -= 1
 
-    def end(self, run: Simulation) -> None:
+    def waiting(self, run: Simulation) -> set[str]:
+        """Return the transactions in the pools of the miners."""
+        pools = (_of_blockchain(miner, "unconfirmed_transactions") for miner in miners_of(run))
+        return {str(transaction) for pool in pools for transaction in pool}
+
+    def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
         """Count each transaction in chains and pools; report one that is missing or doubled."""
         counts: Counter[str] = Counter()
-        for chain in chains(run).values():
-            counts |= Counter(str(one) for block in chain for one in block.transactions)
-        pools = {
-            str(one)
-            for device in run.devices
-            for one in getattr(attribute(device, "blockchain"), "unconfirmed_transactions", ())
+        for chain in found.values():
+            counts |= Counter(map(str, transactions(chain)))
+        last = (event for miner in found for event in self.came_last(run, miner))
+        unheeded = {_text(event) for event in last if is_a(event[3], "TransactionMessage")}
+        elsewhere, liars = self.waiting(run) | self.mined | unheeded, _liars(run)
+        owed = {
+            text: event
+            for text, event in sorted(self._events.items())
+            if event[3][3] not in self._exempt and event[2] not in liars
         }
-        attackers = {device._id for device in miners_of(run)} - {*chains(run)}
-        for text in sorted(self.sent):
-            sent = self._events[text]
-            if sent[3][3] in attackers:
-                continue
+        for text, sent in owed.items():
             if counts[text] > self.sent[text]:
                 often = "once" if self.sent[text] == 1 else f"{self.sent[text]} times"
                 self.violated(
@@ -396,10 +474,18 @@ class NoTransactionLost(_IgnoresLastMessages):
                     sent,
                     hint="what is in the chain already does not stay in the pool",
                 )
-            elif not counts[text] and text not in pools | self.mined and self.on_links[text] <= 0:
+            elif not counts[text] and text not in elsewhere and self.on_links[text] <= 0:
                 self.violated(
-                    f"the transaction {text!r} is neither in the chain nor in the pool of "
-                    f"miners {listed(sorted(chains(run)))}",
+                    f"the transaction {text!r} is neither in the chain nor in the pool of a miner",
                     sent,
-                    hint="transactions of a block that is dropped have to go back into the pool",
+                    hint=f"miner {sent[3][3]} has received it. Whoever takes another chain keeps "
+                    "what that one lacks, from its pool and from the blocks that it drops",
                 )
+        mined = sum(min(counts[text], self.sent[text]) for text in owed)
+        self._looked_at = f"{mined} of {sum(self.sent[text] for text in owed)} in a chain"
+        if not mined:
+            self._idle = "no transaction is in a block yet" if owed else "no transaction was sent"
+
+
+def _text(event: RawEvent) -> str:
+    return str(required_field(event[3], "transaction"))

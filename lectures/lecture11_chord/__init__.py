@@ -19,13 +19,9 @@ ADDRESS_BITS = 4096
 
 
 def _properties() -> Sequence[Declared]:
-    from emulators.check.factories import PropertyFactory
     from lectures.lecture11_chord import properties as own
 
-    def sized(kind: type[own.Chord]) -> PropertyFactory:
-        return PropertyFactory(kind, lambda constants: kind(int(constants.get("address_size", 6))))
-
-    return [*map(sized, (own.KeysAtOwners, own.RightRing, own.FewHops, own.DataFound))]
+    return [kind.sized() for kind in (own.KeysAtOwners, own.RightRing, own.FewHops, own.DataFound)]
 
 
 def _requires(devices: int, module: ModuleType) -> str:
@@ -60,6 +56,9 @@ LECTURE = Lecture(
     survives=("delay",),
     limits=Limits(rounds=10_000, time=1000.0, messages=1_000_000),
     properties=_properties,
-    reads=("routing_data", "saved_data"),
+    reads=(
+        *("address_size", "routing_data", "chord_id", "prev", "finger_table", "saved_data"),
+        *("PutMessage", "GetReqMessage", "GetRspMessage", "StartJoinMessage", "JoinDoneMessage"),
+    ),
     picture=Picture(partners=_fingers, address=_address),
 )

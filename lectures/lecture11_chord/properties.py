@@ -1,16 +1,18 @@
 """Properties of lecture 11, Chord: keys at their owners, a correct ring, and few hops.
 
-Stoica, Morris, Karger, Kaashoek and Balakrishnan, SIGCOMM 2001. Looked at are the published
-attributes ``routing_data`` and ``saved_data``, and the messages for PUT and GET. The circle has
-2**`bits` addresses.
+Stoica, Morris, Karger, Kaashoek and Balakrishnan, SIGCOMM 2001. The circle has 2**`bits`
+addresses.
 """
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from emulators.check.describe_violations import listed
-from emulators.check.property import Property, attribute, field, is_a
+from emulators.check.factories import PropertyFactory
+from emulators.check.property import Missing, Property, attribute, is_a, required, required_field
+from emulators.kernel.time_units import ROUND
 from emulators.trace.events import RawEvent
 
 if TYPE_CHECKING:
@@ -18,13 +20,27 @@ if TYPE_CHECKING:
 
 Node = tuple[int, int]
 """A member of the ring: index of the device and chord id."""
+_NEWCOMER = 1
+_PATIENCE = 10 * ROUND
+"""So long the client waits for an answer, for each device of the network."""
+
+
+def members(run: Simulation) -> list[Any]:
+    """Return the devices that have a place in the ring. Raises `Missing` if there is none."""
+    found = [device for device in run.devices if attribute(device, "routing_data") is not None]
+    if not found:
+        raise Missing(type(run.devices[-1]).__name__ if run.devices else "a node", "routing_data")
+    return found
+
+
+def _known(device: Any, name: str) -> Any:
+    return required(attribute(device, "routing_data"), name)
 
 
 def ring_of(run: Simulation) -> list[Node]:
     """Return the nodes of the ring in the order of their ids."""
-    known = (attribute(device, "routing_data") for device in run.devices)
-    nodes = [(data.index, data.chord_id) for data in known if data is not None]
-    return sorted(nodes, key=lambda node: node[1])
+    nodes = [(device._id, _known(device, "chord_id")) for device in members(run)]
+    return sorted((node for node in nodes if isinstance(node[1], int)), key=lambda node: node[1])
 
 
 def owner(ring: list[Node], address: int, bits: int) -> Node:
@@ -33,28 +49,24 @@ def owner(ring: list[Node], address: int, bits: int) -> Node:
 
 
 def saved(device: Any) -> list[tuple[Any, Any]]:
-    """Return the data that a device stores, as pairs (guid, data).
-
-    A node that leaves ``saved_data`` empty may have texts by their guids in a dictionary.
-    """
-    found = _pairs(attribute(device, "saved_data"))
-    if found or attribute(device, "routing_data") is None:
-        return found
-    own = (_pairs(one) for one in vars(device).values() if isinstance(one, dict))
-    return next((one for one in own if {(type(a), type(b)) for a, b in one} == {(int, str)}), [])
+    """Return the data that a device stores, as pairs (guid, data); None for a missing guid."""
+    if attribute(device, "routing_data") is None:
+        return pairs_in(attribute(device, "saved_data"))
+    return pairs_in(required(device, "saved_data"))
 
 
-def _pairs(found: Any) -> list[tuple[Any, Any]]:
-    if isinstance(found, dict):
-        found = list(found.items())
-    return [_pair(one) for one in found] if isinstance(found, (list, tuple, set)) else []
+def pairs_in(stored: Any) -> list[tuple[Any, Any]]:
+    """Return what a list or a dictionary holds, as pairs (guid, data)."""
+    if isinstance(stored, dict):
+        stored = list(stored.items())
+    return [_pair(item) for item in stored] if isinstance(stored, (list, tuple, set)) else []
 
 
-def _pair(one: Any) -> tuple[Any, Any]:
-    if isinstance(one, (tuple, list)) and len(one) == 2:
-        guid, data = one[::-1] if [*map(type, one)] == [str, int] else one
+def _pair(item: Any) -> tuple[Any, Any]:
+    if isinstance(item, (tuple, list)) and len(item) == 2:
+        guid, data = item[::-1] if [*map(type, item)] == [str, int] else item
         return int(guid) if str(guid).isdecimal() else guid, data
-    return attribute(one, "guid"), attribute(one, "data")
+    return attribute(item, "guid"), attribute(item, "data")
 
 
 Ended = dict[int, list[Any]]
@@ -71,28 +83,72 @@ def note_put(ended: Ended, device: int, guid: Any, *, sent: bool) -> None:
 
 
 def saved_guids(device: Any, ended: Ended) -> list[Any]:
-    """Return the guids of the data that a device stores.
+    """Return the guids of the data that a device stores. Raises `Missing` if it keeps none.
 
-    Where it stores data without them, another list or dictionary may have the same data with its
-    guids; else it is that of the PUTs that have ended here.
+    `ended` serves the original course, whose nodes store data without them.
     """
     guids = [guid for guid, _ in saved(device)]
-    if any(guid is not None for guid in guids):
-        return guids
-    texts = sorted(map(repr, attribute(device, "saved_data") or ()))
-    for pairs in map(_pairs, vars(device).values()):
-        if pairs and sorted(repr(data) for _, data in pairs) == texts:
-            return [guid for guid, _ in pairs]
-    return ended.get(device._id, [])[: len(guids)]
+    if None in guids:
+        raise Missing(type(device).__name__, "saved_data", "pairs (guid, data) in saved_data")
+    return guids
 
 
 class Chord(Property):
-    """Base class for properties of Chord: notes the size of the ring, and all requests."""
+    """Base class for properties of Chord: knows the size of the circle, and whether a node joins.
+
+    In a run that a limit has stopped, what the client still waits for may yet come.
+    """
 
     def __init__(self, bits: int = 6, client: int = 0) -> None:
         super().__init__()
         self._bits = bits
+        self._is_sized = True
         self._client = client
+        self._join_began: int | None = None
+        self._looked_at = ""
+        self._idle = ""
+
+    @classmethod
+    def sized(cls) -> PropertyFactory:
+        """Return what makes the property for the `address_size` of a program."""
+
+        def make(constants: Mapping[str, Any]) -> Chord:
+            made = cls(int(constants.get("address_size", 6)))
+            made._is_sized = "address_size" in constants
+            return made
+
+        return PropertyFactory(cls, make)
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Note when a JOIN begins, and that it is over."""
+        if is_a(event[3], "StartJoinMessage") and event[2] != self._client:
+            self._join_began = event[1]
+        elif is_a(event[3], "JoinDoneMessage"):
+            self._join_began = None
+
+    def may_come(self, run: Simulation, since: int | None) -> bool:
+        """Return whether the run was stopped while the client could still hope for an answer."""
+        if since is None or self._client not in run.standing or run.deadlocked:
+            return False
+        return bool(run.scheduler.now - since <= _PATIENCE * self.number_of_devices)
+
+    def ring(self, run: Simulation) -> list[Node]:
+        """Return the ring. Raises `Missing` if the size of its circle is not known."""
+        ring = ring_of(run)
+        if not self._is_sized and len(_known(members(run)[-1], "finger_table")) != self._bits:
+            raise Missing("the program", "address_size")
+        return ring
+
+    def looked_at(self) -> str:
+        """Return how much was judged."""
+        return self._looked_at
+
+    def not_judged(self) -> str:
+        """Return why there was nothing to judge."""
+        return super().not_judged() or self._idle
+
+
+_JOINING = "the run was stopped in the middle of the JOIN"
 
 
 class KeysAtOwners(Chord):
@@ -107,22 +163,20 @@ class KeysAtOwners(Chord):
 
     def __init__(self, bits: int = 6, client: int = 0) -> None:
         super().__init__(bits, client)
-        self.put: dict[int, int] = {}
+        self.put: dict[Any, int] = {}
         self.on_links: dict[int, int] = {}
         self.ended: Ended = {}
         self._events: dict[int, RawEvent] = {}
-        self._late: list[int] = []
         self._ways: dict[int, tuple[int, ...]] = {}
 
-    def not_judged(self) -> str:
-        """Return which data has not arrived anywhere yet."""
-        late = f"the data for {listed(self._late)} is still on its way" if self._late else ""
-        return super().not_judged() or late
+    def guids_at(self, device: Any) -> list[Any]:
+        """Return the guids of the data that a device stores."""
+        return saved_guids(device, self.ended)
 
     def on_send(self, event: RawEvent) -> None:
         """Note a key that is stored."""
         if is_a(event[3], "PutMessage"):
-            guid = field(event[3], "guid")
+            guid = required_field(event[3], "guid")
             self.put[guid] = self.put.get(guid, 0) + (event[2] == self._client)
             self.on_links[guid] = self.on_links.get(guid, 0) + 1
             note_put(self.ended, event[2], guid, sent=True)
@@ -130,8 +184,9 @@ class KeysAtOwners(Chord):
 
     def on_receive(self, event: RawEvent) -> None:
         """Note that a PUT request has arrived at the next node."""
+        super().on_receive(event)
         if is_a(event[3], "PutMessage"):
-            guid = field(event[3], "guid")
+            guid = required_field(event[3], "guid")
             self.on_links[guid] = self.on_links.get(guid, 0) - 1
             note_put(self.ended, event[2], guid, sent=False)
             self._ways[guid] = (*self._ways.get(guid, ())[-50:], event[2])
@@ -140,47 +195,47 @@ class KeysAtOwners(Chord):
     def on_undeliverable(self, event: RawEvent) -> None:
         """Note that a PUT request has left for a node that does not exist."""
         if is_a(event[3], "PutMessage"):
-            note_put(self.ended, event[2], field(event[3], "guid"), sent=True)
+            note_put(self.ended, event[2], required_field(event[3], "guid"), sent=True)
 
     def end(self, run: Simulation) -> None:
         """Report a key that is missing at its owner, or stored elsewhere."""
-        ring = ring_of(run)
-        if not ring:
+        ring, late = self.ring(run), []
+        if self.may_come(run, self._join_began):
+            self._idle = _JOINING
             return
         found: dict[int, list[int]] = {}
         for device in run.devices:
-            for guid in saved_guids(device, self.ended):
+            for guid in self.guids_at(device):
                 found.setdefault(guid, []).append(device._id)
-        for guid in sorted(self.put.keys() - {None}):
-            right = owner(ring, guid, self._bits)
+        guids = sorted(guid for guid in self.put if isinstance(guid, int))
+        for guid in guids:
+            right, last = owner(ring, guid, self._bits), self._events[guid]
             places = found.get(guid, [])
             if places and {*places} == {right[0]} and len(places) <= max(1, self.put[guid]):
                 continue
-            if not places and self.on_links[guid] > 0:
-                self._late.append(guid)
+            is_unheeded = last[2] in run.standing and last[1] == run.scheduler.now
+            if not places and (self.on_links[guid] > 0 or is_unheeded):
+                late.append(guid)
                 continue
             self.violated(
                 f"the data for {guid} {self._where(guid, places)}; "
                 f"its owner is device {right[0]} with id {right[1]}",
-                self._events[guid],
-                hint="a node owns what follows the id of its prev, up to and including its own id"
-                if places or (self._circles(guid) and right[0] in self._ways[guid])
-                else f"what did device {self._events[guid][2]} do with it?",
+                last,
+                hint=self._hint(guid, places, right[0]),
             )
-        self._count_copies(run)
+        self._idle = f"the data for {listed(late)} is still on its way" if late else ""
+        self._looked_at = f"{len(guids)} of {len(guids)} at their owners"
 
-    def _count_copies(self, run: Simulation) -> None:
-        """Report a node that keeps data without its keys, and also what it has passed on."""
-        if sum(len(saved(device)) for device in run.devices) <= sum(self.put.values()):
-            return
-        for device in run.devices:
-            ended = len(self.ended.get(device._id, ()))
-            if len(saved(device)) > ended:
-                self.violated(
-                    f"device {device._id} has saved {len(saved(device))} pieces of data, "
-                    f"and {ended} PUTs have ended there",
-                    hint="who passes a PUT on does not keep its data",
-                )
+    def _hint(self, guid: int, places: list[int], right: int) -> str:
+        """Return what to look at, if data is not at its owner alone."""
+        if right in places:
+            has_copy = len(set(places)) > 1
+            return "who passes data on, or hands it over, does not keep it" if has_copy else ""
+        if places and right == _NEWCOMER:
+            return f"device {right} owns it since it has joined: who hands it over?"
+        if places or (self._circles(guid) and right in self._ways[guid]):
+            return "a node owns what follows the id of its prev, up to and including its own id"
+        return f"what did device {self._events[guid][2]} do with it?"
 
     def _circles(self, guid: int) -> bool:
         """Return whether a PUT has come back to a node again and again."""
@@ -205,29 +260,55 @@ class RightRing(Chord):
 
     def end(self, run: Simulation) -> None:
         """Compare the routing data of each node with the ring."""
-        ring = ring_of(run)
-        for device in run.devices:
-            data = attribute(device, "routing_data")
-            if data is not None:
-                self._judge(ring, data)
+        ring = self.ring(run)
+        if self.may_come(run, self._join_began):
+            self._idle = _JOINING
+            return
+        devices = {device._id: device for device in members(run)}
+        for place, node in enumerate(ring):
+            self._judge(ring, node, ring[place - 1], devices[node[0]])
+        self._looked_at = f"{len(ring)} nodes with {self._bits} fingers each"
 
-    def _judge(self, ring: list[Node], data: Any) -> None:
-        here = ring.index((data.index, data.chord_id))
-        if data.prev[1] != ring[here - 1][1]:  # its index begins at 0 in the first original files
+    def is_prev(self, prev: Any, right: Node) -> bool:
+        """Return whether a node has the right predecessor."""
+        return _as_node(prev) == right
+
+    def _judge(self, ring: list[Node], node: Node, before: Node, device: Any) -> None:
+        who = f"device {node[0]} with id {node[1]}"
+        prev, fingers = _known(device, "prev"), _known(device, "finger_table") or ()
+        if not self.is_prev(prev, before):
             self.violated(
-                f"device {data.index} with id {data.chord_id} has id {data.prev[1]} as its prev; "
-                f"right is {ring[here - 1][1]}",
-                hint="who tells a node that another one has come before it?",
+                f"{who} has {_in_words(prev, before)} as its prev; "
+                f"right is {_in_words(before, prev)}",
+                hint="who tells a node that another one has come before it?"
+                if before[0] == _NEWCOMER
+                else "",
             )
-        for number, finger in enumerate(data.finger_table):
-            start = (data.chord_id + 2**number) % 2**self._bits
+        for number, finger in enumerate(fingers):
+            start = (node[1] + 2**number) % 2**self._bits
             right = owner(ring, start, self._bits)
-            if tuple(finger) != right:
+            if _as_node(finger) != right:
                 self.violated(
-                    f"finger {number} of device {data.index} with id {data.chord_id} points to "
-                    f"id {finger[1]}; the owner of {start} is id {right[1]}",
-                    hint="which nodes need a better finger when a node joins?",
+                    f"finger {number} of {who} points to {_in_words(finger, right)}; "
+                    f"the owner of {start} is {_in_words(right, finger)}",
+                    hint="which nodes need a better finger when a node joins?"
+                    if _NEWCOMER in (node[0], right[0])
+                    else "",
                 )
+        if len(fingers) < self._bits:
+            self.violated(f"{who} has {len(fingers)} of its {self._bits} fingers")
+
+
+def _as_node(entry: Any) -> tuple[Any, ...]:
+    return tuple(entry) if isinstance(entry, (list, tuple)) else ()
+
+
+def _in_words(entry: Any, other: Any) -> str:
+    """Return an entry of the routing data in words that tell it from another one."""
+    node = _as_node(entry)
+    if len(node) != 2:
+        return repr(entry)
+    return f"device {node[0]}" if node[1:] == _as_node(other)[1:] else f"id {node[1]}"
 
 
 class FewHops(Chord):
@@ -237,8 +318,7 @@ class FewHops(Chord):
     """
 
     name = "few_hops"
-    sentence = "A request takes at most logarithmically many hops."
-    vacuous = ("hops", "no request was received")
+    sentence = "A request takes at most one hop for each bit of an address."
 
     def __init__(self, bits: int = 6, client: int = 0) -> None:
         super().__init__(bits, client)
@@ -246,6 +326,16 @@ class FewHops(Chord):
         self._ways: dict[tuple[int, Request], tuple[RawEvent, ...]] = {}
         self._flying: dict[int, tuple[RawEvent, ...]] = {}
         self._originals: dict[int, int] = {}
+        self._requests = 0
+        self._most = 0
+
+    def looked_at(self) -> str:
+        """Return how many requests there were, and how long the longest way was."""
+        return f"{self._requests} requests, at most {self._most} of {self._bits} hops"
+
+    def not_judged(self) -> str:
+        """Return a reason if no request has made a hop."""
+        return "" if self._most else "no request was passed on"
 
     def on_send(self, event: RawEvent) -> None:
         """Add a hop to the path of a request; report a path that is too long."""
@@ -257,6 +347,8 @@ class FewHops(Chord):
             return
         way = (event,) if event[2] == self._client else (*self._ways[event[2], request], event)
         self._flying[event[3][1]] = way
+        self._requests += len(way) == 1
+        self._most = max(self._most, len(way) - 1)
         if len(way) - 1 > self._bits:
             self._report(request, event[3][3], way)
 
@@ -302,7 +394,7 @@ Request = tuple[str, Any]
 def _request(event: RawEvent) -> Request | None:
     """Return an identifier of the request that a message belongs to, or None."""
     kind = next((one for one in ("PutMessage", "GetReqMessage") if is_a(event[3], one)), "")
-    guid = field(event[3], "guid") if kind else None
+    guid = required_field(event[3], "guid") if kind else None
     return None if guid is None else (kind, guid)
 
 
@@ -311,12 +403,11 @@ class DataFound(Chord):
 
     name = "data_found"
     sentence = "What the client asks for, it gets in the end."
-    vacuous = ("_events", "the client has asked for nothing")
 
     def __init__(self, bits: int = 6, client: int = 0) -> None:
         super().__init__(bits, client)
         self.stored: dict[int, Any] = {}
-        self.waiting: set[int] = set()
+        self.waiting: set[Any] = set()
         self._events: dict[int, RawEvent] = {}
 
     def on_send(self, event: RawEvent) -> None:
@@ -324,23 +415,31 @@ class DataFound(Chord):
         if event[2] != self._client:
             return
         if is_a(event[3], "PutMessage"):
-            self.stored[field(event[3], "guid")] = field(event[3], "data")
+            self.stored[required_field(event[3], "guid")] = required_field(event[3], "data")
         elif is_a(event[3], "GetReqMessage"):
-            self.waiting.add(field(event[3], "guid"))
-            self._events[field(event[3], "guid")] = event
+            self.waiting.add(required_field(event[3], "guid"))
+            self._events[required_field(event[3], "guid")] = event
 
     def on_receive(self, event: RawEvent) -> None:
         """Note a correct response."""
         if event[2] == self._client and is_a(event[3], "GetRspMessage"):
-            guid = field(event[3], "guid")
-            if field(event[3], "data") == self.stored.get(guid):
+            guid = required_field(event[3], "guid")
+            if required_field(event[3], "data") == self.stored.get(guid):
                 self.waiting.discard(guid)
 
     def end(self, run: Simulation) -> None:
         """Report requests without a correct response."""
-        for guid in sorted((self.waiting & self.stored.keys()) - {None}):
-            self.violated(
-                f"the client asked for {guid} and did not get {self.stored[guid]!r}",
-                self._events[guid],
-                hint=f"follow the request for {guid}: where does it end?",
-            )
+        asked = self._events.keys() & self.stored.keys()
+        missing = sorted(guid for guid in self.waiting & asked if isinstance(guid, int))
+        for guid in missing:
+            if not self.may_come(run, self._events[guid][1]):
+                self.violated(
+                    f"the client asked for {guid} and did not get {self.stored[guid]!r}",
+                    self._events[guid],
+                    hint=f"follow the request for {guid}: where does it end?",
+                )
+        self._looked_at = f"{len(asked)} of {len(self.stored)} asked for and found"
+        if missing:
+            self._idle = f"the client still waits for {listed(missing)}"
+        elif not asked:
+            self._idle = "the client has asked for nothing that it has stored"

@@ -1,43 +1,49 @@
 """Lecture 10: a blockchain. The task is the rule for the chains of other miners.
 
-Mining, the clients and the end are given. Signed transactions are the extra task.
-
-The original course asks for the longest chain, and for nothing else. So in a file on its template
-no miner has to expect a lie, and a block that is dropped may take its transactions with it.
+Mining, the clients and the end are given. Signed transactions and an attack are the extra tasks.
 """
 
 import copy
 import re
 from collections import Counter, defaultdict
+from dataclasses import replace
 from itertools import count, pairwise
 
-from emulators.check.property import carried, is_a, parts
+from emulators.check.property import CannotTell, carried, is_a, parts, required
+from emulators.errors import UsageError
 from emulators.grading import case
-from emulators.grading.verdict import Failed, NotPassed
+from emulators.grading.graded_run import graded_run
+from emulators.grading.verdict import CouldNotRun, Failed, NotAsked, NotPassed, NotYetImplemented
 from emulators.kernel.time_units import ROUND
 from emulators.network.byzantine import Liar
+from emulators.runs.config import RunConfig, constant_of
+from lectures.lecture10_blockchain import original
+from lectures.lecture10_blockchain.original import HEEDED
 from lectures.lecture10_blockchain.properties import (
-    NoTransactionLost,
+    Attacking,
     chain_in,
     chains,
+    counted,
     difficulty,
+    exempt_miners,
     flaw,
-    miners_of,
+    hash_of,
+    transactions,
 )
 
 LONG = {"max_rounds": 600, "max_time": 60}
 FORKS = {"settings": {"difficulty": 2}, **LONG}  # easy blocks are found at the same time
 SLOW = {"types": ("async",), "latency": (0, 0.5), **LONG}  # and so are those that nobody heard of
 DEEP = {"types": ("async",), "latency": (0, 1), "settings": {"difficulty": 2}, **LONG}  # long forks
-ALL_ROUNDS = 1200  # of all devices together, where every round sends whole chains
+TIES = {"types": ("async",), "latency": (1.5, 1.5), **LONG}
 SIGNED = "SignedBlockchainNetwork"
-HEEDED = 5 * ROUND  # after that time a miner has heeded what it was shown
 LATE = (LONG["max_rounds"] - 100) * ROUND  # a transaction may still wait when the run is stopped
 
 
 class Counting(Liar):
     """A client that tells its transactions apart: with a number where it says the same again."""
 
+    is_truthful = True
     said: Counter
 
     def sends(self, message):
@@ -50,52 +56,70 @@ class Counting(Liar):
         return [message]
 
 
-def is_original(submission):
-    """Whether a file is written on the template of the original course."""
-    return "consider_chain" not in submission.text
+def settable(submission, **settings):
+    """Those of these settings for which the program has a constant."""
+    program = RunConfig(submission.lecture, "", exercises=submission.folder)
+    return {name: settings[name] for name in settings if constant_of(program, name) is not None}
 
 
-def about_transactions(submission, judgements):
-    """What transactions are judged by: nothing on the first template of the original course.
+def at_the_start(submission, size):
+    """The attackers and the honest miners among so many devices, as their classes tell."""
+    start = replace(submission, evidence=False).runs(
+        types=("sync",), devices=(size,), seeds=1, max_rounds=1
+    )
+    run = graded_run(start.configs[0])
+    return exempt_miners(run).keys(), chains(run).keys()
 
-    Its miners take no transaction from a client.
-    """
-    source = submission.text
-    is_first = "self.medium()" in source and source.count("TransactionMessage") < 3
-    return () if is_first else judgements
 
-
-def has_both_sides(submission, size=20):
-    """Whether there are attackers and honest miners among so many devices."""
-    start = submission.runs(types=("sync",), devices=(size,), seeds=1, max_rounds=1)
+def with_honest_miners(submission, sizes):
+    """These numbers of devices; where some miners attack, those with two honest ones."""
     try:
-        run = next(iter(start))
-    except NotPassed:  # the case says so, if it is about that
-        return False
-    return 0 < len(chains(run)) < len(miners_of(run))
+        if min(sizes) == 2 or not at_the_start(submission, min(sizes))[0]:
+            return sizes
+        fitting = (size for size in (*sizes, 10, 20) if len(at_the_start(submission, size)[1]) > 1)
+        first = next(fitting, 20)
+    except (CannotTell, UsageError):  # the runs of the case say so
+        return sizes
+    return [size for size in sizes if size >= first] or [first]
 
 
-def runs(submission, *, begins_late=False, **options):
-    """Runs of a submission in which no two transactions are the same.
+def runs(submission, *, attackers=None, begins_late=False, **options):
+    """Runs of a submission with honest miners; `attackers` are marked, by the number of devices."""
+    is_original = submission.is_original
 
-    The client of the first generation sends one text again and again.
+    def scenario(devices, seed):
+        clients = range(1, devices, 2) if is_original else ()  # they send one text again and again
+        marks = dict.fromkeys(clients, Counting) | (attackers or {}).get(devices, {})
+        late = {"pause": [{"device": 0, "from": "0r", "to": f"{seed}r"}]} if begins_late else {}
+        return {"byzantine": [{"device": index, "class": marks[index]} for index in marks], **late}
+
+    options["devices"] = list(attackers or with_honest_miners(submission, options["devices"]))
+    if is_original:
+        options = original.limited(submission, **options)
+    return submission.runs(network=scenario, **options)
+
+
+class Honest:
+    """Judges the honest miners of a submission, for one case.
+
+    On the original template a failure may be the work of attackers, which runs have to show.
     """
 
-    def counting(devices, seed):
-        clients = range(1, devices, 2)
-        late = {"pause": [{"device": 0, "from": "0r", "to": f"{seed}r"}]} if begins_late else {}
-        return {"byzantine": [{"device": one, "class": Counting} for one in clients], **late}
+    def __init__(self, submission):
+        self.submission = submission
+        self.seen = {}
 
-    if min(options["devices"]) > 2 and has_both_sides(submission):  # of few, all may attack
-        sizes = [size for size in options["devices"] if has_both_sides(submission, size)]
-        options["devices"] = sizes or [10 if has_both_sides(submission, 10) else 20]
-    if is_original(submission):  # its clients ask for the chain all the time: slow runs
-        options["seeds"] = min(options["seeds"], 5)
-        rounds = min(LONG["max_rounds"], ALL_ROUNDS // max(options["devices"]))
-        options |= {"max_rounds": rounds, "max_time": rounds / 10}
-        if submission.constant("difficulty", 4) > 4:
-            options.setdefault("settings", {"difficulty": 4})
-    return submission.runs(network=counting, **options)
+    def satisfy(self, *judgements, **options):
+        """Demand all judgements of all runs with these options."""
+        submission, sizes = self.submission, options["devices"]
+        try:
+            if not self.seen:
+                return satisfy(runs(submission, **options), *judgements)
+        except Failed:
+            self.seen = original.both_sides(submission, sizes) if submission.is_original else {}
+            if not self.seen:
+                raise
+        return satisfy(runs(submission, attackers=self.seen, **options), *judgements)
 
 
 def no_transaction_waits(run):
@@ -106,14 +130,12 @@ def no_transaction_waits(run):
         is_waiting = event.time < LATE and message.destination in there_still
         if is_waiting and str(message.transaction) not in there:
             return run.wrong(
-                f"the transaction “{message.transaction}” is in no chain", event, at_end=True
+                f"the transaction “{message.transaction}” is in no chain",
+                event,
+                hint=f"miner {message.destination} does not end: why does it not mine this one?",
+                at_end=True,
             )
-    return None
-
-
-def transactions(chain):
-    """All transactions in a chain."""
-    return [one for block in chain for one in block.transactions]
+    return None if there else run.nothing_to_judge("no transaction is in a block")
 
 
 def only_messages_bring_transactions(run):
@@ -137,23 +159,36 @@ def only_messages_bring_transactions(run):
     return None
 
 
-def work_is_done(run):
-    """Blocks are found, and clients send transactions."""
+def idleness(run):
+    """What a run lacks to be of any use: transactions, chains that are sent, or blocks."""
     if not any(run.messages(of="TransactionMessage")):
         return "no client sends a TransactionMessage"
     honest = chains(run)
     if honest and all(len(chain) < 2 for chain in honest.values()):
         return "no miner has found a block"
+    receivers = (message.destination for _, message in run.messages(of="BlockchainMessage"))
+    if run.config.devices > 2 and not any(receiver in honest for receiver in receivers):
+        return "no honest miner is sent a chain"
     return None
 
 
 def satisfy(asked, *judgements):
     """Demand all judgements of every run, and work of some: a client may quit before it has any."""
     idle = []
-    asked.satisfy(*judgements, lambda run: idle.append(work_is_done(run)))
+
+    def work(run):
+        idle.append(idleness(run) if all(idle) else None)
+        return run.nothing_to_judge(idle[-1]) if idle[-1] else None
+
+    try:
+        asked.satisfy(*judgements, work)
+    except CouldNotRun:
+        if not idle or not all(idle) or not chains(next(iter(asked))):
+            raise
     if all(idle):
         first = next(iter(asked))
-        raise asked.blame(first, "as in all others", first.wrong(idle[0]))
+        violation = first.wrong(idle[0], hint="the template does that: what has become of it?")
+        raise asked.blame(first, "as in all others", violation)
 
 
 def no_shorter_chain_goes_on(run):
@@ -170,18 +205,20 @@ def no_shorter_chain_goes_on(run):
             late = before.time < event.time - HEEDED
             if late and len(longer) > len(chain) and not flaw(longer, difficulty(run)):
                 return run.wrong(
-                    f"miner {event.device} goes on with {len(chain)} blocks, and was shown a valid "
-                    f"chain of {len(longer)}",
+                    f"miner {event.device} goes on with {counted(len(chain), 'block')}, and was "
+                    f"shown a valid chain of {len(longer)}",
                     before,
                     event,
                 )
-    return None
+    return None if shown else run.nothing_to_judge("no miner was shown a chain")
 
 
 # -- chains that are lies
 
 FORGED = 123456.0  # the time stamp of forged blocks
 ZEROS = "0" * 4
+LIES = {"settings": {"difficulty": len(ZEROS)}, **LONG}
+FIELDS = ("index", "transactions", "timestamp", "previous_hash", "nonce")
 
 
 def block_after(before, transactions, *, work=True):
@@ -230,106 +267,213 @@ class LyingMiner(Liar):
         return [message, forged]
 
 
-def one_lies(kind):
-    """A scenario: miner 2 lies in this way."""
-    return lambda devices, seed: {"byzantine": [{"device": 2, "class": kind}]}
+def changed(block, **fields):
+    """A block like another one, but for these fields."""
+    return type(block)(*(fields.get(name, getattr(block, name)) for name in FIELDS))
+
+
+def mined(block, bits=ZEROS):
+    """The same block with a nonce for which its hash begins with these bits."""
+    tries = (changed(block, nonce=nonce) for nonce in count(block.nonce + 1))
+    return next(tried for tried in tries if f"{int(tried.hash, 16):0256b}".startswith(bits))
+
+
+def with_another(name, block):
+    """A block in which one field says something else."""
+    others = {"transactions": [*block.transactions, "all to me"], "previous_hash": "0" * 64}
+    return changed(block, **{name: others.get(name) or getattr(block, name) + 1})
+
+
+def built_on(chain, length):
+    """A chain with so many empty blocks on top, none of which has a flaw, that it has a length."""
+    made = list(chain)
+    while len(made) < length:
+        made.append(block_after(made[-1], []))
+    return made
+
+
+def single_lies(true):
+    """Chains that are longer than a true one, or as long, and wrong in one respect each."""
+    chain = built_on(true, len(true) + 3)
+
+    def kept(place, block):  # the blocks after it still carry the hash of the true one
+        return [*chain[:place], block, *chain[place + 1 :]]
+
+    def continued(place, block, length=0):  # and here they are mined anew
+        return built_on([*chain[:place], block], length or len(chain))
+
+    for name in FIELDS:
+        yield kept(0, with_another(name, chain[0]))
+        yield continued(0, with_another(name, chain[0]))
+    for name in ("transactions", "timestamp", "nonce"):
+        yield kept(1, mined(with_another(name, chain[1])))
+    for place in (1, len(true), len(chain) - 1):
+        yield continued(place, mined(chain[place], ZEROS[1:] + "1"))  # all but one zero
+        yield continued(place, mined(with_another("index", chain[place])))
+        yield continued(place, mined(with_another("previous_hash", chain[place])))
+    yield from (chain[1:], [chain[0], *chain[2:]], [*chain, chain[-1]])
+    for bits in (ZEROS[1:] + "1", "1" * 4):  # ties, which a small hash may win or a large one
+        yield [*true[:-1], mined(with_another("timestamp", true[-1]), bits)]
+    yield [*true[:-1], mined(with_another("previous_hash", true[-1]), ZEROS * 2)]
+
+
+class ThoroughLiar(Liar):
+    """Sends a lie about each field of a block and each part of a chain after its true chain."""
+
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.told = set()
+
+    def sends(self, message):
+        """Return the message; the first chain for each miner with all lies, one after another."""
+        chain, miner = getattr(message, "chain", None), message.destination
+        if not isinstance(chain, list) or len(chain) < 2 or miner % 2 or miner in self.told:
+            return [message]
+        if not all(hasattr(chain[-1], name) for name in FIELDS):  # the judgement says so
+            return [message]
+        self.told.add(miner)
+        lies = [*single_lies(chain)]
+        first = self.choices.below(len(lies))
+        messages = [message]
+        for lie in lies[first:] + lies[:first]:
+            messages.append(copy.copy(message))
+            messages[-1].chain = lie
+        return messages
+
+
+def one_lies(submission, kind, **options):
+    """Runs in which one miner lies in this way; those before it may be attackers."""
+
+    def scenario(devices, seed):
+        return {"byzantine": [{"device": max(2, devices - 4), "class": kind}]}
+
+    sizes = with_honest_miners(submission, (4, 6))
+    return submission.runs(devices=sizes, network=scenario, **LIES, **options)
+
+
+def lie_taken(run, wrong_with, hint):
+    """The violation if an honest miner sends, or ends with, a chain of which something is wrong."""
+    miners = chains(run)
+    for name in FIELDS:
+        for chain in filter(None, miners.values()):
+            required(chain[0], name)
+    shown = [
+        event
+        for event, _ in run.messages("receive", of="BlockchainMessage")
+        if event.device in miners and event.subject[2] in run.liars
+    ]
+    sent = (event for event, _ in run.messages(of="BlockchainMessage") if event.device in miners)
+    held = [*((event.device, chain_in(event)) for event in sent), *miners.items()]
+    for miner, chain in held:
+        if wrong := wrong_with(chain):
+            blocks = {*map(hash_of, chain)}
+            lies = [
+                event for event in shown if event.device == miner and wrong_with(chain_in(event))
+            ]
+            lies.sort(key=lambda event: len(blocks ^ {*map(hash_of, chain_in(event))}))
+            what = "has taken a chain that is a lie" if lies else "has a chain that is not valid"
+            return run.wrong(f"miner {miner} {what}: {wrong}", *lies[:1], hint=hint)
+    if any(wrong_with(chain_in(event)) for event in shown):
+        return None
+    return run.nothing_to_judge("no lie has reached an honest miner")
+
+
+def nothing_invalid_is_taken(run):
+    """No miner takes a chain that is not valid."""
+    sent = (chain_in(event) for event, _ in run.messages(of="BlockchainMessage"))
+    genesis = next((hash_of(chain[0]) for chain in sent if chain), "")  # the truth comes first
+    zeros = difficulty(run)
+    hint = "what makes a chain valid? Check it from its first block to its last"
+    return lie_taken(run, lambda chain: chain and flaw(chain, zeros, genesis), hint)
 
 
 def nothing_forged_is_taken(run):
-    """No miner takes a block of a forged chain."""
-    for miner, chain in chains(run).items():
-        forged = {block.hash for block in chain if block.timestamp == FORGED}
-        if not forged:
-            continue
-        wrong = flaw(chain, difficulty(run)) or "one of its transactions is forged"
-        if chain[0].timestamp == FORGED:
-            wrong = "it does not begin with the genesis block"
-        shown = [
-            event
-            for event, message in run.messages("receive", of="BlockchainMessage")
-            if event.device == miner and forged & {block.hash for block in message.chain}
-        ]
-        return run.wrong(f"miner {miner} has taken a chain that is a lie: {wrong}", *shown[:1])
-    return None
+    """No miner takes a block with a forged transaction."""
+
+    def forgery(chain):
+        is_forged = any(block.timestamp == FORGED and block.transactions for block in chain)
+        return "one of its transactions is forged" if is_forged else ""
+
+    return lie_taken(run, forgery, "a miner can lie, too: what do you verify of its chain?")
 
 
 # -- the cases
 
 
+def takes_transactions(submission):
+    """Whether a miner puts what its client sends into its pool: not so in the first edition."""
+    alone = runs(submission, types=("sync",), devices=(2,), seeds=1, **LONG)
+    run = graded_run(alone.configs[0], ["no_transaction_lost"])
+    return run.unjudged.get("no_transaction_lost") != original.NO_TRANSACTIONS
+
+
 @case("BlockchainNetwork", given=True, hint="what a miner does without other miners is given")
 def test_one_miner_alone_puts_everything_into_its_chain(submission):
     """One miner alone finds valid blocks, and puts each transaction into one."""
-    kept = about_transactions(submission, ("no_transaction_lost",))
-    if has_both_sides(submission):  # the only miner attacks
-        kept = ()
-    satisfy(runs(submission, devices=(2,), seeds=5, **LONG), "valid_chains", *kept)
+    alone = runs(submission, devices=(2,), seeds=5, **LONG)
+    try:
+        satisfy(alone, "valid_chains", "no_transaction_lost", no_transaction_waits_in(submission))
+    except (Failed, CouldNotRun):
+        if 0 in attackers_among_ten(submission):
+            raise NotAsked("the only miner of two devices is an attacker") from None
+        raise
+
+
+def no_transaction_waits_in(submission):
+    """What must become of a transaction: on the original template it may go with its block."""
+    return "no_transaction_lost" if submission.is_original else no_transaction_waits
+
+
+def attackers_among_ten(submission):
+    """The miners that attack where there are 10 devices."""
+    named = at_the_start(submission, 10)[0]
+    return original.attackers(submission, 10) if submission.is_original and not named else named
 
 
 @case("BlockchainNetwork", task="3", hint="when is a chain better than one's own?")
 def test_a_longer_chain_is_taken(submission):
     """A miner that is shown a longer valid chain does not keep its own."""
-    satisfy(
-        runs(submission, devices=(4, 6), seeds=6, **LONG), "longest_chain", no_shorter_chain_goes_on
-    )
-    if "attack" in submission.source().lower():  # among few miners none may be honest
-        runs(submission, devices=(10,), seeds=2, **LONG).satisfy(
-            "longest_chain", no_shorter_chain_goes_on
-        )
-    if is_original(submission):  # its genesis block has a time stamp, and a proof of work by luck
-        runs(submission, begins_late=True, devices=(4,), seeds=2, **LONG).satisfy("longest_chain")
+    honest = Honest(submission)
+    honest.satisfy("longest_chain", no_shorter_chain_goes_on, devices=(4, 6), seeds=6, **LONG)
+    if submission.is_original:  # its genesis block has a time stamp, and a proof of work by luck
+        honest.satisfy("longest_chain", begins_late=True, devices=(4,), seeds=2, **LONG)
 
 
-@case(
-    "BlockchainNetwork",
-    points=2,
-    task="3",
-    needs=[test_a_longer_chain_is_taken],
-    hint="what makes a chain valid? Check it from its first block to its last",
-)
+@case("BlockchainNetwork", points=2, task="3", needs=[test_a_longer_chain_is_taken])
 def test_a_chain_that_is_not_valid_is_not_taken(submission):
-    """A miner takes no chain without proofs of work, links, and the genesis block."""
-    if is_original(submission):
-        runs(submission, devices=(4, 6), seeds=5, **FORKS).satisfy("valid_chains")
+    """A miner takes no chain with a wrong genesis block, index, link or proof of work."""
+    if submission.is_original:
+        Honest(submission).satisfy("valid_chains", devices=(4, 6), seeds=5, **FORKS)
         return
-    submission.runs(devices=(4, 6), seeds=8, network=one_lies(LyingMiner), **LONG).satisfy(
-        nothing_forged_is_taken
-    )
+    for liar, seeds in ((ThoroughLiar, 3), (LyingMiner, 3)):
+        one_lies(submission, liar, seeds=seeds).satisfy(
+            nothing_invalid_is_taken, "longest_chain", each=True
+        )
 
 
-@case(
-    "BlockchainNetwork",
-    points=2,
-    task="3",
-    needs=[test_a_longer_chain_is_taken],
-    hint="who has the shorter chain gives way, to its last block",
-)
+@case("BlockchainNetwork", points=2, task="3", needs=[test_a_longer_chain_is_taken])
 def test_all_miners_agree_after_a_fork(submission):
-    """After every fork all miners have one chain, but for a tie at its very end."""
-    same = ("valid_chains", "common_prefix")
-    runs(submission, devices=(4, 6, 10), seeds=6, **LONG).satisfy(*same)
-    runs(submission, devices=(6, 10), seeds=6, **FORKS).satisfy(*same)
-    runs(submission, devices=(4, 6), seeds=15, **DEEP).satisfy(
-        *same, only_messages_bring_transactions
-    )
-    runs(submission, types=("sync",), devices=(20,), seeds=3, **LONG).satisfy(*same)
+    """After every fork all miners have one chain, even where two were equally long."""
+    honest, same = Honest(submission), ("valid_chains", "common_prefix")
+    honest.satisfy(*same, devices=(4, 6, 10), seeds=6, **LONG)
+    honest.satisfy(*same, devices=(6, 10), seeds=6, **FORKS)
+    honest.satisfy(*same, only_messages_bring_transactions, devices=(4, 6), seeds=15, **DEEP)
+    honest.satisfy(*same, types=("sync",), devices=(20,), seeds=3, **LONG)
+    if not submission.is_original:  # all find their only block before they hear of another one
+        settings = settable(submission, difficulty=2, TRANSACTIONS_PER_CLIENT=1)
+        honest.satisfy(*same, devices=(4, 6), seeds=4, settings=settings, **TIES)
 
 
-@case(
-    "BlockchainNetwork",
-    points=2,
-    task="3",
-    needs=[test_a_longer_chain_is_taken],
-    hint="a block of yours is dropped: what was in it? What of your pool is in the new chain?",
-)
+@case("BlockchainNetwork", points=2, task="3", needs=[test_a_longer_chain_is_taken])
 def test_no_transaction_is_lost_in_a_fork(submission):
     """Every transaction of every client gets into the chain, and none is there twice."""
-    kept = ("no_transaction_lost", no_transaction_waits)
-    if is_original(submission):
-        kept = about_transactions(submission, (NoTransactionLost(dropped_with_blocks=True),))
-    runs(submission, devices=(4, 6, 10), seeds=6, **LONG).satisfy(*kept)
-    runs(submission, devices=(6, 10), seeds=6, **FORKS).satisfy(*kept)
-    runs(submission, devices=(4, 6), seeds=4, **SLOW).satisfy(*kept)
-    runs(submission, devices=(4, 6), seeds=15, **DEEP).satisfy(*kept)
+    if submission.is_original and not takes_transactions(submission):
+        raise NotAsked(original.NO_TRANSACTIONS)
+    honest, kept = Honest(submission), ("no_transaction_lost", no_transaction_waits_in(submission))
+    honest.satisfy(*kept, devices=(4, 6, 10), seeds=6, **LONG)
+    honest.satisfy(*kept, devices=(6, 10), seeds=6, **FORKS)
+    honest.satisfy(*kept, devices=(4, 6), seeds=4, **SLOW)
+    honest.satisfy(*kept, devices=(4, 6), seeds=15, **DEEP)
 
 
 # -- bonus: signed transactions
@@ -340,22 +484,28 @@ def leaves(value):
     return {one for one in parts(value) if isinstance(one, (str, int, float, bytes))}
 
 
-def altered(value, kind=str):
-    """A copy in which all values of a kind are changed, but not what looks like a key."""
-    if type(value) is kind:
-        return ALTER[kind](value)
+def rebuilt(value, change):
+    """A copy of a collection or an object, in which each part is changed."""
     if isinstance(value, (list, tuple)):
-        items = [altered(one, kind) for one in value]
+        items = [*map(change, value)]
         return type(value)(*items) if hasattr(value, "_fields") else type(value)(items)
     if isinstance(value, dict):
-        return {key: altered(one, kind) for key, one in value.items()}
+        return {key: change(item) for key, item in value.items()}
     if hasattr(value, "__dict__") and not isinstance(value, type):
         made = copy.copy(value)
-        made.__dict__.update(altered(vars(value), kind))
+        made.__dict__.update(rebuilt(vars(value), change))
         return made
     return value
 
 
+def altered(value, kind=str):
+    """A copy in which all values of a kind are changed, but not what looks like a key."""
+    if type(value) is kind:
+        return ALTER[kind](value)
+    return rebuilt(value, lambda part: altered(part, kind))
+
+
+SIGNATURE = {bytes: (64,), str: (88, 128)}  # its length with Ed25519: raw, in base 64, in base 16
 ALTER = {
     str: lambda text: re.sub(
         r"[\w+/=-]{40,}|\d", lambda found: found[0] if len(found[0]) > 1 else f"7{found[0]}7", text
@@ -386,6 +536,27 @@ class Forger(Liar):
         return [forged, message]
 
 
+def without_signature(value):
+    """A copy in which everything is empty that is as long as a signature."""
+    if isinstance(value, (str, bytes)):
+        return value[:0] if len(value) in SIGNATURE.get(type(value), ()) else value
+    return rebuilt(value, without_signature)
+
+
+class Stripper(Liar):
+    """Sends a transaction without its signature before each true one."""
+
+    def sends(self, message):
+        """Return the message; before a transaction the same, unsigned."""
+        if not hasattr(message, "transaction"):
+            return [message]
+        forged, true = copy.copy(message), message.transaction
+        forged.transaction = without_signature(true)
+        if leaves(forged.transaction) == leaves(true):
+            forged.transaction = forged_like(true)
+        return [forged, message]
+
+
 def with_a_forged_transaction(chain):
     """Longer by two blocks with proofs of work; the first has a forged transaction."""
     known = transactions(chain) or ["all to me"]
@@ -400,8 +571,11 @@ class ForgingMiner(LyingMiner):
 
 
 def clients_forge(devices, seed):
-    """A scenario: before each transaction of a client somebody sends a forged one."""
-    return {"byzantine": [{"device": one, "class": Forger} for one in range(1, devices, 2)]}
+    """A scenario: before each transaction of a client somebody sends a forged or unsigned one."""
+    kinds = {
+        client: (Forger, Stripper)[(client // 2 + seed + 1) % 2] for client in range(1, devices, 2)
+    }
+    return {"byzantine": [{"device": client, "class": kind} for client, kind in kinds.items()]}
 
 
 def in_chains(run):
@@ -409,6 +583,19 @@ def in_chains(run):
     for miner, chain in chains(run).items():
         for transaction in transactions(chain):
             yield miner, leaves(transaction)
+
+
+def transactions_are_signed(run):
+    """Every transaction of a client carries a signature."""
+    for event, message in run.messages(of="TransactionMessage"):
+        pieces = leaves(message.transaction) or {message.transaction}
+        if sum(len(str(piece)) for piece in pieces) < SIGNATURE[bytes][0]:
+            return run.wrong(
+                f"client {event.device} sends a transaction that has no room for a signature",
+                event,
+                hint="a signature of Ed25519 has 64 bytes: is it part of message.transaction?",
+            )
+    return None
 
 
 def everything_signed_is_in_the_chain(run):
@@ -420,7 +607,10 @@ def everything_signed_is_in_the_chain(run):
     for event, message in run.messages(of="TransactionMessage"):
         if not any(leaves(message.transaction) <= found for found in longest):
             return run.wrong(
-                f"a transaction of client {event.device} is in no block", event, at_end=True
+                f"a transaction of client {event.device} is in no block",
+                event,
+                hint="does a miner accept it, and does a block keep it with its signature?",
+                at_end=True,
             )
     return None
 
@@ -439,17 +629,19 @@ def no_forged_transaction_is_taken(run):
                         f"a transaction of client {client} was altered on its way, and is in the "
                         f"chain of miner {miner}",
                         event,
+                        hint="what does the signature cover, and who verifies it before the pool?",
                     )
-    return None
+    return None if sent else run.nothing_to_judge("no client sends a transaction")
 
 
-@case(SIGNED, bonus=True, task="5", hint="does a block keep the signatures of its transactions?")
+@case(SIGNED, bonus=True, task="5")
 def test_signed_transactions_get_into_the_chain(submission):
     """SignedBlockchainNetwork: every signed transaction gets into the chain; all miners agree."""
     satisfy(
         submission.runs(devices=(2, 4, 6), seeds=4, **LONG),
         "valid_chains",
         "common_prefix",
+        transactions_are_signed,
         everything_signed_is_in_the_chain,
     )
 
@@ -460,10 +652,9 @@ def test_signed_transactions_get_into_the_chain(submission):
     points=2,
     task="5",
     needs=[test_signed_transactions_get_into_the_chain],
-    hint="what does the signature cover, and who verifies it before the pool?",
 )
 def test_no_forged_transaction_is_taken_from_a_client(submission):
-    """SignedBlockchainNetwork: a transaction that was altered after it was signed gets nowhere."""
+    """SignedBlockchainNetwork: a transaction that is altered or has no signature gets nowhere."""
     satisfy(
         submission.runs(devices=(2, 4), seeds=4, network=clients_forge, **LONG),
         no_forged_transaction_is_taken,
@@ -476,12 +667,11 @@ def test_no_forged_transaction_is_taken_from_a_client(submission):
     points=2,
     task="5",
     needs=[test_no_forged_transaction_is_taken_from_a_client],
-    hint="a miner can lie, too: what do you verify before you take its chain?",
 )
 def test_no_chain_with_a_forged_transaction_is_taken(submission):
     """SignedBlockchainNetwork: a chain with a forged transaction is not taken, long as it is."""
-    submission.runs(devices=(4, 6), seeds=5, network=one_lies(ForgingMiner), **LONG).satisfy(
-        nothing_forged_is_taken
+    one_lies(submission, ForgingMiner, seeds=5).satisfy(
+        nothing_forged_is_taken, "valid_chains", each=True
     )
 
 
@@ -496,8 +686,6 @@ def rewritten_blocks(run):
     """How many blocks that an honest miner had are not in a chain that it has later."""
     most = 0
     for miner, last in chains(run).items():
-        if miner < ATTACKERS * run.config.devices:
-            continue
         shown = [
             chain_in(event)
             for event, _ in run.messages(of="BlockchainMessage")
@@ -509,26 +697,48 @@ def rewritten_blocks(run):
     return most
 
 
-@case(
-    ATTACKED,
-    bonus=True,
-    points=3,
-    task="6",
-    hint="who mines on which chain, and when do the others get to see the fork?",
-)
+def history_is_rewritten(submission):
+    """Demand that the one honest miner of five keeps the rules, and drops blocks in some run."""
+    settings = settable(submission, FRACTION_OF_ATTACKERS=ATTACKERS, TRANSACTIONS_PER_CLIENT=30)
+    majority = [{"device": miner, "class": Attacking} for miner in range(0, 8, 2)]
+    attacks = submission.runs(
+        devices=(10,), seeds=3, settings=settings, network={"byzantine": majority}, **LONG
+    )
+    dropped = []
+
+    def blocks_are_dropped(run):
+        dropped.append(rewritten_blocks(run))
+
+    rules = ("valid_chains", "longest_chain", no_shorter_chain_goes_on)
+    attacks.satisfy(*rules, blocks_are_dropped, each=True)
+    if max(dropped) < REWRITTEN:
+        raise Failed(
+            f"the honest miner has dropped {counted(max(dropped), 'block')} at most, "
+            f"in {counted(len(attacks), 'run')}",
+            hint="who mines on which chain, and when do the others get to see the fork?",
+        )
+
+
+@case(ATTACKED, bonus=True, points=3, task="6")
 def test_a_majority_rewrites_history(submission):
     """AttackedBlockchainNetwork: a majority of miners makes the others drop their last 5 blocks."""
-    source = submission.text
-    constants = {"FRACTION_OF_ATTACKERS": ATTACKERS, "TRANSACTIONS_PER_CLIENT": 30}
-    there = {name: constants[name] for name in constants if name in source}
-    dropped = []
-    words = "" if has_both_sides(submission.or_improved("BlockchainNetwork")) else "attack"
-    with submission.or_built_into("BlockchainNetwork", words) as own:
-        own.runs(devices=(10,), seeds=3, settings=there, **LONG).satisfy(
-            "valid_chains",
-            "longest_chain",
-            no_shorter_chain_goes_on,
-            lambda run: dropped.append(rewritten_blocks(run)),
-        )
-        if max(dropped) < REWRITTEN:
-            raise Failed(f"an honest miner has dropped {max(dropped)} blocks at most, in 6 runs")
+    built_in = submission.or_improved("BlockchainNetwork")
+    if built_in is submission or not has_attackers(built_in):
+        history_is_rewritten(submission)
+        return
+    try:
+        history_is_rewritten(built_in)
+    except Failed as failed:
+        raise NotYetImplemented(
+            f"{submission.file.name} has no class {ATTACKED}; "
+            f"with BlockchainNetwork in its place, {failed.happened}"
+        ) from None
+
+
+def has_attackers(submission):
+    """Whether some miners attack, or a constant says which of them shall."""
+    try:
+        is_prepared = settable(submission, FRACTION_OF_ATTACKERS=ATTACKERS)
+        return bool(is_prepared or attackers_among_ten(submission))
+    except (NotPassed, CannotTell, UsageError):  # the cases of BlockchainNetwork say so
+        return False

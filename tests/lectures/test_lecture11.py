@@ -1,14 +1,15 @@
 """Lecture 11: Chord. The tasks are the routing of PUT and GET, and as a bonus the JOIN of device 1.
 
-Finger tables and client are given. Routing is judged in a ring that nobody joins. The client of the
-first generation only stores data, and nobody tells it that device 1 has joined.
+Finger tables and client are given. Routing is judged in a ring that nobody joins.
 """
 
 from dataclasses import replace
 
-from emulators.check.property import field, is_a
+from emulators.check.property import is_a, required, required_field
+from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading import case
-from emulators.grading.verdict import CouldNotRun, Failed, NotPassed, NotYetImplemented
+from emulators.grading.verdict import CouldNotRun, Failed
+from lectures.lecture11_chord import original
 from lectures.lecture11_chord.properties import note_put, owner, ring_of, saved_guids
 
 LIMITS = {"max_messages": 20_000}
@@ -21,34 +22,12 @@ GET = (*PUT, "handle_get")
 
 def runs(submission, devices, **options):
     """Runs of a submission, with no more nodes than its circle has addresses."""
-    if is_original(submission):
-        if submission.needs_devices(10, few=4):  # as its text has it
-            devices = [max(10, size) for size in devices]
-        if sends(submission, "QuitMessage", types=("sync",), max_rounds=1):
-            options["types"] = ("async",)  # the client sleeps too briefly to let rounds pass
-        if sends(submission, "PutMessage", types=("async",), max_time=60) is False:
-            options.pop("network", None)  # the client waits until device 1 has joined
+    options["devices"] = devices
+    if submission.is_original:
+        options = original.fitted(submission, ALONE, **options)
     most = 2 ** submission.constant("address_size", 6)
-    return submission.runs(devices={min(size, most) for size in devices}, **options)
-
-
-def is_original(submission):
-    """Whether a file is written on the template of the original course."""
-    return "JoinDoneMessage" not in submission.text
-
-
-def about_gets(submission):
-    """What GETs are judged by: nothing in the original course, whose client reads no answers."""
-    return () if is_original(submission) else ("data_found",)
-
-
-def sends(submission, kind, **options):
-    """Whether a message of a kind is sent in a run without device 1; None if the run fails."""
-    brief = submission.runs(devices=(10,), seeds=1, **options, **ALONE)
-    try:
-        return any(next(iter(brief)).messages(of=kind))
-    except NotPassed:  # the case says so, if it is about that
-        return None
+    options["devices"] = {min(size, most) for size in options["devices"]}
+    return submission.runs(**options)
 
 
 def puts_come_near(run):
@@ -58,7 +37,13 @@ def puts_come_near(run):
     for guid in sorted({guid for _, guid in heard} - {None}):
         place = ring.index(owner(ring, guid, bits))
         if not any((ring[(place + step) % len(ring)][0], guid) in heard for step in (-1, 0, 1)):
-            return f"the data for {guid} does not come near its owner"
+            hops = [event for event, put in run.messages(of="PutMessage") if put.guid == guid]
+            return run.wrong(
+                f"the data for {guid} does not come near its owner, device {ring[place][0]}",
+                *hops[:bits],
+                hint="which node takes it for its own, or passes it on in vain?",
+                at_end=True,
+            )
     return None if heard else "no PutMessage arrives"
 
 
@@ -67,9 +52,10 @@ def everything_is_stored(run):
     ended = {}
     for event in run.trace.of("send", "receive", "undeliverable"):
         if is_a(event.subject, "PutMessage"):
-            guid = field(event.subject, "guid")
+            guid = required_field(event.subject, "guid")
             note_put(ended, event.device, guid, sent=event.kind != "receive")
-    stored = {guid for device in run.devices[1:] for guid in saved_guids(device, ended)}
+    guids_at = original.saved_guids if run.config.template == ORIGINAL else saved_guids
+    stored = {guid for device in run.devices[1:] for guid in guids_at(device, ended)}
     last_hops = {
         message.guid: (event, message.destination)
         for kind in ("send", "undeliverable")
@@ -96,38 +82,58 @@ def everything_is_stored(run):
     return None if last_hops else "the client sends no PutMessage"
 
 
-def only_stores(run):
-    """Whether the client is that of the first generation of files."""
-    return not hasattr(run.module, "JoinDoneMessage")
+def first_unanswered(run, since=-1):
+    """The violation if the client does not get back all that it has stored, from some time on."""
+    stored = {
+        put.guid: put.data for event, put in run.messages(of="PutMessage") if event.device == 0
+    }
+    answers = [
+        (answer.guid, answer.data)
+        for event, answer in run.messages("receive", of="GetRspMessage")
+        if event.device == 0 and event.time > since
+    ]
+    when = "after the JOIN " if since >= 0 else ""
+    for guid, data in stored.items():
+        if (guid, data) not in answers:
+            way = [
+                event
+                for event, request in run.messages(of="GetReqMessage")
+                if request.guid == guid and event.time >= since
+            ]
+            what = f"does not get {data!r} back" if way else f"does not ask for {guid}"
+            hint = f"follow the request for {guid}: who answers it, and to whom?" if way else ""
+            return run.wrong(f"{when}the client {what}", *way[-6:], hint=hint, at_end=True)
+    return None if stored else run.nothing_to_judge("the client has stored nothing")
 
 
 def the_client_gets_answers(run):
-    """The client asks for what it has stored, and is answered."""
-    answers = run.messages("receive", of="GetRspMessage")
-    if only_stores(run) or any(event.device == 0 for event, _ in answers):
-        return None
-    return "no GetRspMessage reaches the client"
+    """The client asks for all that it has stored, and gets it."""
+    return first_unanswered(run)
 
 
 def device_1_joins(run):
     """Device 1 says that it has joined, has a place in the ring, and all data is found then."""
-    done = [event for event, _ in run.messages("receive", of="JoinDoneMessage")]
-    if not done and not only_stores(run):
-        return "no JoinDoneMessage reaches the client"
-    if not done and not any(run.messages(of="JoinReqMessage")):
-        raise NotYetImplemented("device 1 asks nobody for its place")
-    if run.devices[1].routing_data is None:
-        return run.wrong("in the end device 1 has no routing data", *done[:1])
-    if only_stores(run):
-        return None
-    later = [
-        event
-        for event, _ in run.messages("receive", of="GetRspMessage")
-        if event.device == 0 and event.time > done[0].time
+    done = [
+        event for event, _ in run.messages("receive", of="JoinDoneMessage") if event.device == 0
     ]
-    if not later:
-        return run.wrong("after the JOIN no GetRspMessage reaches the client", done[0])
-    return None
+    if not done:
+        began = [event for event, _ in run.messages("receive", of="StartJoinMessage")]
+        hint = "who can tell device 1 its place, and how does device 1 learn that all is done?"
+        reason = "no JoinDoneMessage reaches the client"
+        return run.wrong(reason, *began[:1], hint=hint, at_end=True)
+    if required(run.devices[1], "routing_data") is None:
+        return run.wrong("in the end device 1 has no routing data", done[0], at_end=True)
+    return first_unanswered(run, done[0].time)
+
+
+def about_gets(submission):
+    """What GETs are judged by: the original course asks for none."""
+    return () if submission.is_original else ("data_found", the_client_gets_answers)
+
+
+def about_the_join(submission):
+    """What tells that device 1 has joined."""
+    return (original.device_1_joins,) if submission.is_original else ("data_found", device_1_joins)
 
 
 # -- task 3: routing
@@ -138,7 +144,6 @@ def device_1_joins(run):
     points=3,
     task="3",
     parts=PUT,
-    hint="which ends of the interval from prev to the own id belong to a node, and what of 0?",
 )
 def test_a_put_ends_at_the_owner(submission):
     """What the client stores is saved by the node that owns its guid."""
@@ -157,12 +162,11 @@ def test_a_put_ends_at_the_owner(submission):
     parts=GET,
     needs=[test_a_put_ends_at_the_owner],
     anyway=True,
-    hint="who asked first: is that the one from which the message came?",
 )
 def test_the_client_finds_all_data(submission):
     """The client finds all that it has stored."""
     runs(submission, devices=(4, 5, 10, 20), seeds=4, **ALONE).satisfy(
-        *about_gets(submission), the_client_gets_answers, everything_is_stored, puts_come_near
+        *about_gets(submission), everything_is_stored, puts_come_near
     )
 
 
@@ -171,7 +175,6 @@ def test_the_client_finds_all_data(submission):
     points=2,
     task="3",
     parts=PUT,
-    hint="which finger comes closest to the guid, and is not past it?",
 )
 def test_a_request_takes_few_hops(submission):
     """Also in a large ring a request takes at most one hop for each finger."""
@@ -194,13 +197,10 @@ def test_a_request_takes_few_hops(submission):
     points=2,
     task="4",
     needs=[test_the_client_finds_all_data],
-    hint="who can tell device 1 its place, and how does device 1 learn that all is done?",
 )
 def test_device_1_joins(submission):
     """JOIN: device 1 gets a place in the ring, and the client finds all data once more."""
-    runs(submission, devices=(4, 5, 10), seeds=5, **LIMITS).satisfy(
-        *about_gets(submission), device_1_joins
-    )
+    runs(submission, devices=(4, 5, 10), seeds=5, **LIMITS).satisfy(*about_the_join(submission))
 
 
 @case(
@@ -209,7 +209,6 @@ def test_device_1_joins(submission):
     points=1,
     task="4",
     needs=[test_device_1_joins, test_a_put_ends_at_the_owner],
-    hint="what does device 1 own from now on, and who had it until now?",
 )
 def test_data_moves_to_the_new_node(submission):
     """JOIN: the data that device 1 owns moves to it, all other data stays."""
@@ -224,10 +223,9 @@ def test_data_moves_to_the_new_node(submission):
     points=2,
     task="4",
     needs=[test_device_1_joins],
-    hint="whose prev, successor and fingers are others now? Is each of them told?",
 )
 def test_the_ring_is_right_after_the_join(submission):
-    """JOIN: every prev and every finger is right when device 1 says that it has joined."""
+    """JOIN: every prev and every finger is right in the end, those of device 1 too."""
     runs(submission, devices=(4, 5, 10, 20), seeds=5, **LIMITS).satisfy("right_ring")
 
 
@@ -242,5 +240,5 @@ def test_the_ring_is_right_after_the_join(submission):
 def test_a_slow_network_breaks_no_join(submission):
     """JOIN: ring and data are right also when messages are slow and overtake each other."""
     runs(submission, devices=(4, 10), seeds=10, **SLOW).satisfy(
-        "right_ring", "keys_at_owners", *about_gets(submission), device_1_joins
+        "right_ring", "keys_at_owners", *about_the_join(submission)
     )

@@ -4,8 +4,10 @@ from types import SimpleNamespace
 
 import pytest
 
+from emulators.check.property import Missing
 from emulators.MessageStub import MessageStub
 from exercises.exercise10 import Block, Blockchain
+from lectures.lecture10_blockchain import original
 from tests.framework.check.histories import asked, device, guilty, verdict
 
 
@@ -97,7 +99,7 @@ def sent(*transactions):
     ]
 
 
-LOST = "the transaction 'c' is neither in the chain nor in the pool of miners 0"
+LOST = "the transaction 'c' is neither in the chain nor in the pool of a miner"
 TWICE = mined(["a"], ["a"])
 
 
@@ -120,3 +122,47 @@ def test_a_transaction_is_in_a_chain_or_a_pool_as_often_as_it_was_sent(history, 
     one = asked("no_transaction_lost", 10)
     assert verdict(one, history, miners) == why
     assert why != LOST or guilty(one) == ["send 1"]
+
+
+def test_a_tie_in_which_each_has_seen_the_other_chain_is_two_chains():
+    tie = [miner(0, A), miner(2, C)]
+    seen = [*shown(C), ("receive", 0, 2, 2, {"chain": A}, BlockchainMessage)]
+    prefix = asked("common_prefix", 10)
+    assert verdict(prefix, seen, tie) == (
+        "miners 0 and 2 end with different chains of 2 blocks, from block 1 on"
+    )
+    assert guilty(prefix) == ["receive 0", "receive 2"]
+    assert not verdict(original.CommonPrefix(), seen, tie)
+    mining = [miner(0, A, "c"), miner(2, C)]
+    assert not verdict(asked("common_prefix", 10), seen, mining, standing={0: None})
+
+
+@pytest.mark.parametrize(
+    "name", ["valid_chains", "common_prefix", "longest_chain", "no_transaction_lost"]
+)
+def test_miners_that_do_nothing_leave_nothing_to_judge(name):
+    promise = asked(name, 10)
+    assert not verdict(promise, devices=[miner(0, mined()), miner(2, mined())])
+    assert promise.not_judged()
+    with pytest.raises(Missing, match="blockchain"):
+        verdict(asked(name, 10), devices=[device(0, ledger=A)])
+
+
+def test_only_the_published_class_excuses_a_miner():
+    def judged(class_name):
+        keeper = type(class_name, (SimpleNamespace,), {})(**vars(miner(0, A)), is_attacker=True)
+        promise = asked("longest_chain", 10)
+        return bool(verdict(promise, shown(AB), [keeper, miner(2, AB)])), promise.exempt()
+
+    assert judged("EvilAttackingMiner") == (True, {})
+    assert judged("BlockchainAttacker") == (False, {0: "it is a BlockchainAttacker"})
+
+
+def test_a_longer_chain_with_another_genesis_block_need_not_be_taken():
+    other = [Block(0, ["x"], 0, "0"), *AB[1:]]
+    assert not verdict(asked("longest_chain", 10), shown(other), [miner(0, A)])
+
+
+def test_a_miner_that_has_crashed_owes_nothing():
+    history = [*sent("a", "c"), ("crash", 0)]
+    assert not verdict(asked("no_transaction_lost", 10), history, [miner(0, A), miner(2, A)])

@@ -5,8 +5,10 @@ from types import SimpleNamespace
 
 import pytest
 
+from emulators.check.property import Missing
 from emulators.MessageStub import MessageStub
 from emulators.trace.events import copied_envelope
+from lectures.lecture11_chord import original
 from tests.framework.check.histories import asked, device, event, guilty, reason, verdict
 
 
@@ -58,36 +60,52 @@ X = (4, "x")
         (put(0, 1), {"d2": [X]}, ""),
         (put(0, 1), {"d2": {4: "x"}}, ""),
         (put(0, 1), {"d3": [X]}, f"the data for 4 is at device 3; {OWNER}"),
-        (put(0, 1), {"d2": [MessageStub(0, 2)]}, UNSAVED),
         (put(0, 1), {}, UNSAVED),
         (put(0, 1), {"d2": [X], "d3": [X]}, f"the data for 4 is at devices [2, 3]; {OWNER}"),
         (put(0, 1)[:1], {}, ""),  # on its way
-        (NO_ADDRESS, {}, ""),
         (put(0, 2), {"d2": [X, X]}, f"the data for 4 is at device 2, 2 times; {OWNER}"),
         (put(0, 2) * 2, {"d2": [X, X]}, ""),
         (put(0, 2), {"d2": [SimpleNamespace(guid=4, data="x")]}, ""),  # a whole message
-        (put(0, 3, 2), {"d2": ["x"]}, ""),  # without keys: what it has not sent on
-        (put(0, 3), {"d3": ["x"]}, f"the data for 4 is at device 3; {OWNER}"),
     ],
 )
 def test_data_is_looked_for_at_its_owner(history, saved, answer):
     assert verdict(asked("keys_at_owners", 11, address_size=4), history, ring(**saved)) == answer
 
 
+@pytest.mark.parametrize(
+    ("history", "saved"), [(NO_ADDRESS, {}), (put(0, 2), {"d2": ["x"]})], ids=["message", "node"]
+)
+def test_data_without_its_guid_cannot_be_judged(history, saved):
+    with pytest.raises(Missing, match="guid"):
+        verdict(asked("keys_at_owners", 11, address_size=4), history, ring(**saved))
+
+
+@pytest.mark.parametrize("name", ["routing_data", "saved_data"])
+def test_an_attribute_that_is_missing_is_not_an_empty_one(name):
+    nodes = ring(d2=[X])
+    for node in nodes[1:]:
+        node.store = vars(node).pop(name)
+    with pytest.raises(Missing, match=name):
+        verdict(asked("keys_at_owners", 11, address_size=4), put(0, 2), nodes)
+
+
+def test_on_the_original_template_a_node_has_saved_what_it_did_not_pass_on():
+    assert not verdict(original.KeysAtOwners(4), put(0, 3, 2), ring(d2=["x"]))
+    assert verdict(original.KeysAtOwners(4), put(0, 3), ring(d3=["x"])) == (
+        f"the data for 4 is at device 3; {OWNER}"
+    )
+
+
 def test_data_that_came_by_a_join_is_found_by_the_keys_that_a_node_keeps_beside_it():
     nodes = ring(d2=["x"])
     for node in nodes:
         node.keys = [(4, "x")] if node._id == 2 else []
-    assert not verdict(asked("keys_at_owners", 11, address_size=4), put(0, 3), nodes)
+    assert not verdict(original.KeysAtOwners(4), put(0, 3), nodes)
 
 
 def test_a_wrong_prev_and_a_wrong_finger_are_named():
     nodes = ring()
     nodes[1].connected = False  # whatever it says: it has routing data
-    nodes[1].routing_data.prev = (
-        1,
-        13,
-    )  # an index that begins at 0, as in the first original files
     assert not verdict(asked("right_ring", 11, address_size=4), devices=nodes)
     nodes[1].routing_data.finger_table[3] = (2, 6)
     assert verdict(asked("right_ring", 11, address_size=4), devices=nodes) == (
@@ -98,6 +116,33 @@ def test_a_wrong_prev_and_a_wrong_finger_are_named():
     assert verdict(asked("right_ring", 11, address_size=4), devices=nodes) == (
         "device 2 with id 6 has id 13 as its prev; right is 2"
     )
+
+
+def test_only_on_the_original_template_a_prev_may_have_a_wrong_index():
+    nodes = ring()
+    nodes[1].routing_data.prev = (1, 13)
+    assert not verdict(original.RightRing(4), devices=nodes)
+    assert verdict(asked("right_ring", 11, address_size=4), devices=nodes) == (
+        "device 1 with id 2 has device 1 as its prev; right is device 3"
+    )
+
+
+class StartJoinMessage(MessageStub):
+    """As in lecture 11."""
+
+
+def test_a_ring_is_not_judged_in_the_middle_of_a_join():
+    nodes, promise = ring(), asked("right_ring", 11, address_size=4)
+    nodes[2].routing_data.prev = (3, 13)
+    joining = [("receive", 0, 1, 1, {}, StartJoinMessage)]
+    assert not verdict(promise, joining, nodes, standing={0: None}, now=1)
+    assert promise.not_judged() == "the run was stopped in the middle of the JOIN"
+
+
+def test_a_request_that_nobody_passes_on_says_nothing_about_hops():
+    promise = asked("few_hops", 11)
+    assert not reason(promise, put(0, 2))
+    assert promise.not_judged() == "no request was passed on"
 
 
 def test_a_request_that_takes_too_many_hops_is_found_at_the_hop():
