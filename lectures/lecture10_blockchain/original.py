@@ -247,7 +247,7 @@ def attackers(submission: Submission, devices: int) -> dict[int, Sign]:
             return {}
         for miner, conduct in _Mail(run.trace.of("send", "receive"), run).conducts().items():
             seen.setdefault(miner, []).append(conduct)
-        if number == _SURVEY // 2 and not any(map(_signs_in, seen.values())):
+        if number == 2 and not any(map(_signs_in, seen.values())):
             return {}
     found = {
         miner: max(_SIGNS, key=_signs_in(conducts).__getitem__)

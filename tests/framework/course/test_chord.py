@@ -114,7 +114,7 @@ def test_a_wrong_prev_and_a_wrong_finger_are_named():
     nodes = ring()
     nodes[2].routing_data.prev = (3, 13)
     assert verdict(asked("right_ring", 11, address_size=4), devices=nodes) == (
-        "device 2 with id 6 has id 13 as its prev; right is 2"
+        "device 2 with id 6 has id 13 as its prev; right is id 2"
     )
 
 

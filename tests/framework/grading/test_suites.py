@@ -209,7 +209,9 @@ def test_miners_of_the_first_template_need_not_take_transactions(tmp_path):
     takes = """        elif isinstance(ingoing, TransactionMessage):
             self.blockchain.add_new_transaction(ingoing.transaction)
 """
-    all_pass(on_original(10, tmp_path, lambda text: in_calls(text.replace(takes, ""))))
+    *others, last = on_original(10, tmp_path, lambda text: in_calls(text.replace(takes, "")))
+    assert last.outcome is Outcome.NOT_ASKED
+    assert sum(verdict.points for verdict in (*others, last)) == 7
 
 
 @pytest.mark.slow

@@ -4,23 +4,32 @@ import random
 
 from emulators.Device import Device
 from tests.framework.grading.strangers import exercise11 as stranger
-from tests.framework.grading.strangers.exercise11 import PutMessage, QuitMessage, StartJoinMessage
+
+PutMessage, QuitMessage = stranger.PutMessage, stranger.QuitMessage
+StartJoinMessage = stranger.StartJoinMessage
 
 
 class ChordClient(Device):
     def run(self):
         for _ in range(10):
             guid = random.randint(0, 2**stranger.address_size - 1)  # the same may come again
-            self.medium().send(PutMessage(self.index(), 2, guid, "hello"))
+            message = PutMessage(self.index(), 2, guid, "hello")
+            self.medium().send(message)
             self.medium().wait_for_next_round()
         self.medium().send(StartJoinMessage(self.index(), 1))
         for _ in range(50):
             self.medium().wait_for_next_round()
         for i in range(1, self.number_of_devices()):
-            self.medium().send(QuitMessage(self.index(), i))
+            message = QuitMessage(self.index(), i)
+            self.medium().send(message)
+
+    def handle_ingoing(self, ingoing):
+        if isinstance(ingoing, QuitMessage):  # noqa: SIM103
+            return False
+        return True
 
     def print_result(self):
-        print("client quits")
+        print(f"client {self.index()} quits")
 
 
 class ChordNetwork(stranger.ChordNetwork):
