@@ -7,13 +7,14 @@ How a primary tells the others is not judged: by record, by the whole chunk, one
 import re
 from collections import Counter, defaultdict
 from dataclasses import replace
-from itertools import combinations
+from itertools import combinations, islice
 
 from emulators.check.describe_violations import devices as named
 from emulators.check.property import attribute, carried, field, is_a, required, table
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading import case
 from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
+from emulators.kernel.time_units import seconds
 from emulators.network.byzantine import Liar
 from lectures.lecture08_gfs import original
 from lectures.lecture08_gfs.properties import as_text, content, in_one_line
@@ -541,12 +542,22 @@ def who_is_left_has_all(run):
     return None if copies else run.nothing_to_judge("there is no replica, or all have failed")
 
 
-def serves(submission, seeds, network=None):
+def serves(submission, seeds, devices=(7, 9), **options):
     """Demand that all clients are served, and that the replicas which are left have all."""
-    options = {"devices": (7, 9), "seeds": seeds, "network": network, **LONG}
     if submission.constant("ATTEMPTS", 0):
         options["settings"] = {"ATTEMPTS": 20}  # a master may take its time before it is sure
-    runs(submission, **options).satisfy(everyone_is_answered, who_is_left_has_all, each=True)
+    some = runs(submission, devices=devices, seeds=seeds, **options, **LONG)
+    some.satisfy(everyone_is_answered, who_is_left_has_all, each=True)
+
+
+def serves_without_a_replica(submission):
+    """Demand that of one run in which a replica fails just as the first record is sent."""
+    once, options = replace(submission, seeds=1), {"types": ("sync",), "devices": (7,), "seeds": 1}
+    run = next(iter(runs(once, **options, **LONG)))
+    places = [place for some in replicas(run).values() for place in some]
+    for event, _ in islice(run.messages(of="RecordAppendReqMessage"), 1 if places else 0):
+        crash = {"device": places[-1], "at": f"{seconds(event.time):.1f}s"}
+        serves(once, network={"crash": [crash]}, **options)
 
 
 @case(
@@ -559,11 +570,12 @@ def serves(submission, seeds, network=None):
 def test_clients_are_served_though_a_chunk_server_fails(submission):
     """GfsFailoverNetwork: a chunk server fails, and the others store what clients append."""
     own = submission.or_improved("GfsNetwork")
+    if own is not submission:
+        own = replace(own, evidence=False)
     try:
-        for seed in range(1, 5) if own is not submission else ():  # each server fails once
-            serves(replace(own, seeds=1, first=seed, in_turns=True, evidence=False), 1, one_fails)
+        serves_without_a_replica(own)
         serves(own, 2)
-        serves(own, 12, one_fails)
+        serves(own, 12, network=one_fails)
     except (Failed, CouldNotRun) as verdict:
         if own is submission:
             raise
