@@ -178,8 +178,8 @@ SOLUTIONS = "--exercises tests/solutions --lecture 6 --algorithm"
 @pytest.mark.parametrize(
     ("checks", "status", "words"),
     [
-        (["--check", "all"], 1, "Found a run that violates all_secrets_known: In the end every"),
-        ([], 1, "all_secrets_known is violated: device"),
+        (["--check", "all"], 1, "termination is violated: devices 0, 1 and 2 had not ended"),
+        ([], 1, "termination is violated: devices 0, 1 and 2 had not ended"),
         (["--check", "none"], 0, "Not checked: all_secrets_known, no_secret_invented and term"),
     ],
 )
