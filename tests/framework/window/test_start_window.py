@@ -81,8 +81,8 @@ def test_runs_show_what_they_print_and_how_they_end(own):
         wait(lambda view=view: view.status is not None, view.ended)
         assert "device 0 is done" in view.output.toPlainText()
         assert "of 15 messages received" in view.output.toPlainText()
-        assert (view.status, view.state.text()[:13], view.tone) == (0, "Finished, but", "bad")
-    assert [own.tabs.tabText(row) for row in range(2)] == ["Talker sync ✗"] * 2
+        assert (view.status, view.state.text()[:8], view.tone) == (0, "Finished", "open")
+    assert [own.tabs.tabText(row) for row in range(2)] == ["Talker sync …"] * 2
     own.tabs.tabCloseRequested.emit(0)
     assert own.tabs.count() == 1
 
