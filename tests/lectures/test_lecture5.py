@@ -5,6 +5,7 @@ FifoOverlapMulticast and ISISMulticast are the bonus.
 """
 
 from collections import defaultdict
+from functools import partial
 from itertools import combinations
 
 from emulators.check.order import CONTENTS, Fifo, seen_among
@@ -175,9 +176,14 @@ def silent_in_the_end(submission):
     return {**LATE, "max_time": 20, "settings": {"CONTENTS": 6}} if can else OVERTAKING
 
 
-def all_is_delivered(submission, devices=(2, 4)):
-    """Whatever the applications do, their contents are delivered, once."""
+def all_is_delivered(submission, devices=(2, 4), its_kind=None):
+    """Whatever the applications do, their contents are delivered, once.
+
+    `its_kind` tests early that the class is the kind of multicast that its task asks for.
+    """
     submission.runs(devices=devices[:1], seeds=1, **PATIENT).satisfy(*ONCE, Delivered)
+    if its_kind is not None:
+        its_kind()
     submission.runs(devices=devices, seeds=5, **SHORT).satisfy(*ONCE)
     silent = silent_in_the_end(submission)
     submission.runs(devices=(3,), seeds=10, **silent).satisfy(*ONCE)
@@ -278,10 +284,9 @@ def test_the_total_order_is_fifo(submission):
 )
 def test_nobody_waits_for_another_group(submission):
     """FifoOverlapMulticast: groups overlap, and all to whom a content is sent deliver it, once."""
-    all_is_delivered(submission, devices=(3, 6))
-    submission.runs(devices=(6,), seeds=2, **PATIENT).satisfy(
-        Grouped, GroupsOverlap(members=ADDRESSED)
-    )
+    runs = submission.runs(devices=(6,), seeds=2, **PATIENT)
+    has_groups = partial(runs.satisfy, Grouped, GroupsOverlap(members=ADDRESSED))
+    all_is_delivered(submission, devices=(3, 6), its_kind=has_groups)
 
 
 @case(
@@ -303,8 +308,8 @@ def test_fifo_holds_between_groups(submission):
 @case("ISISMulticast", bonus=True, task="5", hint="is what is agreed, and smallest, delivered?")
 def test_isis_delivers_everything_once(submission):
     """ISISMulticast: every content is delivered by all devices, once, after a vote of all."""
-    all_is_delivered(submission)
-    submission.runs(devices=(4,), seeds=2, **OVERTAKING).satisfy(AllHaveAVote)
+    runs = submission.runs(devices=(4,), seeds=2, **OVERTAKING)
+    all_is_delivered(submission, its_kind=partial(runs.satisfy, AllHaveAVote))
 
 
 @case(
