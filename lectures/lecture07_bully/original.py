@@ -50,5 +50,9 @@ EARLIER = EarlierTemplates(
     mistaken={
         "Bully.run": "92a20441 c9953947",
     },
+    sentences={
+        "a_leader_that_fails_in_the_election": "When a device fails that was about to lead, the "
+        "others elect the next.",
+    },
     properties=_properties,
 )

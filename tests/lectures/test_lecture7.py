@@ -165,16 +165,10 @@ def test_every_election_ends(submission):
     hint="how long is silence to last until it means “failed”, and what is to be done then?",
 )
 def test_the_largest_alive_becomes_the_leader(submission):
-    """When a device has failed, all others follow the largest that is alive."""
+    """When a large device has failed, all others follow the largest that is alive."""
     runs(submission, devices=(3, 5, 8), seeds=4, network=one_has_failed, **ROUNDS).satisfy(
         the_largest_alive_wins
     )
-    if not submission.is_original:
-        starter = 0 if submission.constant("STARTER", 0) > 0 else None
-        late = runs(
-            submission, starter, devices=(4,), seeds=1, network=the_starter_has_failed, **ROUNDS
-        )
-        replace(late, case=None).satisfy(somebody_else_starts)  # silence has a reason of its own
 
 
 @case(
@@ -185,10 +179,16 @@ def test_the_largest_alive_becomes_the_leader(submission):
     hint="a larger device has answered, and then nothing comes: what may have happened?",
 )
 def test_a_leader_that_fails_in_the_election(submission):
-    """When a device fails that was about to lead, the others elect the next."""
+    """When a device fails that was about to lead, or to start, the others elect a leader."""
     runs(submission, devices=(3, 4, 6), seeds=12, network=two_fail, **ROUNDS).satisfy(
         the_living_agree
     )
+    if not submission.is_original:
+        starter = 0 if submission.constant("STARTER", 0) > 0 else None
+        late = runs(
+            submission, starter, devices=(4,), seeds=1, network=the_starter_has_failed, **ROUNDS
+        )
+        replace(late, case=None).satisfy(somebody_else_starts)  # silence has a reason of its own
 
 
 @case(
