@@ -300,8 +300,12 @@ def test_all_replicas_have_all_records(submission):
 )
 def test_all_replicas_have_the_same_order(submission):
     """All replicas have the same records in the same order, that of the primary."""
-    runs(submission, **SOME, seeds=8).satisfy("same_records", records_are_appended)
-    runs(submission, devices=(10,), seeds=5, **OVERTAKING).satisfy("same_records")
+    try:
+        runs(submission, **SOME, seeds=8).satisfy("same_records", records_are_appended)
+        runs(submission, devices=(10,), seeds=5, **OVERTAKING).satisfy("same_records")
+    except CouldNotRun:  # copies without a record are in no order: say which one they lack
+        runs(submission, **SOME, seeds=1).satisfy(every_replica_has_all)
+        raise
 
 
 @case(
