@@ -112,9 +112,13 @@ def _foreign(tree):
 
 def _names_in(name):
     module = importlib.import_module(name)
-    if name.startswith(("exercises.", "lectures.", "emulators.course.")):
+    if name.startswith(("exercises.", "lectures.", "emulators.course.", "emulators.monitor.")):
         files = {getattr(value, "__module__", "") for value in vars(module).values()} | {name}
-        ours = (file for file in files if str(file).startswith(("exercises.", "lectures.")))
+        ours = (
+            file
+            for file in files
+            if str(file).startswith(("exercises.", "lectures.", "emulators.monitor."))
+        )
         paths = (pathlib.Path(importlib.import_module(file).__file__) for file in ours)
         return {word for path in paths for word in re.findall(r"\w+", path.read_text("utf-8"))}
     return set() if name.startswith("emulators.") else set(dir(module))
