@@ -252,6 +252,8 @@ class Failure:
     fatal: bool = True
     summary: str = ""
     ours: bool = False
+    raised_in: str = ""
+    """The function that has raised an exception; `place` may be the student's call of it."""
 
     @property
     def headline(self) -> str:

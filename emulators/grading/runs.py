@@ -268,7 +268,7 @@ def _counts(failure: Failure, run: GradedRun, judged_apart: str) -> bool:
     """
     if failure.when.startswith("in print_result") and not run.prints_matter:
         return False
-    if judged_apart and failure.place is not None and failure.place.function == judged_apart:
+    if judged_apart and failure.raised_in == judged_apart:
         return False
     return failure.fatal and not failure.problem.startswith(_DEADLOCK)
 

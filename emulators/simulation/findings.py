@@ -103,6 +103,7 @@ class Findings:
                 when=f"{where} {self.when()}".strip() if where != "in its constructor" else where,
                 problem=describe(error),
                 place=own or location_of_function(getattr(error, "method", None)) or place,
+                raised_in=raised.function if raised else "",
                 details=in_given if raised != own else [],
                 last_message=last_message(port) if port else "",
                 hint=hint_of(error),
