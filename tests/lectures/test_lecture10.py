@@ -178,7 +178,7 @@ def satisfy(asked, *judgements):
 
     def work(run):
         idle.append(idleness(run) if all(idle) else None)
-        return run.nothing_to_judge(idle[-1]) if idle[-1] else None
+        return None if run.judged else run.nothing_to_judge("nothing else was judged")
 
     try:
         asked.satisfy(*judgements, work)
