@@ -562,9 +562,10 @@ def one_is_slow(run):
 def outdoes_a_slow_mapper(submission):
     """Demand right counts without a slow mapper, and with one."""
     with job(submission) as runs:
+        seen = []
         all_there = runs(mappers=(3,), seeds=1, **LONG)
-        demand(all_there, *COUNTED)
-        slow = one_is_slow(next(iter(all_there)))
+        demand(replace(all_there, always=(*all_there.always, seen.append)), *COUNTED)
+        slow = one_is_slow(seen[0])
         demand(runs(mappers=(3,), seeds=10, network=slow, **LONG), *COUNTED)
 
 
