@@ -7,6 +7,7 @@ That course has no option to let a server fail, so a program does it by itself.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from emulators.check.readers import attribute, is_a, table
@@ -114,9 +115,11 @@ def until_all_are_served(
 
 def _first_hasty_client(submission: Submission, devices: int) -> int | None:
     """Return the first of all clients, if one of them tells a chunk server to quit."""
+    from emulators.grading.coverage import Coverage
     from emulators.grading.verdict import Failed
 
-    trial = submission.runs(
+    apart = replace(submission, coverage=Coverage())  # no run of the case
+    trial = apart.runs(
         types=("async",), devices=(devices,), seeds=1, max_messages=20_000, max_time=100
     )
     try:

@@ -34,10 +34,12 @@ def with_few_seeds(submission: Submission) -> Submission:
 
 def size_of_job(submission: Submission) -> tuple[int, int]:
     """Return how many reducers a program has, and how many books its master deals out."""
+    from emulators.grading.coverage import Coverage
     from emulators.grading.verdict import Failed
 
+    trial = replace(submission, coverage=Coverage())  # no run of the case
     try:
-        run = next(iter(submission.runs(types=("sync",), devices=(20,), seeds=1, max_rounds=2)))
+        run = next(iter(trial.runs(types=("sync",), devices=(9,), seeds=1, max_rounds=2)))
     except Failed:  # the case says so, if it is about that
         return 2, 20
     reducers = {task.destination for _, task in run.messages(of="ReduceTaskMessage")}

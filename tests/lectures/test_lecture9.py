@@ -54,21 +54,22 @@ def job(submission, **constants):
 
         def runs(mappers=(), devices=(), **options):
             sizes = devices or {max(6, OTHERS + reducers + min(some, books)) for some in mappers}
-            try:
-                made = submission.runs(devices=sizes, settings=settings, **options)
-            except CouldNotRun:
-                require_constants(submission, settings, sizes)
-                raise
+            made = submission.runs(devices=sizes, settings=settings, **options)
             return replace(made, always=(remove_results,))
 
-        yield runs
+        try:
+            yield runs
+        except CouldNotRun:
+            require_constants(submission, settings)
+            raise
 
 
-def require_constants(submission, names, sizes):
-    """Raise `Missing` for a constant that is not there, in a file that runs without settings."""
-    (config, *_) = submission.runs(devices=sizes, seeds=1).configs
+def require_constants(submission, names):
+    """Raise `Missing` for a constant that is not there, in a file that can be loaded."""
+    start = submission.runs(types=("sync",), devices=(9,), seeds=1, max_rounds=1)
     for name in names:
-        if constant_of(config, name) is None:
+        if constant_of(start.configs[0], name) is None:
+            next(iter(start))  # says why a file cannot be loaded
             raise Missing(submission.file.name, name, f"constant {name}")
 
 
