@@ -285,7 +285,7 @@ class CommonPrefix(OfMiners):
 
     def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
         """Compare all chains with the longest, and report one that differs too early."""
-        informed = self.informed(run, found)
+        informed = self.informed(run, _valid(run, found))
         open_blocks = self._unsettled if run.standing else 0
         most = max(map(len, informed.values()), default=0)
         longest = {
@@ -306,7 +306,7 @@ class CommonPrefix(OfMiners):
         if len(found) < 2:
             self._idle = "there is only one chain"
         elif len(informed) < 2:
-            self._idle = "fewer than two miners have read all their messages"
+            self._idle = "fewer than two miners with valid chains have read all their messages"
         elif most < 2:
             self._idle = "no miner has found a block"
 
@@ -323,7 +323,7 @@ class OneChain(CommonPrefix):
     def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
         """Report a fork, or else a tie that nothing will break."""
         super().judge(run, found)
-        resting = dict(self._resting(run, found))
+        resting = dict(self._resting(run, _valid(run, found)))
         kinds = {hash_of(chain[-1]): miner for miner, chain in reversed(resting.items())}
         for miner, chain in resting.items():
             for other in kinds.values():
@@ -354,6 +354,12 @@ class OneChain(CommonPrefix):
         if since is None or miner not in run.standing:
             return since is not None
         return bool(run.scheduler.now - since > _PATIENCE * 2 ** difficulty(run) * ROUND)
+
+
+def _valid(run: Simulation, found: dict[int, Chain]) -> dict[int, Chain]:
+    """Return the chains without a flaw: nobody has to agree with another one."""
+    zeros = difficulty(run)
+    return {miner: chain for miner, chain in found.items() if not flaw(chain, zeros)}
 
 
 def _fork(chain: Chain, other: Chain) -> int | None:
