@@ -22,7 +22,7 @@ class Coverage:
         self._sizes: set[int] = set()
         self._types: dict[str, None] = {}
         self._exempt: dict[tuple[int, str], None] = {}
-        self._judged: set[str] = set()
+        self.judged: set[str] = set()
         self._unjudged: dict[str, str] = {}
         self._notes: dict[str, None] = {}
 
@@ -34,7 +34,7 @@ class Coverage:
         self._exempt |= dict.fromkeys(run.exempted.items())
         for name, reason in run.unjudged.items():
             self._unjudged.setdefault(name, reason)
-        self._judged.update(run.judged)
+        self.judged.update(run.judged)
 
     def note(self, words: str) -> None:
         """Add a remark, such as how far a search got."""
@@ -42,7 +42,7 @@ class Coverage:
 
     def __str__(self) -> str:
         idle = (
-            f"{name} ({why})" for name, why in self._unjudged.items() if name not in self._judged
+            f"{name} ({why})" for name, why in self._unjudged.items() if name not in self.judged
         )
         parts = (
             self._runs_in_words(),

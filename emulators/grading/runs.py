@@ -77,8 +77,10 @@ class Runs:
         for config in self.configs[:1]:  # an unknown name is the suite's mistake
             config.chosen_properties(name for name in judgements if isinstance(name, str))
         by_size = groupby(self.configs, key=lambda config: config.devices)
-        silent = self.case is not None and not self.case.given
-        judged: set[str] = set()
+        is_given = self.case is not None and self.case.given
+        silent = self.case is not None and not is_given
+        # Given code may be stuck by design in some runs: what its case has judged before counts.
+        judged = self.coverage.judged & {*map(_name_of, judgements)} if is_given else set()
         unjudged: dict[str, str] = {}
         for _, configs in by_size:
             same, failed, shortest = 0, 0, None
@@ -180,6 +182,10 @@ def _run(
     if run.doubt is not None and not run.violations:
         raise run.doubt
     return run
+
+
+def _name_of(judgement: Judgement) -> str:
+    return judgement if isinstance(judgement, str) else getattr(judgement, "name", "")
 
 
 def _silence(run: GradedRun) -> Violation:

@@ -138,10 +138,8 @@ def unless_it_depends_on_time(judge):
 @unless_it_depends_on_time
 def test_never_two_are_inside(submission):
     """{algorithm}: at most one device is in the critical section (ME1)."""
-    runs = submission.runs(devices=(2, 3, 5), seeds=5, **LONG)
-    # judged as one: where messages are slow, Maekawa can be stuck before anybody has entered
-    runs.configs += submission.runs(types=("async",), devices=(3, 6), seeds=5, **SLOW).configs
-    runs.satisfy(MutualExclusion)
+    submission.runs(devices=(2, 3, 5), seeds=5, **LONG).satisfy(MutualExclusion)
+    submission.runs(types=("async",), devices=(3, 6), seeds=5, **SLOW).satisfy(MutualExclusion)
     submission.schedules(devices=2, states=2_000).satisfy("mutual_exclusion")
 
 
