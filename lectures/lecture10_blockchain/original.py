@@ -369,15 +369,13 @@ EARLIER = EarlierTemplates(
     left_open={
         "BlockchainMiner.handle_ingoing": "36784c18 c2758f98",
     },
+    not_asked={"a_tie_does_not_last": "the original course has no rule for equally long chains"},
     sentences={
         "one_miner_alone_puts_everything_into_its_chain": (
             "One miner alone finds valid blocks, and loses no transaction that it takes."
         ),
         "a_chain_that_is_not_valid_is_not_taken": (
             "Chains stay valid through many forks (in the original course no miner lies)."
-        ),
-        "all_miners_agree_after_a_fork": (
-            "After every fork all miners have one chain, but for a tie at its very end."
         ),
         "no_transaction_is_lost_in_a_fork": (
             "Every transaction gets into a block, which may be dropped, and none is there twice."

@@ -56,10 +56,8 @@ EARLIER = EarlierTemplates(
     left_open={
         "AodvNode.handle_ingoing": "fb0e3e4b",
     },
-    not_asked={
-        "no_route_leads_in_a_circle": "the original course does not ask what late replies do",
-    },
     sentences={
+        "no_route_leads_in_a_circle": "With slow messages, no data goes around in a circle.",
         "all_data_arrives": "All data that is sent arrives, unless a device goes offline.",
         "every_device_sends_to_its_neighbors_only": (
             "No message but a QuitMessage goes to a device that is out of range."

@@ -21,6 +21,7 @@ from lectures.lecture10_blockchain import original
 from lectures.lecture10_blockchain.original import HEEDED
 from lectures.lecture10_blockchain.properties import (
     Attacking,
+    CommonPrefix,
     chain_in,
     chains,
     counted,
@@ -439,7 +440,7 @@ def test_a_longer_chain_is_taken(submission):
         honest.satisfy("longest_chain", begins_late=True, devices=(4,), seeds=2, **LONG)
 
 
-@case("BlockchainNetwork", points=2, task="3", needs=[test_a_longer_chain_is_taken])
+@case("BlockchainNetwork", task="3", needs=[test_a_longer_chain_is_taken])
 def test_a_chain_that_is_not_valid_is_not_taken(submission):
     """A miner takes no chain with a wrong genesis block, index, link or proof of work."""
     if submission.is_original:
@@ -453,15 +454,22 @@ def test_a_chain_that_is_not_valid_is_not_taken(submission):
 
 @case("BlockchainNetwork", points=2, task="3", needs=[test_a_longer_chain_is_taken])
 def test_all_miners_agree_after_a_fork(submission):
-    """After every fork all miners have one chain, even where two were equally long."""
-    honest, same = Honest(submission), ("valid_chains", "common_prefix")
+    """After every fork all miners have one chain, but for a tie at its very end."""
+    honest, same = Honest(submission), ("valid_chains", CommonPrefix)
     honest.satisfy(*same, devices=(4, 6, 10), seeds=6, **LONG)
     honest.satisfy(*same, devices=(6, 10), seeds=6, **FORKS)
     honest.satisfy(*same, only_messages_bring_transactions, devices=(4, 6), seeds=15, **DEEP)
     honest.satisfy(*same, types=("sync",), devices=(20,), seeds=3, **LONG)
-    if not submission.is_original:  # all find their only block before they hear of another one
-        settings = settable(submission, difficulty=2, TRANSACTIONS_PER_CLIENT=1)
-        honest.satisfy(*same, devices=(4, 6), seeds=4, settings=settings, **TIES)
+
+
+@case("BlockchainNetwork", task="3", needs=[test_a_longer_chain_is_taken])
+def test_a_tie_does_not_last(submission):
+    """All miners end with the same chain, also where two were equally long."""
+    honest = Honest(submission)
+    honest.satisfy("common_prefix", devices=(6, 10), seeds=3, **FORKS)
+    settings = settable(submission, difficulty=2, TRANSACTIONS_PER_CLIENT=1)
+    # all find their only block before they hear of another one
+    honest.satisfy("common_prefix", devices=(4, 6), seeds=4, settings=settings, **TIES)
 
 
 @case("BlockchainNetwork", points=2, task="3", needs=[test_a_longer_chain_is_taken])
