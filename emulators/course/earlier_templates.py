@@ -32,7 +32,7 @@ class EarlierTemplates(NamedTuple):
     """Methods that were given with a mistake, of which no student is guilty."""
     not_asked: Mapping[str, str] = _NOTHING
     """By the name of a case that the original course does not ask for: why not. A file on its
-    template gets the points as soon as the cases pass that this one needs."""
+    template gets the points, unless they are a bonus, once the cases pass that this one needs."""
     sentences: Mapping[str, str] = _NOTHING
     """By the name of a case that demands less of such a file: the sentence that says what."""
     properties: Properties = ()

@@ -70,6 +70,7 @@ class Report:
 
 REPORT = "this is a fault of the framework and not of the submission: please report it"
 
+_UNTESTED = (Outcome.NOT_YET_IMPLEMENTED, Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED)
 _NO_MERIT = (Outcome.FAILED, Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED)
 
 
@@ -117,7 +118,7 @@ class Judging:
         cases = [case for case in self.cases.values() if case.algorithm == published]
         lost: set[str] = set()
         for case in cases:
-            if lost.intersection(case.needs) or not self._judge(case, trial).outcome.earns:
+            if lost.intersection(case.needs) or not self._judge(case, trial).earns:
                 lost.add(case.name)
         earned = sum(case.points for case in cases if case.name not in lost)
         return earned and earned / sum(case.points for case in cases)
@@ -168,9 +169,9 @@ class Judging:
         """Return the verdict on a case that needs one which has not passed, or else None."""
         for name in case.needs:
             need = self.verdict(self.cases[name])
-            if need.outcome in (Outcome.NOT_YET_IMPLEMENTED, Outcome.COULD_NOT_RUN):
+            if need.outcome in _UNTESTED and not need.earns:
                 return Verdict(case, need.outcome, need.happened)  # the cause, not its consequence
-            if not need.outcome.earns:
+            if not need.earns:
                 tried = self._judge(case, self.submission) if case.anyway else None
                 if tried and tried.outcome not in _NO_MERIT:
                     return tried

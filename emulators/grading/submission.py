@@ -2,26 +2,25 @@
 
 from __future__ import annotations
 
-import re
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import cycle, islice, product
 from pathlib import Path
 from typing import Any
 
 from emulators.course.catalog import default_exercises
-from emulators.course.class_source import defines, source_of
+from emulators.course.class_source import defines
 from emulators.course.device_classes import find_algorithms
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.template_choice import template_of_file
 from emulators.course.unfinished import adds_nothing_to, is_given, is_open
 from emulators.errors import UsageError
 from emulators.grading.coverage import Coverage
+from emulators.grading.former_methods import FormerMethods
 from emulators.grading.graded_run import Judgement, graded_run
 from emulators.grading.runs import Runs, Schedules, no_class, template_of
 from emulators.grading.suites import Case
-from emulators.grading.verdict import CouldNotRun, Failed, NotPassed, NotYetImplemented
+from emulators.grading.verdict import CouldNotRun, NotPassed, NotYetImplemented
 from emulators.network.scenario import Network
 from emulators.runs.config import check_options, constant_of, exercise_file
 from emulators.runs.run import RunConfig, check
@@ -33,7 +32,7 @@ Hostile = Mapping[str, Any] | Callable[[int, int], Mapping[str, Any]]
 
 
 @dataclass(frozen=True)
-class Submission:
+class Submission(FormerMethods):
     """The folder with the exercise files of one student, or the one file.
 
     `algorithm` is the published name of the class that is judged at present; `names` maps published
@@ -133,30 +132,6 @@ class Submission:
         except NotPassed:
             return self
         return other
-
-    @contextmanager
-    def or_built_into(self, given: str, words: str) -> Iterator[Submission]:
-        """Yield the submission with `given` in place of a missing class, if it has such `words`.
-
-        That is a guess: it can earn the points, and where it fails the task is not yet implemented.
-        """
-        other = (
-            self.or_improved(given) if re.search(words, self.source(given), re.IGNORECASE) else self
-        )
-        try:
-            yield other
-        except Failed as failed:
-            if other is self:
-                raise
-            raise NotYetImplemented(
-                f"{self.file.name} has no class {self.algorithm}; "
-                f"with {given} in its place, {failed.happened}"
-            ) from None
-
-    @property
-    def text(self) -> str:
-        """The text of the exercise file."""
-        return self.file.read_text(encoding="utf-8", errors="replace")
 
     def constant(self, name: str, usual: int) -> int:
         """Return the whole number that a constant of the program has, or else the `usual` one."""
@@ -292,13 +267,6 @@ class Submission:
         return sorted(
             (size, seed, kind) for seed, (size, kind) in zip(numbers, turns, strict=False)
         )
-
-    def source(self, algorithm: str = "", only_bases: bool = False) -> str:
-        """Return the text of the judged class, or of another, with all that it may use.
-
-        `only_bases`: with the classes that it extends.
-        """
-        return source_of(self.file, self.name_of(algorithm or self.algorithm), only_bases)
 
     def has(self, algorithm: str) -> bool:
         """Return whether the exercise file has a class for this algorithm."""

@@ -41,11 +41,6 @@ class Outcome(Enum):
     def __str__(self) -> str:
         return self.value
 
-    @property
-    def earns(self) -> bool:
-        """Whether it gives the points of the case."""
-        return self in (Outcome.PASSED, Outcome.NOT_ASKED)
-
 
 @dataclass(frozen=True)
 class Evidence:
@@ -95,9 +90,15 @@ class Verdict:
         object.__setattr__(self, "details", tuple(map(legible, self.details)))
 
     @property
+    def earns(self) -> bool:
+        """Whether it gives the points. What was not asked costs none, and earns no bonus."""
+        is_free = self.outcome is Outcome.NOT_ASKED and not self.case.bonus
+        return is_free or self.outcome is Outcome.PASSED
+
+    @property
     def points(self) -> float:
         """The points for this case."""
-        return self.case.points if self.outcome.earns else 0
+        return self.case.points if self.earns else 0
 
 
 class NotPassed(Exception):

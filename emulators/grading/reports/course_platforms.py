@@ -84,7 +84,7 @@ def _gradescope_output(report: Report) -> str:
 def _title(verdict: Verdict) -> str:
     """Return the name of a case for a platform that knows only passed and failed."""
     is_unasked = verdict.outcome is Outcome.NOT_ASKED
-    return f"{'Not asked, and not tested: ' * is_unasked}{verdict.case.sentence}"
+    return f"{'Not asked: ' * is_unasked}{verdict.case.sentence}"
 
 
 def _gradescope_test(verdict: Verdict) -> dict[str, Any]:
@@ -92,7 +92,7 @@ def _gradescope_test(verdict: Verdict) -> dict[str, Any]:
     test = {
         "score": verdict.points,
         "max_score": 0 if case.bonus else case.points,
-        "status": "passed" if verdict.outcome.earns else "failed",
+        "status": "passed" if verdict.earns else "failed",
         "name": _title(verdict),
         "output": f"{verdict.outcome} ({points_of(verdict)})\n{text_of(verdict)}".rstrip(),
         "tags": [case.algorithm],
@@ -170,8 +170,6 @@ def _masked(report: Report) -> Iterator[Verdict]:
 
 
 _CLASSROOM_STATUS = {
-    Outcome.PASSED: "pass",
-    Outcome.NOT_ASKED: "pass",
     Outcome.FRAMEWORK_ERROR: "error",
     Outcome.SUITE_ERROR: "error",
 }
@@ -197,7 +195,7 @@ def classroom_values(report: Report) -> dict[str, Any]:
 def _classroom_test(verdict: Verdict) -> dict[str, Any]:
     return {
         "name": _title(verdict),
-        "status": _CLASSROOM_STATUS.get(verdict.outcome, "fail"),
+        "status": "pass" if verdict.earns else _CLASSROOM_STATUS.get(verdict.outcome, "fail"),
         "score": verdict.points,
         "message": text_of(verdict),
         "test_code": verdict.case.name,
@@ -243,7 +241,7 @@ def _exact(points: float) -> Fraction:
 def _classroom50_test(verdict: Verdict, factor: int) -> dict[str, Any]:
     return {
         "test-name": _title(verdict),
-        "passed": verdict.outcome.earns,
+        "passed": verdict.earns,
         "score": int(_exact(verdict.points) * factor),
         "max-score": int(_exact(verdict.case.points) * factor),
         "message": text_of(verdict),

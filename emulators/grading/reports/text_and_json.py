@@ -105,7 +105,7 @@ _MARKS = {
     Outcome.SUITE_ERROR: ("ERROR", "red"),
 }
 _HEADINGS = {
-    Outcome.NOT_ASKED: "Not asked by the original course: the points are given, nothing was tested",
+    Outcome.NOT_ASKED: "Not asked: this costs no points, and earns no bonus",
     Outcome.NOT_YET_IMPLEMENTED: "To do: not yet implemented",
     Outcome.COULD_NOT_RUN: "Could not run",
     Outcome.FAILED: "Failed",

@@ -9,6 +9,7 @@ from emulators.course.catalog import LECTURES
 from emulators.grading.mutants import mutants
 from emulators.grading.suites import lectures, suite
 from tests.exercises.pasting import pasted
+from tests.framework.commands import ROOT
 from tests.framework.grading.respelling import respelled
 from tests.framework.grading.suites import judging, told
 
@@ -49,3 +50,11 @@ def test_the_template_marks_what_the_grader_reads(lecture):
     marked = " ".join(line for line in lines if "grader reads" in line)
     reads = LECTURES[lecture].reads
     assert [name for name in reads if not re.search(rf"\b_?{name}\b", marked)] == []
+
+
+def test_no_suite_or_property_looks_at_source_text():
+    files = [*(ROOT / "lectures").rglob("*.py"), *(ROOT / "tests" / "lectures").glob("*.py")]
+    looking = re.compile(
+        r"submission\.text|\.source\(|or_built_into|has_flag|\beval\(|import (ast|inspect)"
+    )
+    assert [file.name for file in files if looking.search(file.read_text("utf-8"))] == []

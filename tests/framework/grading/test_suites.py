@@ -32,7 +32,7 @@ each_lecture = pytest.mark.parametrize("lecture", lectures())
 
 def all_pass(verdicts):
     verdicts = list(verdicts)
-    wrong = [verdict for verdict in verdicts if not verdict.outcome.earns]
+    wrong = [verdict for verdict in verdicts if not verdict.earns]
     assert verdicts
     assert wrong == [], told(wrong)
 
