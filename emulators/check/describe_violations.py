@@ -95,10 +95,14 @@ class SourceLocations(Observer):
         self._kinds: dict[str, str] = {}  # by file: the hash of code is slow
         self.on_send = self.on_receive = self.on_call = self._remember
         self.on_ask = self.on_enter = self.on_leave = self.on_log = self._remember
+        self.on_end = self._remember_round
 
     def on_round(self, event: RawEvent) -> None:
         """Store the number of the round."""
         self._round = event[3]
+
+    def _remember_round(self, event: RawEvent) -> None:
+        self._seen[_key(event)] = (self._round, None)
 
     def _remember(self, event: RawEvent) -> None:
         """Keep the calls that have led to an event; which is the student's own is asked later."""

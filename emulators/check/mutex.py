@@ -115,6 +115,7 @@ class EveryoneEnters(Waiting):
     """
 
     name = "everyone_enters"
+    needs_clock = True
     sentence = "Every device that asks for the critical section enters it in time."
 
     def __init__(self, rounds: int | None = None) -> None:

@@ -94,6 +94,9 @@ class Property(Observer):
     safety = False
     """Whether a run shows a violation before its end already, although there is an `end`."""
 
+    needs_clock = False
+    """Whether it looks at the times of events. A search has none, and says that it left it out."""
+
     vacuous = ("", "")
     """An attribute that stays empty where there was nothing to judge, and the words for that."""
 

@@ -388,7 +388,8 @@ def _search_options(options: argparse.Namespace) -> SearchOptions:
     checks = tuple(name for text in config.checks for name in split_checks(text))
     if NO_CHECKS in checks:
         config.chosen_properties(checks)  # refuses others beside it
-    is_unasked, checks = not (checks or options.goal), () if NO_CHECKS in checks else checks
+    is_unasked = not (checks or options.goal or options.symmetric)  # a promise may name devices
+    checks = () if NO_CHECKS in checks else checks
     with_faults = (
         options.most_losses or options.most_duplicates or options.most_crashes or options.timeouts
     )

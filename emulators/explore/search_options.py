@@ -33,8 +33,6 @@ GRAPH_CHECKS = {
 """Properties of the graph of all states, which has to be complete."""
 MOST_SYMMETRIC = 5
 """All their orders are tried for every new state."""
-TIMED = frozenset({"everyone_enters"})
-"""Properties that measure time, which a search does not have."""
 
 
 class RunChecks(NamedTuple):
@@ -150,7 +148,11 @@ class SearchOptions:
         """Names of all properties to check; raises `UsageError` for an unknown one."""
         names = [offer.kind.name for offer, _ in self._offers()]
         conditions = [one.name for one in self.conditions()]
-        return [*(name for name in names if name not in TIMED), *self.graph_checks, *conditions]
+        return [
+            *(name for name in names if name not in self.skipped),
+            *self.graph_checks,
+            *conditions,
+        ]
 
     def names_at_end(self, made: Iterable[Property]) -> list[str]:
         """Return the chosen properties that only the end of a run can violate, by their names.
@@ -164,8 +166,7 @@ class SearchOptions:
     @property
     def skipped(self) -> list[str]:
         """Names of the chosen properties that a search cannot check, only a run."""
-        names = [offer.kind.name for offer, _ in self._offers()]
-        return [name for name in names if name in TIMED]
+        return [offer.kind.name for offer, _ in self._offers() if offer.kind.needs_clock]
 
     def _offers(self) -> Any:
         """Return the chosen properties, with their arguments."""
@@ -179,7 +180,7 @@ class SearchOptions:
     @property
     def run_checks(self) -> RunChecks:
         """Checks for a run that repeats a counterexample."""
-        untimed = (one for one in self.run_properties if one.partition("=")[0] not in TIMED)
+        untimed = (one for one in self.run_properties if one.partition("=")[0] not in self.skipped)
         return RunChecks(tuple(untimed), tuple(self.conditions()))
 
     @property

@@ -11,7 +11,8 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING, cast
 
 from emulators.course.class_source import source_of
-from emulators.grading.verdict import Failed, NotYetImplemented
+from emulators.grading.stand_ins import with_stand_ins
+from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
 
 if TYPE_CHECKING:
     from emulators.grading.submission import Submission
@@ -36,10 +37,11 @@ class FormerMethods:
         return source_of(own.file, own.name_of(algorithm or own.algorithm), only_bases)
 
     def with_own_names(self, cases: Iterable[Case]) -> Submission:
-        """Return the submission with its own classes in the place of missing ones."""
-        from emulators.grading.grader import Judging
-
-        return Judging(cases, self._submission).submission
+        """Return the submission with the only class that is left in the place of the first task."""
+        try:
+            return with_stand_ins(self._submission, list(cases), lambda name, kind: 0)
+        except CouldNotRun:
+            return self._submission
 
     @contextmanager
     def or_built_into(self, given: str, words: str) -> Iterator[Submission]:

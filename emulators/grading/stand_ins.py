@@ -7,10 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from emulators.course.class_source import can_run, used_classes
-from emulators.grading.submission import Submission
-from emulators.grading.suites import Case
+
+if TYPE_CHECKING:
+    from emulators.grading.submission import Submission
+    from emulators.grading.suites import Case
 
 _MOST_CLASSES = 8
 """So many of a student's own classes are tried."""

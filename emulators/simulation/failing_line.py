@@ -68,13 +68,16 @@ def definition_of(function: object) -> ast.FunctionDef | None:
     if not isinstance(function, FunctionType) or not is_students(function.__code__.co_filename):
         return None
     code = function.__code__
-    for node in all_of(ast.FunctionDef, source_of(code.co_filename).tree):
-        if (
-            min([node.lineno, *(part.lineno for part in node.decorator_list)])
-            == code.co_firstlineno
-        ):
-            return node
-    return None
+    return _definitions(source_of(code.co_filename).tree).get(code.co_firstlineno)
+
+
+@lru_cache(maxsize=8)
+def _definitions(tree: ast.AST | None) -> dict[int, ast.FunctionDef]:
+    """Return the functions of a file by their first lines."""
+    return {
+        min([node.lineno, *(part.lineno for part in node.decorator_list)]): node
+        for node in reversed(all_of(ast.FunctionDef, tree))
+    }
 
 
 def methods_of(kind: type) -> list[ast.FunctionDef]:

@@ -16,11 +16,9 @@ from itertools import takewhile
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from emulators.check.deadlock_and_termination import QUIET
 from emulators.check.factories import Constants, PropertyFactory
 from emulators.check.property import CannotTell, Property, is_a, required, required_field
 from emulators.errors import describe, devices
-from emulators.kernel.time_units import ROUND
 from emulators.trace.events import RawEvent
 
 if TYPE_CHECKING:
@@ -28,7 +26,6 @@ if TYPE_CHECKING:
 
 
 Counts = Counter[str]
-UNDER_WAY = "the run was stopped before the job was done"
 _WORD_FIRST = re.compile(r"([^\W\d_][^\s(){}\[\]]*?)[^\w\n]+(\d+)")
 _HEADING = re.compile(r"[A-Z#=-](?i:.*(artition|educer|esults|otal\b.*[a-z]))")
 _MANY = 5
@@ -129,14 +126,12 @@ class WordCounts(Property):
         self.reducing: set[int] = set()
         self.reducers: set[int] = set()  # those that have reported
         self._reports: list[RawEvent] = []
-        self._last = 0
         self._unjudged = "no job was started"
         self._looked_at = ""
 
     def on_send(self, event: RawEvent) -> None:
         """Note which books are to be counted, and who is at work."""
         sender, envelope = event[2], event[3]
-        self._last = event[1]
         self.mapping.discard(sender)
         if is_a(envelope, "ClientJobStartMessage"):
             self.client = sender
@@ -180,16 +175,8 @@ class WordCounts(Property):
             return
         if files or counted:
             self._compare(counted, self._expected())
-        elif self._exact and self._is_under_way(run):
-            self._unjudged = UNDER_WAY
         else:
             self._report("the client has no results when the run is over", self.what_is_open())
-
-    def _is_under_way(self, run: Simulation) -> bool:
-        if not run.standing or run.deadlocked:
-            return False
-        is_recent = run.scheduler.now - self._last < QUIET * ROUND
-        return is_recent or bool(self.mapping & run.standing.keys() or run.in_transit())
 
     def what_is_open(self) -> str:
         """Return in words where a job without results has stopped."""

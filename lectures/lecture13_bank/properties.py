@@ -70,8 +70,8 @@ class Snapshots(Property):
     def on_cut(self, event: RawEvent) -> None:
         """Note when a node records its state for a snapshot."""
         node, snapshot = event[2], event[3]
-        sent = {to: len(self.sent[node, to]) for to in self.numbers if (node, to) in self.sent}
-        taken = {by: len(self.taken[by, node]) for by in self.numbers if (by, node) in self.taken}
+        sent = {to: len(amounts) for (by, to), amounts in self.sent.items() if by == node}
+        taken = {by: len(places) for (by, to), places in self.taken.items() if to == node}
         if snapshot not in self.money:
             self.money[snapshot] = dict(self.balances)
         self.cuts[snapshot, node] = sent, taken

@@ -93,6 +93,7 @@ class OldestFirst(Voting):
     """
 
     name = "oldest_first"
+    needs_clock = True
     sentence = "A voter says Yes to the oldest request that it knows of."
     vacuous = ("_votes", "no Yes was sent")
     messages = ("Request", "Yes", "Release")

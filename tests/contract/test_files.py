@@ -109,6 +109,8 @@ def test_the_parts_of_several_machines_become_a_recording(run: Any) -> None:
 def missing(then: Any, now: Any, where: str = "") -> list[str]:
     """Return what was in an answer in JSON and is not there any more, or is of another kind."""
     if isinstance(then, dict) and isinstance(now, dict):
+        if now.get("judged") is False:  # corrected: what was not judged does not hold
+            then = {key: value for key, value in then.items() if key != "holds"}
         lost = [f"{where}.{key}" for key in then if key not in now]
         return lost + [
             one

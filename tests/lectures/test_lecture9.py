@@ -20,7 +20,6 @@ from emulators.runs.config import constant_of
 from ex9data.files import books_folder
 from lectures.lecture09_mapreduce import original
 from lectures.lecture09_mapreduce.properties import (
-    UNDER_WAY,
     WordCounts,
     independent_count,
     words_of,
@@ -365,21 +364,6 @@ def test_reducers_visit_the_mappers(submission):
         demand(runs(mappers=(2, 5), seeds=2, **LONG), every_reducer_visits_every_mapper)
 
 
-def the_job_is_done(run):
-    """The client gets the results of its job."""
-    why = run.unjudged.get("word_counts")
-    if why != UNDER_WAY:
-        return run.nothing_to_judge(why) if why else None
-    counts = WordCounts()
-    for event in run.trace.of("send"):
-        counts.on_send(event)
-    reason = "the client has no results when the run is over"
-    return run.wrong(reason, *run.trace.of("pause"), hint=counts.what_is_open(), at_end=True)
-
-
-COUNTED = ("word_counts", the_job_is_done)
-
-
 @contextmanager
 def after_visits(submission):
     """A case that can pass without visits; where both fail, only the visits are blamed."""
@@ -404,7 +388,7 @@ def after_visits(submission):
 def test_every_word_is_counted_once(submission):
     """Every word of every book is counted, and counted once."""
     with after_visits(submission), job(submission) as runs:
-        demand(runs(mappers=(2, 3, 5), seeds=5, **LONG), *COUNTED)
+        demand(runs(mappers=(2, 3, 5), seeds=5, **LONG), "word_counts")
 
 
 @case(
@@ -467,7 +451,7 @@ def no_further_harm(kind, settings):
 def do_the_whole_job(submission, runs, *judgements):
     """Demand right counts; of a file that miscounts in any case, that it does no worse."""
     try:
-        demand(runs, *COUNTED, *judgements)
+        demand(runs, "word_counts", *judgements)
     except Failed:
         try:
             test_every_word_is_counted_once(replace(submission, evidence=False))
@@ -509,7 +493,7 @@ def test_messages_may_overtake_each_other(submission):
 def test_the_books_are_counted(submission):
     """The words of the 20 books in ex9data/books are counted right."""
     with job(submission, BOOKS_FOLDER="ex9data/books", NUMBER_OF_BOOKS=0) as runs:
-        demand(runs(mappers=(4,), seeds=1, **LONG), *COUNTED)
+        demand(runs(mappers=(4,), seeds=1, **LONG), "word_counts")
 
 
 # -- task 5: other numbers
@@ -565,9 +549,9 @@ def outdoes_a_slow_mapper(submission):
     with job(submission) as runs:
         seen = []
         all_there = runs(mappers=(3,), seeds=1, **LONG)
-        demand(replace(all_there, always=(*all_there.always, seen.append)), *COUNTED)
+        demand(replace(all_there, always=(*all_there.always, seen.append)), "word_counts")
         slow = one_is_slow(seen[0])
-        demand(runs(mappers=(3,), seeds=10, network=slow, **LONG), *COUNTED)
+        demand(runs(mappers=(3,), seeds=10, network=slow, **LONG), "word_counts")
 
 
 @case(

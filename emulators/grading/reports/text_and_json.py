@@ -23,7 +23,9 @@ def details(verdict: Verdict) -> Iterator[str]:
     yield from wrapped(verdict.case.sentence, "  ", "  ")
     if verdict.expected and verdict.expected != verdict.case.sentence:
         yield from wrapped(verdict.expected, "    expected:  ", _INDENT)
-    yield from wrapped(verdict.happened, "    happened:  ", _INDENT)
+    happened, *table = verdict.happened.splitlines() or [""]
+    yield from wrapped(happened, "    happened:  ", _INDENT)
+    yield from (f"{_INDENT}{row}" for row in table)
     if verdict.hint:
         yield from wrapped(verdict.hint, "    look at:   ", _INDENT)
     evidence = verdict.evidence

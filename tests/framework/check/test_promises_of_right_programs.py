@@ -2,15 +2,14 @@
 
 import pytest
 
-from emulators.grading.graded_run import graded_run
-from emulators.runs.run import RunConfig
+from emulators.runs.run import RunConfig, run
 from tests.running import EXERCISES, SOLUTIONS
 
 
 def reasons(lecture, algorithm, seed=1, exercises=SOLUTIONS, **options):
     """Why the promises are violated in a run without rounds."""
     config = RunConfig(lecture, algorithm, "async", 3, seed, exercises, checks=("all",), **options)
-    return [violation.reason for violation in graded_run(config).violations]
+    return [violation.reason for violation in run(config, quiet=True).violations]
 
 
 @pytest.mark.slow

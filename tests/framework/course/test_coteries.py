@@ -56,6 +56,6 @@ ASKED = "request 1 0 4; yes 0 1; enter 1; leave 1"
     ],
 )
 def test_who_enters_or_votes_too_early_is_named(name, text, why):
-    found = reason(asked(name, 16), story(text), 4)
+    found = reason(asked(name, 16, Request=Request, Yes=Yes, Release=Release), story(text), 4)
     assert why in found
     assert bool(found) == bool(why)

@@ -2,7 +2,6 @@
 
 import pytest
 
-from emulators.check.guard import handlers
 from emulators.check.property import Missing
 from emulators.course.property_registry import properties_of
 from emulators.MessageStub import MessageStub
@@ -141,8 +140,8 @@ def test_silence_excuses_a_replica_on_the_original_template_only(template):
     history = [*ALLOCATED, *allocated, *BEATS, *ASKED, *OK]
     judge.begin(4)
     for time, step in enumerate(history):
-        for hear in handlers(judge, step[0]):
-            hear(event(time, *step))
+        for name in ("on_event", f"on_{step[0]}"):
+            getattr(judge, name, lambda event: None)(event(time, *step))
     is_excused = template == "original"
     assert (judge.violation is None, REPLICA in judge.exempt()) == (is_excused, is_excused)
 

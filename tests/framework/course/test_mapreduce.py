@@ -95,12 +95,6 @@ def test_results_that_cannot_be_read_are_said_so(judge):
     assert judge("one").startswith("the results counts-0 cannot be read: ")
 
 
-def test_a_job_that_is_cut_off_is_not_judged():
-    judge = asked("word_counts", 9)
-    assert verdict(judge, JOB, [device(0, result_files=[])], standing={0: "run"}, now=0) == ""
-    assert judge.not_judged() == "the run was stopped before the job was done"
-
-
 def test_results_under_another_name_cannot_be_judged():
     with pytest.raises(Missing, match="result_files"):
         verdict(asked("word_counts", 9), JOB, [device(0, files=["counts-0"])])

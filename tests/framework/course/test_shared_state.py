@@ -34,7 +34,7 @@ SENDS = "device {} sends the token at {} virtual seconds, and it is {}"
 def test_who_sends_a_token_that_it_does_not_have_is_told(steps, why):
     judge = asked("one_token", 14)
     assert reason(judge, steps) == why
-    assert not why or guilty(judge) == [f"send {steps[-1][1]}"]
+    assert not why or guilty(judge)[-1] == f"send {steps[-1][1]}"
 
 
 COUNTED = [("enter", 0), ("leave", 0), token("send", 0, 1, counter(1)), ("enter", 1)]

@@ -231,6 +231,15 @@ NOT_BY_A_SEARCH = {
     "coordinator_serves_the_last_first": "who is passed over gets in once others have no work",
     "accepting_is_no_promise": "two proposers and three acceptors never show it",
     "token_queue_is_a_stack": "who is passed over gets in once others have no work",
+    "thread_is_never_started": "no promise is broken: the device only fails to listen meanwhile",
+    "thread_is_waited_for": "no promise is broken: the device only fails to listen meanwhile",
+    "all_give_up": "nobody works any more: shows when a long time has passed",
+    "no_ring_and_no_heartbeats": "no promise is broken: it is another algorithm than the task's",
+    "isis_by_a_sequencer": "no promise is broken: it is another algorithm than the task's",
+    "number_is_handed_up_too": "nothing is wrong with the order: the application gets too much",
+    "sends_to_one_group_only": "nothing is wrong with the order: there is none to keep",
+    "each_vote_of_a_device_counts": "the liar of the search votes once",
+    "zero_is_no_value": "only where 0 was accepted: the suite makes devices propose it",
     "gives_up_after_one_try": "nobody decides any more, and all look for messages for ever",
 }
 """Mutants of lectures 4, 5 and 6 that these questions do not find."""
