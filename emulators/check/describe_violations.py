@@ -102,7 +102,7 @@ class SourceLocations(Observer):
         self._round = event[3]
 
     def _remember_round(self, event: RawEvent) -> None:
-        self._seen[_key(event)] = (self._round, None)
+        self._seen[_key(event)] = (self._round, ())
 
     def _remember(self, event: RawEvent) -> None:
         """Keep the calls that have led to an event; which is the student's own is asked later."""
