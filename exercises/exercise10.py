@@ -84,7 +84,7 @@ class Block:
         self.nonce = nonce
 
     def to_string(self) -> str:
-        """Everything that the hash covers: a change of anything changes the hash."""
+        """Everything that the hash covers, as one text."""
         transactions = ", ".join(str(transaction) for transaction in self.transactions)
         return (
             f"block {self.index} [{transactions}] at {self.timestamp}"
