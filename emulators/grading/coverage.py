@@ -47,7 +47,7 @@ class Coverage:
         parts = (
             self._runs_in_words(),
             *self._notes,
-            _after("not judged: ", in_words(self._exempt)),
+            _after("exempt in some runs: ", in_words(self._exempt)),
             _after("nothing to judge: ", ", ".join(idle)),
         )
         return "; ".join(filter(None, parts))
