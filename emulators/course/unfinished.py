@@ -6,6 +6,7 @@ import ast
 import re
 from collections import ChainMap
 from collections.abc import Container
+from functools import lru_cache
 from pathlib import Path
 
 from emulators.course.catalog import current_course
@@ -111,6 +112,15 @@ def adds_nothing_to(file: Path, name: str, template: Path) -> str:
 
     It extends that class without any change, or is a copy of it.
     """
+    try:
+        return _repeated(file, name, template, file.read_bytes(), template.read_bytes())
+    except OSError:
+        return ""
+
+
+@lru_cache(maxsize=64)
+def _repeated(file: Path, name: str, template: Path, *contents: bytes) -> str:
+    """Return what `adds_nothing_to` says, as long as the files have these `contents`."""
     try:
         made = _used(file, template).get(name)
         given = classes_in(template)

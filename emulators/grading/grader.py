@@ -112,13 +112,19 @@ class Judging:
             self.submission = self.submission.with_best_fits(published, tried)
 
     def _share(self, published: str, kind: str) -> float:
-        """Return the share of an algorithm's points that a class earns in a few runs."""
+        """Return the share of an algorithm's points that a class earns in a few runs.
+
+        A class that fails the first and simplest case is not tried further.
+        """
         trial = replace(self.submission, found=((published, kind),), seeds=2, in_turns=True)
         trial = replace(trial, evidence=False, out=None)
         cases = [case for case in self.cases.values() if case.algorithm == published]
+        cases = [case for case in cases if case.points]
         lost: set[str] = set()
         for case in cases:
             if lost.intersection(case.needs) or not self._judge(case, trial).earns:
+                if case is cases[0]:
+                    return 0
                 lost.add(case.name)
         earned = sum(case.points for case in cases if case.name not in lost)
         return earned and earned / sum(case.points for case in cases)

@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 from emulators import input_limits
 from emulators.course.catalog import LECTURES, Course, current_course
+from emulators.course.template_choice import TRAITS
 from emulators.course.update.student_folder import records_of_releases
 from emulators.errors import shown_path
 from emulators.grading.suites import cases_in, lecture_of, load_suite
@@ -116,7 +117,7 @@ class _Selection:
                 self._add(name, file)
 
     def _declaration(self, number: int) -> Iterator[tuple[str, Path]]:
-        """Return the declaration of a lecture, with its commands, networks and controls."""
+        """Return the declaration of a lecture, with commands, networks, controls and original."""
         path = self.course.declaration(number)
         if path is None:
             return
@@ -125,6 +126,7 @@ class _Selection:
             commands = self.course[number].commands.values()
             modules = [command.home.partition(":")[0].replace(".", "/") for command in commands]
             files = [path / "__init__.py", path / "site.toml", *path.glob("networks/*.toml")]
+            files += [path / "original.py", path / TRAITS]
             files += [path / f"{name}{end}" for name in modules for end in (".py", "/__init__.py")]
         for file in files:
             if file.name == "__init__.py" or not self._is_secret(file):

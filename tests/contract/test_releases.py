@@ -118,8 +118,15 @@ def test_a_suite_passes_the_solution_of_its_release(commit, name, unpacked, tmp_
     folder = unpacked / commit / "tests"
     lecture = int(Path(name).stem.removeprefix("test_lecture"))
     with published(f"{name} of {commit}"):
-        submission = Submission(lecture, folder / "solutions", seeds=1, out=tmp_path)
-        verdicts = list(Judging(suite(lecture, folder / "lectures"), submission).verdicts())
+        cases = suite(lecture, folder / "lectures")
+        one_seed, all_seeds = (
+            Judging(cases, Submission(lecture, folder / "solutions", seeds=seeds, out=tmp_path))
+            for seeds in (1, None)
+        )
+        verdicts = [
+            all_seeds.verdict(verdict.case) if "nothing to judge" in verdict.happened else verdict
+            for verdict in one_seed.verdicts()
+        ]
         assert verdicts
         assert [(one.case.name, one.happened) for one in verdicts if one.happened] == []
 

@@ -24,6 +24,7 @@ from types import CodeType, FrameType
 from typing import Any, NoReturn
 
 from emulators.course.catalog import current_course
+from emulators.course.given_files import RECORD
 from emulators.start.course_folders import DECLARATIONS, SUITES
 from emulators.start.file_locations import ORIGINALS, PACKAGE
 from emulators.start.required_packages import PACKAGES, find
@@ -109,6 +110,9 @@ class Confinement:
         self._readable = (
             *_folders([*python, sys.base_prefix, *ours, *templates, *self._theirs]),
             *_folders(["/usr/lib", "/usr/share/zoneinfo"]),  # on macOS a link
+            *(
+                os.path.realpath(home / RECORD) for home in homes
+            ),  # the templates as they were given
             *("/etc/localtime", "/dev/urandom", _NOWHERE),
         )
         self._callers: set[CodeType] = set()

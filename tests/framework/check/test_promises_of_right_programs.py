@@ -2,14 +2,15 @@
 
 import pytest
 
-from emulators.runs.run import RunConfig, run
+from emulators.runs.run import RunConfig, prepared
 from tests.running import EXERCISES, SOLUTIONS
 
 
 def reasons(lecture, algorithm, seed=1, exercises=SOLUTIONS, **options):
     """Why the promises are violated in a run without rounds."""
     config = RunConfig(lecture, algorithm, "async", 3, seed, exercises, checks=("all",), **options)
-    return [violation.reason for violation in run(config, quiet=True).violations]
+    with prepared(config, quiet=True) as run:
+        return [violation.reason for violation in run.go().violations]
 
 
 @pytest.mark.slow

@@ -61,6 +61,7 @@ def test_requests_out_of_order_are_found_where_grants_carry_no_number(tmp_path):
     assert answer.counterexample.violation.property == "entry_order"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("fifo", "verdict"), [(True, HOLDS), (False, VIOLATED)])
 def test_a_snapshot_of_three_nodes_needs_fifo_channels(tmp_path, fifo, verdict):
     folder = extended(tmp_path, 13, "three_nodes.py", home=SOLUTIONS)

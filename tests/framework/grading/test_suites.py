@@ -74,9 +74,9 @@ class Dealt(Submission):
 @pytest.mark.slow
 @each_lecture
 def test_the_reference_solution_passes_on_200_seeds(lecture):
-    once = Dealt(lecture, SOLUTIONS, seeds=1, in_turns=True)
-    all_pass(Judging(suite(lecture), once).verdicts())
-    many = Dealt(lecture, SOLUTIONS, seeds=ceil(200 / len(once.dealt)), in_turns=True)
+    few = Dealt(lecture, SOLUTIONS, seeds=2, in_turns=True)
+    all_pass(Judging(suite(lecture), few).verdicts())
+    many = Dealt(lecture, SOLUTIONS, seeds=ceil(200 / few.dealt.count(2)), in_turns=True)
     all_pass(Judging(suite(lecture), many).verdicts())
     assert sum(many.dealt) >= 200
 
@@ -150,6 +150,7 @@ def test_a_right_solution_of_a_stranger_passes(file, names):
 
 WORKER = os.environ.get("PYTEST_XDIST_WORKER", "")
 ORIGINALS = (1, 2, 4, 5, 6, 7, 8, 9, 10, 11, 12)
+LONG = (4, 5, 8, 9, 10)
 SEEDS = {4: 2, 9: 2, 10: 2, 12: 2}  # whose suites take long; 6 for others
 VARIANTS = [
     pytest.param(lecture, variant, id=f"{lecture}-{name}")
@@ -181,7 +182,13 @@ def on_original(lecture, folder, change, seeds=2, about=()):
 
 
 @pytest.mark.parametrize("change", [str, pytest.param(in_calls, marks=pytest.mark.slow)])
-@pytest.mark.parametrize("lecture", ORIGINALS)
+@pytest.mark.parametrize(
+    "lecture",
+    [
+        pytest.param(number, marks=pytest.mark.slow if number in LONG else ())
+        for number in ORIGINALS
+    ],
+)
 def test_a_right_solution_on_the_original_template_gets_all_points(lecture, change, tmp_path):
     verdicts = on_original(lecture, tmp_path, change)
     all_pass(verdict for verdict in verdicts if verdict.outcome is not Outcome.NOT_ASKED)

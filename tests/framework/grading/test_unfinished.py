@@ -147,7 +147,7 @@ def test_a_given_class_that_sleeps_is_not_broken(tmp_path):
     made = judging(4, tmp_path, seeds=1)
     verdict = made.verdict(made.cases["everyone_gets_in[TokenRing]"])
     assert verdict.outcome is Outcome.NOT_YET_IMPLEMENTED
-    assert "remove `sleep`" in verdict.happened
+    assert "does it sleep?" in verdict.happened
 
 
 RING = """

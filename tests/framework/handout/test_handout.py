@@ -71,6 +71,14 @@ def test_a_lecture_alone_has_all_that_it_imports_and_nothing_of_another(lecture,
 
 
 @slow
+@slow
+def test_a_handout_knows_a_file_on_the_original_template(out):
+    hand_out(out, "--lectures", 7)
+    originals = ROOT / "tests" / "framework" / "grading" / "originals"
+    graded = typed_in(out, RUNNER, "grade", "--lecture", 7, "--seeds", 1, "--exercises", originals)
+    assert "template of the original course" in graded
+
+
 def test_a_lecture_that_is_replaced_leaves_what_others_import_from_it(tmp_path, out):
     assert (
         command("new", "--lecture", 2, "Mine", "--course", own_course(tmp_path / "c")).status == 0
