@@ -162,10 +162,13 @@ def done_as_told(one, scratch):
     assert done.status == one.status, f"{one}\n{done.out}{done.err}"
 
 
+LONG = ("docs/lectures/04.md", "docs/lectures/15.md", "docs/lectures/16.md")
+
+
 @pytest.mark.parametrize(
     "document",
     [
-        pytest.param(name, marks=pytest.mark.slow if name in WITH_DEAR else ())
+        pytest.param(name, marks=pytest.mark.slow if name in (*WITH_DEAR, *LONG) else ())
         for name, found in COMMANDS.items()
         if found
     ],

@@ -8,13 +8,10 @@ from emulators.explore.answer import VIOLATED
 from emulators.grading.mutants import mutants
 from tests.framework.explore.planted import NOT_BY_A_SEARCH, PLANTED
 
-ASKED = [
-    pytest.param(one, marks=pytest.mark.slow if one.takes == "seconds" else (), id=str(one))
-    for one in PLANTED
-    if one.takes != "minutes"
-]
+ASKED = [pytest.param(one, id=str(one)) for one in PLANTED if one.takes != "minutes"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("one", ASKED)
 def test_a_mistake_is_found_within_a_minute_of_processor_time(one, tmp_path, monkeypatch):
     monkeypatch.setattr(time, "monotonic", time.process_time)  # other tests are at work, too

@@ -30,6 +30,14 @@ HERE = Path(__file__).parent
 each_lecture = pytest.mark.parametrize("lecture", lectures())
 
 
+def slow_for(long, values=None):
+    """Parameters of a test, of which the long ones are left to the slow tests."""
+    return [
+        pytest.param(value, marks=pytest.mark.slow if value in long else ())
+        for value in values or lectures()
+    ]
+
+
 def all_pass(verdicts):
     verdicts = list(verdicts)
     wrong = [verdict for verdict in verdicts if not verdict.earns]
@@ -45,7 +53,7 @@ def test_a_copy_of_the_project_without_the_suites_is_told_so(tmp_path):
 # -- the reference solution and the template
 
 
-@each_lecture
+@pytest.mark.parametrize("lecture", slow_for((4, 5, 6, 15)))
 def test_the_reference_solution_passes(lecture):
     all_pass(judging(lecture, SOLUTIONS, seeds=1, in_turns=True).verdicts())
 
@@ -81,7 +89,7 @@ def test_the_reference_solution_passes_on_200_seeds(lecture):
     assert sum(many.dealt) >= 200
 
 
-@each_lecture
+@pytest.mark.parametrize("lecture", slow_for((4,)))
 def test_the_template_is_not_yet_implemented_and_nothing_else(lecture):
     verdicts = list(judging(lecture, EXERCISES, seeds=1, in_turns=True).verdicts())
     to_do = Outcome.NOT_YET_IMPLEMENTED
@@ -150,7 +158,6 @@ def test_a_right_solution_of_a_stranger_passes(file, names):
 
 WORKER = os.environ.get("PYTEST_XDIST_WORKER", "")
 ORIGINALS = (1, 2, 4, 5, 6, 7, 8, 9, 10, 11, 12)
-LONG = (4, 5, 8, 9, 10)
 SEEDS = {4: 2, 9: 2, 10: 2, 12: 2}  # whose suites take long; 6 for others
 VARIANTS = [
     pytest.param(lecture, variant, id=f"{lecture}-{name}")
@@ -182,13 +189,7 @@ def on_original(lecture, folder, change, seeds=2, about=()):
 
 
 @pytest.mark.parametrize("change", [str, pytest.param(in_calls, marks=pytest.mark.slow)])
-@pytest.mark.parametrize(
-    "lecture",
-    [
-        pytest.param(number, marks=pytest.mark.slow if number in LONG else ())
-        for number in ORIGINALS
-    ],
-)
+@pytest.mark.parametrize("lecture", slow_for((4, 5, 6, 8, 9, 10, 12), ORIGINALS))
 def test_a_right_solution_on_the_original_template_gets_all_points(lecture, change, tmp_path):
     verdicts = on_original(lecture, tmp_path, change)
     all_pass(verdict for verdict in verdicts if verdict.outcome is not Outcome.NOT_ASKED)
@@ -247,7 +248,7 @@ ALL = list(mutants())
 each_mutant = pytest.mark.parametrize("mutant", ALL, ids=str)
 
 
-@each_mutant
+@pytest.mark.parametrize("mutant", slow_for({*ALL} - {*ALL[::6]}, ALL), ids=str)
 def test_a_mutant_is_caught_on_its_seed(mutant, tmp_path):
     assert mutant.caught_by
     missed = mutant.missed(suite(mutant.lecture), mutant.write(tmp_path), mutant.seed)

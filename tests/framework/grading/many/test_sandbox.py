@@ -98,6 +98,7 @@ os._exit(0)""",
 """What a submission does in `run`, and the limits it has, after the words that it is told."""
 
 
+@pytest.mark.slow
 @behind_every_wall
 @pytest.mark.parametrize("said", WRONG)
 def test_who_takes_too_much_or_leaves_or_reaches_out_does_not_pass_and_is_told_why(said, wall):
