@@ -61,6 +61,7 @@ def test_every_file_is_formatted():
     run_tool("ruff", "format", "--check", "--quiet", "--diff", *SOLVED)
 
 
+@pytest.mark.slow
 def test_emulators_are_typed_strictly():
     run_tool("mypy", "--strict")
 

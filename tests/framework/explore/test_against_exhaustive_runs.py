@@ -17,6 +17,8 @@ from tests.framework.explore.exhaustive_runs import (
 from tests.framework.explore.random_programs import STEPS, WEAVER, Player, planned, program
 from tests.framework.making import loaded
 
+pytestmark = pytest.mark.slow
+
 SMALL = [
     (Faults(), (2, 4, 5, 6, 9)),
     (Faults(losses=1), (3, 4, 7, 8, 12)),
@@ -38,7 +40,6 @@ def test_who_takes_messages_of_chosen_senders_gets_only_these(tmp_path):
     compared(tmp_path, planned(plans), 2)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("faults", [faults for faults, _ in SMALL], ids=str)
 def test_larger_programs_come_out_the_same_reduced_and_not(faults, tmp_path):
     equal = 0

@@ -9,6 +9,8 @@ from emulators.explore.answer import BOUNDED, VIOLATED
 from tests.framework.commands import command
 from tests.framework.explore.asking import CRASH, ONCE, ask
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     ("algorithm", "jobs", "asked"),

@@ -17,8 +17,9 @@ from emulators.trace.recording import Header, Recorded
 from tests.framework.commands import FAILURES, ROOT, command, write_exercise
 from tests.framework.processes.real import TALKERS, real, started
 
+pytestmark = pytest.mark.slow
+
 SOLUTIONS = ROOT / "tests" / "solutions"
-slow = pytest.mark.slow
 
 
 def lines(file):
@@ -59,17 +60,12 @@ ENDLESS = ("RicartAgrawala", "ISISMulticast")
     [
         ("process", 1, "Gossip", 4, "Device 3: knows 4 of 4 secrets"),
         ("zeromq", 6, "PAXOS", 5, "decided"),
-        *(
-            pytest.param(*one, marks=slow)
-            for one in [
-                ("zeromq", 4, "RicartAgrawala", 3, "Device 2: entries"),
-                ("process", 5, "ISISMulticast", 3, "Device 2"),  # with threads
-                ("process", 8, "GfsNetwork", 6, "Device 5"),  # with class variables
-                ("zeromq", 10, "SignedBlockchainNetwork", 4, "Device 3"),  # draws of many bits
-                ("process", 11, "ChordNetwork", 5, "Device 4"),  # with globals
-                ("zeromq", 13, "Bank", 5, "together 3000 of 3000"),
-            ]
-        ),
+        ("zeromq", 4, "RicartAgrawala", 3, "Device 2: entries"),
+        ("process", 5, "ISISMulticast", 3, "Device 2"),  # with threads
+        ("process", 8, "GfsNetwork", 6, "Device 5"),  # with class variables
+        ("zeromq", 10, "SignedBlockchainNetwork", 4, "Device 3"),  # draws of many bits
+        ("process", 11, "ChordNetwork", 5, "Device 4"),  # with globals
+        ("zeromq", 13, "Bank", 5, "together 3000 of 3000"),
     ],
 )
 def test_a_lecture_runs_in_real_processes_and_again_in_the_simulator(
@@ -90,7 +86,7 @@ def test_a_lecture_runs_in_real_processes_and_again_in_the_simulator(
 FAULTS = ("--latency", "0.01:0.2", "--duplicate", "0.5", "--loss", "0.3", "--crash", "1@0.2s:0.2s")
 
 
-@pytest.mark.parametrize("options", [FAULTS, pytest.param((*FAULTS, "--fifo"), marks=slow)])
+@pytest.mark.parametrize("options", [FAULTS, (*FAULTS, "--fifo")])
 def test_faults_happen_again_at_the_same_events(file, options):
     done = real("Talker", "--max-time", 1, "--record", file, *options)
     assert done.status == 0, done.err
@@ -112,10 +108,10 @@ def test_a_drawn_topology_is_the_same_in_each_process_and_in_the_simulator(file)
     "algorithm",
     [
         "SendsGenerator",
-        *(
-            pytest.param(name, marks=slow)
-            for name in ("Divides", "DividesInThread", "DividesInConstructor", "SendsToNobody")
-        ),
+        "Divides",
+        "DividesInThread",
+        "DividesInConstructor",
+        "SendsToNobody",
     ],
 )
 def test_a_failure_happens_again_at_the_same_event(file, algorithm):
@@ -161,7 +157,7 @@ def test_of_a_process_that_was_killed_everything_is_known_that_others_could_see(
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no such signals")
-@pytest.mark.parametrize("name", ["SIGKILL", pytest.param("SIGHUP", marks=slow)])
+@pytest.mark.parametrize("name", ["SIGKILL", "SIGHUP"])
 def test_a_run_that_is_killed_leaves_a_recording_that_replays_as_far_as_it_goes(file, name):
     with started(*TALK, "Talker", "--max-time", "100", "--record", str(file)) as run:
         run.until("device 0 hears 1")
@@ -176,7 +172,7 @@ def test_a_run_that_is_killed_leaves_a_recording_that_replays_as_far_as_it_goes(
     ("algorithm", "folder", "lecture", "checks", "status", "says"),
     [
         ("EntersTogether", FAILURES, 0, "mutual_exclusion", 1, "mutual_exclusion is violated"),
-        pytest.param("PAXOS", SOLUTIONS, 6, "all", 0, "termination holds", marks=slow),
+        ("PAXOS", SOLUTIONS, 6, "all", 0, "termination holds"),
     ],
 )
 def test_properties_judge_a_real_run(algorithm, folder, lecture, checks, status, says):

@@ -10,6 +10,7 @@ import time
 from dataclasses import dataclass, replace
 from typing import Any
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -23,6 +24,8 @@ from emulators.SteppingEmulator import SteppingEmulator
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.making import Note, run
 from tests.framework.soundness import watched
+
+pytestmark = pytest.mark.slow
 
 STEPS = st.one_of(
     st.tuples(st.just("send"), st.integers(0, 5)),  # the last ones are nobody, or nearly

@@ -26,6 +26,8 @@ from tests.framework.commands import ROOT, command
 from tests.framework.grading.many.attacking import RIGHT, entry
 from tests.framework.grading.suites import judging
 
+pytestmark = pytest.mark.slow
+
 SUBMISSIONS = {
     "right": (RIGHT, ("11", "2")),
     "calls": (pasted("exercise1", calls=True), ("11", "2")),
@@ -84,7 +86,6 @@ def test_each_submission_gets_the_grade_that_is_known_and_a_note_of_what_is_wron
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="no Ctrl-C for a single process")
-@pytest.mark.slow
 def test_a_class_that_was_interrupted_gets_the_same_gradebook(students, grades, tmp_path):
     options = grade_options(students[0], tmp_path)
     temporary, results = tmp_path / "temporary", tmp_path / "results"
