@@ -144,7 +144,7 @@ test("all orders of messages are searched as outside", { skip }, async () => {
   await page.fill("#devices", "3");
   await page.selectOption("#algorithm", "TokenRing");
   await click("#explore");
-  const answer = /^Searched everything: \d+ states/m;
+  const answer = /^Searched everything: [\d,]+ states/m;
   assert.equal(answer.exec((await output())!)?.[0], answer.exec(outside)![0]);
 });
 
