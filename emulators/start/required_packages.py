@@ -17,6 +17,8 @@ PACKAGES = {
     "pytest": ("pytest>=8.3", 2, "tests"),
     "cryptography": ("cryptography>=43", 5, "this program"),
     "tqdm": ("tqdm>=4.66", 0, "progress bars"),
+    "openpyxl": ("openpyxl>=3.1", 1, "workbooks"),
+    "yaml": ("PyYAML>=6.0.3", 1, "exports of Gradescope"),
     "blessed": ("blessed>=1.25", 0, "keys in the terminal"),
     "pynput": ("pynput>=1.7.7", 1, "a presenter remote"),
 }
@@ -25,7 +27,7 @@ GROUPS = {
     "run": ["greenlet", "msgspec", "tomli"],
     "window": ["PyQt6"],
     "real": ["zmq"],
-    "grading": ["pytest", "tqdm"],
+    "grading": ["pytest", "tqdm", "openpyxl", "yaml"],
     "all": list(PACKAGES),
 }
 """The modules that are needed together; pyproject.toml has the same groups."""

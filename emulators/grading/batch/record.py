@@ -27,7 +27,9 @@ class Record:
     `problem` says why cases are missing, `remark` what an instructor should know all the same,
     `offences` what it tried that is not allowed, `wall` what was around its process. `recordings`
     are texts by the names of their files. `trouble` says what the machine did or the grader: such a
-    record is no grade. `template` is as in a `Report`.
+    record is no grade. Nor is one that is `undecided`: its problem is a question for a person.
+    `file` is the path of the graded file among those handed in; it is empty if there was none.
+    `template` is as in a `Report`.
     """
 
     name: str
@@ -42,6 +44,8 @@ class Record:
     done: bool = False
     recordings: dict[str, str] = field(default_factory=dict)
     template: str = ""
+    file: str = ""
+    undecided: bool = False
 
     def save(self, path: Path, key: str) -> None:
         """Write the result to a file, with the `key` for which it is valid."""
