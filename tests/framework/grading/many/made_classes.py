@@ -264,9 +264,8 @@ def _ilias(draft, programs, works):
     for person, work in _shared_out(works):
         first, last = person.first.translate(letters), person.last.translate(letters)
         level, late = "Team 12/" * (work in team), "Verspätete Abgabe - " * work.late
-        draft.put(
-            f"Abgaben/{level}{last}_{first}_{person.login}_{person.number}/{late}", work.files
-        )
+        owner = f"{last}_{first}_{person.login}_{person.number}"
+        draft.put(f"Abgaben/{level}{owner}/{late}", work.files)
         told = {"name": f"{first} {last}", "number": str(person.number), "login": person.login}
         draft.expect(person, work, late="perhaps" if work.late else "no", **told)
 
@@ -318,8 +317,8 @@ def _repositories(draft, programs, works):
         if work.expected == NO_PROGRAM and programs.file_name not in work.files:
             work = replace(work, expected=TEMPLATE, words=())
         count, late = len(work.earlier) + 1, json.dumps(work.late)
-        for day in range(count, 0, -1):
-            lines.append(line(person, f"0,{programs.maximum:g},2026-12-0{day}T10:00:00Z,{late}"))
+        times = [f"2026-12-0{day}T10:00:00Z" for day in range(count, 0, -1)]
+        lines += [line(person, f"0,{programs.maximum:g},{time},{late}") for time in times]
         told = {"name": person.name, "login": person.login, "attempt": str(count)}
         draft.expect(person, work, late="yes" if work.late else "no", **told)
     draft.put("", {"scores.csv": "\n".join([*lines, line(IDLE, ",,,")]) + "\n"})
