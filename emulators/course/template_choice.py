@@ -19,6 +19,7 @@ from pathlib import Path
 from emulators.course.catalog import current_course
 from emulators.course.class_source import syntax_tree
 from emulators.course.earlier_templates import ORIGINAL, OURS
+from emulators.course.fingerprints import does_nothing
 
 Traits = Mapping[str, set[str]]
 """Hashed traits by the name of their class; those outside of classes are under the empty name."""
@@ -44,6 +45,24 @@ def template_of_file(lecture: int, file: Path) -> str:
     except (OSError, SyntaxError, ValueError, RecursionError):
         return OURS
     return ORIGINAL if original > max(ours, 0) else OURS
+
+
+def added_statements(lecture: int, tree: ast.Module) -> int:
+    """Count the shapes of the statements in a file that no template of the lecture has."""
+    ours = traits(syntax_tree(current_course().template(lecture).read_bytes()))
+    known = _traits_file(lecture)
+    editions = json.loads(known.read_bytes()) if known else []
+    given = set().union(*ours.values())
+    given.update(trait for edition in editions for trait in " ".join(edition.values()).split())
+    statements = (node for node in ast.walk(tree) if isinstance(node, ast.stmt))
+    shapes = {
+        _hashed(trait)
+        for statement in statements
+        if not does_nothing(statement)
+        for trait in _traits_of(statement)
+        if " " in trait  # any other is a name
+    }
+    return len(shapes - given)
 
 
 def _traits_file(lecture: int) -> Path | None:

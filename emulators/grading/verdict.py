@@ -50,7 +50,7 @@ class Evidence:
     events that lead to it, the guilty ones marked. `recording` was written for `replay`, the
     command that runs it again; `window` is the command that opens it in the window. `played` has
     what the page of a run needs to play its last events. `exempt` names the devices that were not
-    judged, with the reasons.
+    judged, with the reasons. A stored result has `options`: those of `replay` that name no file.
     """
 
     run: str
@@ -60,6 +60,7 @@ class Evidence:
     window: str = ""
     played: dict[str, Any] | None = field(default=None, repr=False)
     exempt: str = ""
+    options: tuple[str, ...] = ()
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "lines", tuple(map(_shown, self.lines)))

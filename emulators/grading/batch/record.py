@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 from typing import Any
@@ -91,25 +92,31 @@ def loaded(path: Path, key: str) -> Record | None:
         return None
 
 
+_OPTION = re.compile(r""" (--(?:lecture|algorithm|type|devices|seed|check)) ['"]?([^\s'"]+)""")
+"""An option in the command of a failed run that is the same on every computer."""
+
+
 def _evidence(known: dict[str, Any], recordings: Path | None) -> Evidence | None:
     given = known.get("evidence")
     if not given:
         return None
     name = Path(given["recording"] or "").name
     recording = recordings / name if recordings is not None and name else None
+    options = tuple(word for pair in _OPTION.findall(given.get("replay", "")) for word in pair)
     return Evidence(
         str(given["run"]),
         tuple(map(str, given["events"])),
         recording,
-        *_commands(recording),
+        *_commands(recording, options),
         played=known.get("played"),
         exempt=str(given.get("exempt", "")),
+        options=options,
     )
 
 
-def _commands(recording: Path | None) -> tuple[str, str]:
+def _commands(recording: Path | None, options: tuple[str, ...]) -> tuple[str, str]:
     if recording is None or not recording.is_file():
         return "", ""
     files = recording.parent / FILES
-    replay = command("--replay", recording.as_posix(), "--exercises", files.as_posix())
+    replay = command("--replay", recording.as_posix(), "--exercises", files.as_posix(), *options)
     return replay, f"{replay} --gui"

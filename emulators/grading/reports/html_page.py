@@ -1,142 +1,154 @@
-"""Report of a submission as one HTML page, which plays the run of each failed case."""
+"""Report of a submission as one HTML page: each cause once, with the run that shows it."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from html import escape
-from pathlib import Path
 
-from emulators.course.catalog import current_course
 from emulators.grading.grader import Report
+from emulators.grading.grades import Grade, Status
+from emulators.grading.reports.causes import FINE, Cause, causes
+from emulators.grading.reports.html_parts import (
+    bar,
+    counted,
+    escaped,
+    page,
+    row,
+    run,
+    style_of,
+    terms,
+)
+from emulators.grading.reports.own_project import OwnProject
 from emulators.grading.reports.text_and_json import about_template, not_judged, points_of, total
-from emulators.grading.verdict import Evidence, Outcome, Verdict
-from emulators.page.html_page import PLAYER, in_html
+from emulators.grading.verdict import Outcome, Verdict
 
-_STYLE = Path(__file__).with_name("page.css")
-_OPEN = frozenset({Outcome.FAILED, Outcome.FRAMEWORK_ERROR, Outcome.SUITE_ERROR})
+_OF_FILE = frozenset({Outcome.NOT_YET_IMPLEMENTED, Outcome.COULD_NOT_RUN})
+"""Outcomes whose reason is about the file, and not about the case that came upon it first."""
 
 
 def text(report: Report) -> str:
-    """Return a report as a page of HTML."""
-    return "\n".join(_page(report)) + "\n"
+    """Return a report as a page of HTML, for the computer on which it was made."""
+    header = [*_sum(report, total(report)), *_remarks(report)]
+    return page(report.submission.lecture, report.submission.folder.name, header, _cases(report))
 
 
-def _page(report: Report) -> Iterator[str]:
-    lecture = current_course()[report.submission.lecture]
-    title = f"Lecture {lecture.number}: {lecture.title}"
-    yield '<!DOCTYPE html>\n<html lang="en">\n<head>\n<meta charset="utf-8">'
-    yield '<meta name="viewport" content="width=device-width, initial-scale=1">'
-    name = report.submission.folder.name
-    yield f"<title>{escape(name)}, {escape(title)}</title>"
-    yield f"<style>\n{_STYLE.read_text(encoding='utf-8')}</style>\n</head>\n<body>\n<main>"
-    yield f"<header>\n<h1>{escape(title)}</h1>\n<p>{escape(name)}</p>"
-    yield _bar(report)
-    counts = ", ".join(f"{report.counts[one]} {one}" for one in Outcome if report.counts[one])
-    yield f"<p><strong>{escape(total(report))}</strong> · {escape(counts)}</p>"
-    for words in filter(None, (about_template(report.template), not_judged(report))):
-        yield f"<p>{escape(words)}</p>"
-    yield "</header>"
-    causes: set[str] = set()
-    for verdict in report.verdicts:
-        is_new = verdict.happened not in causes
-        causes.add(verdict.happened)
-        yield from _case(verdict, is_new or verdict.outcome in _OPEN)
-    yield "</main>"
-    if any(one.evidence and one.evidence.played for one in report.verdicts):
-        player = in_html(PLAYER.read_text(encoding="utf-8"))
-        yield f'<script type="application/json" id="player">{player}</script>'
-        yield f"<script>{_PLAY}</script>"
-    yield "</body>\n</html>"
+def for_student(
+    report: Report, grade: Grade, file: str, seeds: int | None = None, rests_on: str = ""
+) -> str:
+    """Return the page of one student of a class, for that student's computer.
+
+    `file` is the path of the graded file among those handed in, if there was one. `seeds` and
+    `rests_on` are the options ``--seeds`` and ``--template`` with which the class was graded.
+    """
+    lecture, name = report.submission.lecture, grade.student.name or grade.student.submission
+    project = OwnProject(lecture, file, seeds, rests_on)
+    report = project.report(report)
+    graded = [f"<p>The file that counted: <code>{escaped(file)}</code></p>"] if file else []
+    if grade.total is None:
+        return page(lecture, name, [*_no_grade(report, grade.status), *graded], ())
+    header = [*_points(report, grade.total, grade.decision), *graded, *_remarks(report)]
+    return page(lecture, name, header, _cases(report, project.preparation))
 
 
-_PLAY = """
-const player = JSON.parse(document.getElementById("player").textContent);
-for (const run of document.querySelectorAll(".run")) {
-  const box = run.closest("details");
-  const play = () => {
-    if (!box.open || run.played) return;
-    run.played = true;
-    const frame = document.createElement("iframe");
-    frame.title = "The run, step by step";
-    frame.name = "alone";
-    frame.setAttribute("sandbox", "allow-scripts");
-    frame.srcdoc = player.replace(">DATA<", () => `>${run.textContent}<`);
-    run.after(frame);
-  };
-  box.addEventListener("toggle", play);
-  play();
-}
-"""
-"""Shows the player, which the page has once, in each case that is open. Texts in it stay texts, and
-it cannot reach the page around it."""
+# -- the header
 
 
-def _bar(report: Report) -> str:
-    parts = "".join(
-        f'<span class="state-part {_class(one)}" style="flex: {report.counts[one]}"></span>'
-        for one in Outcome
-        if report.counts[one]
-    )
-    return f'<div class="bar" aria-hidden="true">{parts}</div>'
-
-
-def _class(outcome: Outcome) -> str:
-    return str(outcome).replace(" ", "-")
-
-
-def _case(verdict: Verdict, is_open: bool) -> Iterator[str]:
-    is_told = verdict.outcome is Outcome.PASSED and verdict.looked_at
-    looked_at = f"<small>{escape(verdict.looked_at)}</small>" if is_told else ""
-    head = (
-        f'<span class="state">{escape(str(verdict.outcome))}</span>'
-        f'<span class="sentence">{escape(verdict.case.sentence)}{looked_at}</span>'
-        f'<span class="points">{escape(points_of(verdict))}</span>'
-    )
-    state = f"case {_class(verdict.outcome)}"
-    if verdict.outcome is Outcome.PASSED:
-        yield f'<div class="{state}"><p>{head}</p></div>'
+def _no_grade(report: Report, status: Status) -> Iterator[str]:
+    if status is not Status.NEEDS_A_LOOK:
+        yield "<p><strong>Not graded yet.</strong> Grading failed, through no fault of yours.</p>"
         return
-    opened = " open" if is_open else ""
-    yield f'<details class="{state}"{opened}><summary>{head}</summary>\n<div class="about">'
-    yield from _about(verdict)
+    yield "<p><strong>No points yet: a person will look at what you handed in.</strong></p>"
+    for cause in causes(report.verdicts):
+        yield f"<p>Why: {escaped(cause.verdict.happened)}</p>"
+
+
+def _points(report: Report, points: float, decision: str) -> Iterator[str]:
+    words = f"{points:g} of {report.most:g} points"
+    bonus = sum(verdict.points for verdict in report.verdicts if verdict.case.bonus)
+    if decision:
+        yield from _sum(report, words)
+        yield f'<p class="decision">Decided by your instructor: {escaped(decision)}</p>'
+        yield f"<p>The cases alone give {total(report)}.</p>"
+    else:
+        yield from _sum(
+            report, f"{words}, with {counted(bonus, 'bonus point')}" if bonus else words
+        )
+
+
+def _sum(report: Report, points: str) -> Iterator[str]:
+    counts = {outcome: report.counts[outcome] for outcome in Outcome if report.counts[outcome]}
+    words = ", ".join(f"{count} {outcome}" for outcome, count in counts.items())
+    yield bar(counts)
+    yield f"<p><strong>{points}</strong> · {words}</p>"
+
+
+def _remarks(report: Report) -> Iterator[str]:
+    for words in filter(None, (about_template(report.template), not_judged(report))):
+        yield f"<p>{escaped(words)}</p>"
+
+
+# -- the cases
+
+
+def _cases(report: Report, preparation: str = "") -> Iterator[str]:
+    """Return the causes, and then the other cases. `preparation` stands above commands."""
+    found = causes(report.verdicts)
+    fine = [verdict for verdict in report.verdicts if verdict.outcome in FINE]
+    if found:
+        yield f"<h2>{'The cause' if len(found) == 1 else f'{len(found)} causes'}</h2>"
+    first = next((cause for cause in found if cause.verdict.evidence), None)
+    for cause in found:
+        yield from _cause(cause, cause is first, preparation)
+    if found and fine:
+        yield "<h2>The other cases</h2>"
+    for verdict in fine:
+        yield _line(verdict, verdict.happened or verdict.looked_at)
+
+
+def _cause(cause: Cause, plays: bool, preparation: str) -> Iterator[str]:
+    verdict = cause.verdict
+    lost = sum(verdict.case.points for verdict in cause.verdicts if not verdict.case.bonus)
+    bonus = sum(verdict.case.points for verdict in cause.verdicts if verdict.case.bonus)
+    costs = [counted(lost, "point")] * bool(lost) + [f"{bonus:g} bonus"] * bool(bonus)
+    reason, _, table = verdict.happened.partition("\n")
+    head = row(verdict.outcome, reason, "", f"costs {', '.join(costs)}" if costs else "")
+    yield f'<details class="case cause {style_of(verdict.outcome)}" open><summary>{head}</summary>'
+    yield '<div class="about">'
+    if table:
+        yield f"<pre>{escaped(table)}</pre>"
+    if verdict.outcome in _OF_FILE:
+        yield from _folded(cause.verdicts, "case")
+    else:
+        yield _about(verdict, preparation)
+        yield from _folded(cause.consequences, "more case")
     if verdict.evidence is not None:
-        yield from _evidence(verdict.evidence)
+        yield from run(verdict.evidence, plays)
     if verdict.details:
-        yield f"<pre>{escape(''.join(verdict.details))}</pre>"
+        yield f"<pre>{escaped(''.join(verdict.details))}</pre>"
     yield "</div>\n</details>"
 
 
-def _about(verdict: Verdict) -> Iterator[str]:
-    in_run = verdict.evidence.run if verdict.evidence else ""
+def _about(verdict: Verdict, preparation: str) -> str:
+    case, evidence = verdict.case, verdict.evidence
     parts = {
-        "expected": "" if verdict.expected == verdict.case.sentence else verdict.expected,
-        "happened": verdict.happened,
+        "case": f"{case.sentence}{' (hidden)' * case.hidden} ({points_of(verdict)})",
+        "expected": "" if verdict.expected == case.sentence else verdict.expected,
         "look at": verdict.hint,
-        "in": in_run,
-        "exempt": verdict.evidence.exempt if verdict.evidence else "",
+        "in": evidence.run if evidence else "",
+        "exempt": evidence.exempt if evidence else "",
+        "to try it": preparation if evidence and evidence.replay else "",
     }
-    yield "<dl>"
-    for name, words in parts.items():
-        if words:
-            yield f"<dt>{name}</dt><dd>{escape(words)}</dd>"
-    yield "</dl>"
+    return terms({name: escaped(words) for name, words in parts.items()})
 
 
-def _evidence(evidence: Evidence) -> Iterator[str]:
-    if evidence.played is not None:
-        yield f'<script type="application/json" class="run">{in_html(evidence.played)}</script>'
-    if evidence.lines:
-        yield "<pre>" + "\n".join(map(_event, evidence.lines)) + "</pre>"
-    if evidence.replay:
-        yield f"<dl><dt>again</dt><dd>{_command(evidence.replay)}</dd>"
-        yield f"<dt>to watch</dt><dd>{_command(evidence.window)}</dd></dl>"
+def _folded(verdicts: list[Verdict], noun: str) -> Iterator[str]:
+    if verdicts:
+        words = f"{counted(len(verdicts), noun)} did not pass because of this"
+        yield f'<details class="fold"><summary>{words}</summary>'
+        yield from map(_line, verdicts)
+        yield "</details>"
 
 
-def _command(text: str) -> str:
-    """Return a command line as HTML that breaks between words only."""
-    return f"<code>{' '.join(f'<span>{escape(word)}</span>' for word in text.split())}</code>"
-
-
-def _event(line: str) -> str:
-    shown = escape(line)
-    return f"<b>{shown}</b>" if line.startswith(">") else shown
+def _line(verdict: Verdict, remark: str = "") -> str:
+    sentence = verdict.case.sentence + " (hidden)" * verdict.case.hidden
+    head = row(verdict.outcome, sentence, remark, points_of(verdict))
+    return f'<div class="case {style_of(verdict.outcome)}"><p>{head}</p></div>'

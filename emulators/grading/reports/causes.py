@@ -1,0 +1,85 @@
+"""Causes in a report: what is wrong in the first place, and the cases that follow from it."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+
+from emulators.grading.verdict import Outcome, Verdict
+
+FINE = frozenset({Outcome.PASSED, Outcome.NOT_ASKED})
+"""The outcomes that need no cause."""
+
+
+@dataclass
+class Cause:
+    """The first verdict that shows a mistake, and the later ones that have the same cause."""
+
+    verdict: Verdict
+    consequences: list[Verdict] = field(default_factory=list)
+
+    @property
+    def verdicts(self) -> list[Verdict]:
+        """The first verdict and its consequences."""
+        return [self.verdict, *self.consequences]
+
+    @property
+    def is_about_bonus(self) -> bool:
+        """Whether it costs nothing but bonus points."""
+        return all(verdict.case.bonus for verdict in self.verdicts)
+
+
+def causes(verdicts: Iterable[Verdict]) -> list[Cause]:
+    """Return why cases did not pass, in the order of the suite; what costs only a bonus is last."""
+    found: dict[tuple[object, ...], Cause] = {}
+    of_case: dict[str, Cause] = {}
+    for verdict in verdicts:
+        if verdict.outcome in FINE:
+            continue
+        needed = (of_case[name] for name in verdict.case.needs if name in of_case)
+        blocking = next(needed, None) if verdict.outcome is Outcome.COULD_NOT_RUN else None
+        key = _identity(verdict)
+        if cause := blocking or found.get(key):
+            cause.consequences.append(verdict)
+        else:
+            cause = found[key] = Cause(verdict)
+        of_case[verdict.case.name] = cause
+    return sorted(found.values(), key=lambda cause: cause.is_about_bonus)
+
+
+def _identity(verdict: Verdict) -> tuple[object, ...]:
+    """Return a value that is equal for the verdicts on one submission that show one mistake."""
+    if verdict.outcome is not Outcome.FAILED:
+        return verdict.outcome, verdict.happened
+    if is_exception(verdict):
+        return kind_of(verdict.happened), _PLACE.findall(verdict.happened)[-1]
+    return verdict.case.algorithm, verdict.expected, verdict.happened
+
+
+_PLACE = re.compile(r", at [^,]+, line \d+(?:, in \S+)?$")
+_WHERE = re.compile(
+    r"^(?:Device \d+|The run) failed[^:]*: "
+    r"|^[^,:]+, line \d+(?:, in \S+)?: "
+    r"| \([^(),]+, line \d+(?:, in \S+)?\)"
+    rf"|{_PLACE.pattern}"
+)
+_NUMBER = r"(?<![\w.])-?\d+(?:[.,]\d+)*(?:e[-+]?\d+)?\b|\b0x[\da-f]+\b"
+_VALUE = rf"(?:{_NUMBER}|\{{[^{{}}]*\}}|(?<!\w)\[[^\[\]]*\])"
+_VALUES = re.compile(rf"{_VALUE}(?:(?:, | and ){_VALUE}(?: more)?)*")
+_DEVICES = re.compile(r"\b([Dd]evice)s …")
+
+
+def is_exception(verdict: Verdict) -> bool:
+    """Return whether a case failed at a line of the program, and not by what the case judges."""
+    return verdict.outcome is Outcome.FAILED and bool(_PLACE.search(verdict.happened))
+
+
+def without_place(reason: str) -> str:
+    """Return the first line of a reason without the file, line, device and time of an error."""
+    return _WHERE.sub("", reason.partition("\n")[0])
+
+
+def kind_of(reason: str) -> str:
+    """Return a reason without its place, and with ``…`` for numbers, devices and collections."""
+    return _DEVICES.sub(r"\1 …", _VALUES.sub("…", without_place(reason)))

@@ -1,0 +1,210 @@
+"""The instructor's page about a class: points, cases, groups that fail alike, and equal files."""
+
+from __future__ import annotations
+
+import math
+import statistics
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from urllib.parse import quote
+
+from emulators.course.earlier_templates import ORIGINAL
+from emulators.grading.grader import Report
+from emulators.grading.grades import Grade, Status
+from emulators.grading.reports.equal_files import EqualFiles
+from emulators.grading.reports.failure_groups import FailureGroups, Group, Member
+from emulators.grading.reports.html_parts import (
+    bar,
+    counted,
+    escaped,
+    page,
+    row,
+    run,
+    style_of,
+    terms,
+)
+from emulators.grading.suites import Case
+from emulators.grading.verdict import Outcome
+
+_MOST_BARS = 21
+_FEW = 12
+"""A longer list of names is folded."""
+_COLUMNS = (Outcome.FAILED, Outcome.COULD_NOT_RUN, Outcome.NOT_YET_IMPLEMENTED, Outcome.PASSED)
+_COPY = """<script>
+document.addEventListener("click", async ({ target }) => {
+  if (!target.matches(".copy")) return;
+  const comment = target.previousElementSibling;
+  getSelection().selectAllChildren(comment);
+  await navigator.clipboard.writeText(comment.textContent);
+  target.textContent = "Copied";
+  setTimeout(() => (target.textContent = "Copy"), 2000);
+});
+</script>"""
+"""Copies a comment. Where the browser refuses, it is at least selected."""
+
+
+class Overview:
+    """Collects what the page says, one student after another, and keeps no report."""
+
+    def __init__(self, lecture: int, cases: list[Case]) -> None:
+        self._lecture, self._cases = lecture, cases
+        self._statuses: Counter[Status] = Counter()
+        self._notes: dict[Status, list[tuple[Member, str]]] = {
+            status: [] for status in (Status.NEEDS_A_LOOK, Status.NOT_GRADED, Status.NO_PROGRAM)
+        }
+        self._totals: list[float] = []
+        self._outcomes: dict[str, Counter[Outcome]] = {case.name: Counter() for case in cases}
+        self._groups = FailureGroups(lecture)
+        self._equal: EqualFiles[Member] = EqualFiles(lecture)
+
+    def add(self, grade: Grade, report: Report, program: bytes, page: str) -> None:
+        """Take in a student. `program` is the graded source in UTF-8, `page` a relative path."""
+        student = grade.student
+        member = Member(student.name or student.submission, page)
+        self._statuses[grade.status] += 1
+        if grade.total is not None:
+            self._totals.append(grade.total)
+        if grade.status is not Status.GRADED:
+            self._notes[grade.status].append((member, grade.note))
+            return
+        for verdict in report.verdicts:
+            self._outcomes[verdict.case.name][verdict.outcome] += 1
+        self._groups.add(member, report)
+        if report.template != ORIGINAL or report.counts[Outcome.PASSED]:
+            self._equal.add(member, program, student.group)
+
+    def text(self) -> str:
+        """Return the page as HTML."""
+        counts = (
+            f"{self._statuses[status]} {status}" for status in Status if self._statuses[status]
+        )
+        header = [f"<p><strong>{' · '.join(counts)}</strong></p>"]
+        body = [
+            *self._without_grade(),
+            *self._distribution(),
+            *self._table_of_cases(),
+            *self._failures(),
+            *self._equal_files(),
+            _COPY,
+        ]
+        return page(self._lecture, counted(self._statuses.total(), "submission"), header, body)
+
+    def _without_grade(self) -> Iterator[str]:
+        for status, notes in self._notes.items():
+            if notes:
+                is_open = status is Status.NEEDS_A_LOOK or len(notes) <= _FEW
+                title = f"<h2>{str(status).capitalize()}: {len(notes)}</h2>"
+                yield f'<details{" open" * is_open}><summary>{title}</summary><ul class="card">'
+                for member, note in notes:
+                    yield f"<li>{_link(member)} <small>{escaped(note)}</small></li>"
+                yield "</ul></details>"
+
+    def _distribution(self) -> Iterator[str]:
+        if not self._totals:
+            return
+        totals, most = self._totals, sum(case.points for case in self._cases if not case.bonus)
+        median, lowest, highest = statistics.median(totals), min(0, *totals), max(most, *totals)
+        step = _step(highest - lowest)
+        counts = Counter(total // step for total in totals)
+        yield '<h2>Points</h2><div class="card">'
+        yield f"<p><strong>Median {median:g} of {most:g}</strong>, mean "
+        yield f"{statistics.fmean(totals):.1f}, from {min(totals):g} to {max(totals):g}; "
+        yield f"{counted(len(totals), 'student')}, with bonus points and decisions.</p>"
+        yield '<ol class="histogram">'
+        for place in range(int(lowest // step), int(highest // step) + 1):
+            count, start = counts[place], place * step
+            words = f"{counted(count, 'student')} with {start} to below {start + step} points"
+            style = ' class="median"' if place == median // step else ""
+            yield (
+                f'<li{style} title="{words}"><span>{count or ""}</span>'
+                f'<i style="height: {8 * count / max(counts.values()):.2f}rem"></i>'
+                f"<small>{start}</small></li>"
+            )
+        yield "</ol><small>Each bar counts from its number up to the next. "
+        yield "The colored one has the median.</small></div>"
+
+    def _table_of_cases(self) -> Iterator[str]:
+        def counts(case: Case) -> list[int]:
+            return [self._outcomes[case.name][outcome] for outcome in _COLUMNS]
+
+        cases = [case for case in self._cases if self._outcomes[case.name]]
+        if not cases:
+            return
+        heads = "".join(f'<th class="{style_of(outcome)}">{outcome}</th>' for outcome in _COLUMNS)
+        yield f'<h2>The cases that most fail</h2><table class="card"><tr><th>case</th>{heads}</tr>'
+        for case in sorted(cases, key=counts, reverse=True):
+            outcomes = self._outcomes[case.name]
+            marks = " (bonus)" * case.bonus + " (hidden)" * case.hidden
+            if unasked := outcomes[Outcome.NOT_ASKED]:
+                marks += f" ({unasked} {Outcome.NOT_ASKED})"
+            shares = bar({outcome: outcomes[outcome] for outcome in (*_COLUMNS, Outcome.NOT_ASKED)})
+            cells = "".join(f"<td>{count or ''}</td>" for count in counts(case))
+            yield f"<tr><td>{escaped(case.sentence)}<small>{marks}</small>{shares}</td>{cells}</tr>"
+        yield "</table>"
+
+    def _failures(self) -> Iterator[str]:
+        groups = self._groups.largest_first()
+        open_parts = [group for group in groups if group.outcome is Outcome.NOT_YET_IMPLEMENTED]
+        mistakes = [group for group in groups if group.outcome is not Outcome.NOT_YET_IMPLEMENTED]
+        shared = [group for group in mistakes if len(group.members) > 1]
+        if mistakes:
+            yield "<h2>Submissions that fail in the same way</h2>"
+            yield "<p>By the cause alone, not by what follows from it. A student may have several; "
+            yield "“…” stands for what differs.</p>"
+        for group in shared:
+            yield from _group(group, is_open=group is shared[0])
+        if single := mistakes[len(shared) :]:
+            yield f'<details class="fold"{" open" * (not shared)}>'
+            yield f"<summary>{counted(len(single), 'cause')} that only one student has</summary>"
+            yield from (line for group in single for line in _group(group))
+            yield "</details>"
+        if open_parts:
+            yield "<h2>Parts that were left open</h2>"
+            yield from (line for group in open_parts for line in _group(group))
+
+    def _equal_files(self) -> Iterator[str]:
+        found, left = self._equal.largest_first(), self._equal.not_compared
+        yield "<h2>Files that are equal but for names and comments</h2>"
+        yield "<p>A list to look at, and no verdict: a short task has few solutions. Layout, order,"
+        yield "texts and the template do not count. Files that add little to the template, and"
+        yield "those of one group, are not listed."
+        if left:
+            yield f"Not compared: {counted(left, 'file')} with a syntax error or of unusual size."
+        yield '</p><ul class="card">'
+        yield from (f"<li>{_names(members)}</li>" for members in found)
+        yield "</ul>" if found else "<li>There are none.</li></ul>"
+
+
+def _step(width: float) -> int:
+    """Return the points that a bar of the histogram covers: 1, 2, 5, 10, 20, …"""
+    power = 10 ** math.floor(math.log10(max(1, width / _MOST_BARS)))
+    return next(int(step * power) for step in (1, 2, 5, 10) if width / (step * power) <= _MOST_BARS)
+
+
+def _group(group: Group, is_open: bool = False) -> Iterator[str]:
+    head = row(group.outcome, group.reason, group.sentence, counted(len(group.members), "student"))
+    yield f'<details class="case {style_of(group.outcome)}"{" open" * is_open}>'
+    yield f'<summary>{head}</summary><div class="about">'
+    comment = f'<span>{escaped(group.comment)}</span> <button class="copy">Copy</button>'
+    parts = {"who": _names(group.members), "comment": comment}
+    example, evidence = group.example, group.example.evidence if group.example else None
+    if example and evidence and group.shown:
+        parts["example"] = f"{_link(group.shown)}: {escaped(example.happened)}"
+        parts["in"] = escaped(evidence.run)
+    yield terms(parts)
+    if evidence:
+        yield from run(evidence, is_open=not is_open)  # what is open at first stays short
+    yield "</div></details>"
+
+
+def _names(members: Iterable[Member]) -> str:
+    links = [_link(member) for member in sorted(members)]
+    if len(links) <= _FEW:
+        return " · ".join(links)
+    more = f"<summary>and {len(links) - _FEW} more</summary>{' · '.join(links[_FEW:])}"
+    return f'{" · ".join(links[:_FEW])}<details class="fold">{more}</details>'
+
+
+def _link(member: Member) -> str:
+    name = escaped(member.name)
+    return f'<a href="{quote(member.page, errors="replace")}">{name}</a>' if member.page else name

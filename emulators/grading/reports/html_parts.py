@@ -1,0 +1,120 @@
+"""Parts that the page of a submission and that of a class have in common."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from html import escape
+from pathlib import Path
+
+from emulators.course.catalog import current_course
+from emulators.errors import legible
+from emulators.grading.verdict import Evidence, Outcome
+from emulators.page.html_page import PLAYER, in_html
+
+_STYLE = Path(__file__).with_name("page.css")
+_RUN = '<script type="application/json" class="run">'
+_PLAY = """
+const player = JSON.parse(document.getElementById("player").textContent);
+const play = () => {
+  for (const run of document.querySelectorAll(".run")) {
+    if (run.played || run.closest("details:not([open])")) continue;
+    run.played = true;
+    const frame = document.createElement("iframe");
+    frame.title = "The run, step by step";
+    frame.name = "alone";
+    frame.setAttribute("sandbox", "allow-scripts");
+    frame.srcdoc = player.replace(">DATA<", () => `>${run.textContent}<`);
+    run.after(frame);
+  }
+};
+document.addEventListener("toggle", play, true);
+play();
+"""
+"""Shows the player, which the page has once, for each run that is unfolded. Texts in it stay texts,
+and it cannot reach the page around it."""
+
+
+def page(lecture: int, about: str, header: Iterable[str], body: Iterable[str]) -> str:
+    """Return a whole page about a student or a class; it has the player if it has a run."""
+    title = escaped(f"Lecture {lecture}: {current_course()[lecture].title}")
+    lines = [
+        '<!DOCTYPE html>\n<html lang="en">\n<head>\n<meta charset="utf-8">',
+        '<meta name="viewport" content="width=device-width, initial-scale=1">',
+        f"<title>{escaped(about)}, {title}</title>",
+        f"<style>\n{_STYLE.read_text(encoding='utf-8')}</style>\n</head>\n<body>\n<main>",
+        f"<header>\n<h1>{title}</h1>\n<p>{escaped(about)}</p>",
+        *header,
+        "</header>",
+        *body,
+        "</main>",
+    ]
+    if any(line.startswith(_RUN) for line in lines):
+        player = in_html(PLAYER.read_text(encoding="utf-8"))
+        lines.append(f'<script type="application/json" id="player">{player}</script>')
+        lines.append(f"<script>{_PLAY}</script>")
+    return "\n".join([*lines, "</body>\n</html>\n"])
+
+
+def escaped(text: str) -> str:
+    """Return anybody's text as HTML."""
+    return escape(legible(text))
+
+
+def counted(number: float, noun: str) -> str:
+    """Return ``1 case`` or ``2 cases``."""
+    return f"{number:g} {noun}{'' if number == 1 else 's'}"
+
+
+def style_of(outcome: Outcome) -> str:
+    """Return the name of the style that has the color of an outcome."""
+    return str(outcome).replace(" ", "-")
+
+
+def bar(counts: Mapping[Outcome, int]) -> str:
+    """Return a bar with a part for each outcome."""
+    parts = "".join(
+        f'<span class="{style_of(outcome)}" style="flex: {count}"></span>'
+        for outcome, count in counts.items()
+        if count
+    )
+    return f'<div class="bar" aria-hidden="true">{parts}</div>'
+
+
+def row(outcome: Outcome, sentence: str, small: str, figure: str) -> str:
+    """Return the line of a case: outcome, sentence, a remark below that, and a figure."""
+    remark = f"<small>{escaped(small)}</small>" if small else ""
+    return (
+        f'<span class="state">{outcome}</span>'
+        f'<span class="sentence">{escaped(sentence)}{remark}</span>'
+        f'<span class="points">{escaped(figure)}</span>'
+    )
+
+
+def terms(parts: Mapping[str, str]) -> str:
+    """Return a list of terms, each with its HTML; those without any are left out."""
+    items = "".join(f"<dt>{name}</dt><dd>{words}</dd>" for name, words in parts.items() if words)
+    return f"<dl>{items}</dl>" if items else ""
+
+
+def run(evidence: Evidence, is_open: bool) -> Iterator[str]:
+    """Return the commands of a failed run, and below a fold its player and its last events."""
+    yield terms({"again": _command(evidence.replay), "to watch": _command(evidence.window)})
+    if evidence.played is None and not evidence.lines:
+        return
+    words = "The run" if evidence.played is None else "Play the run"
+    yield f'<details class="fold"{" open" * is_open}><summary>{words}</summary>'
+    if evidence.played is not None:
+        yield f"{_RUN}{in_html(evidence.played)}</script>"
+    if evidence.lines:
+        yield "<pre>" + "\n".join(map(_event, evidence.lines)) + "</pre>"
+    yield "</details>"
+
+
+def _command(text: str) -> str:
+    """Return a command line as HTML that breaks between words only."""
+    words = " ".join(f"<span>{escaped(word)}</span>" for word in text.split(" "))
+    return f"<code>{words}</code>" if text else ""
+
+
+def _event(line: str) -> str:
+    return f"<b>{escaped(line)}</b>" if line.startswith(">") else escaped(line)
