@@ -9,7 +9,7 @@ const POINTS = /^(?:Total: |Score: )?([\d.]+) of ([\d.]+)/;
 /** What is wrong, where no other line says how it ended. */
 const WRONG = /^exercise_runner\.py: (.+)|^(Device \d+ failed.*)/;
 /** The line of a test that was graded. */
-const TEST = /^ {2}(passed|FAILED|to do|not run|ERROR) /;
+const TEST = /^ {2}(passed|not asked|failed|not yet implemented|could not run|framework error|suite error) /;
 
 export class Output {
   #lines: string[] = [];

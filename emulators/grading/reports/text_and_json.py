@@ -97,33 +97,36 @@ def total(report: Report) -> str:
     return ", ".join(parts)
 
 
-_MARKS = {
-    Outcome.PASSED: ("passed", "green"),
-    Outcome.NOT_ASKED: ("not asked", "yellow"),
-    Outcome.FAILED: ("FAILED", "red"),
-    Outcome.NOT_YET_IMPLEMENTED: ("to do", "yellow"),
-    Outcome.COULD_NOT_RUN: ("not run", "yellow"),
-    Outcome.FRAMEWORK_ERROR: ("ERROR", "red"),
-    Outcome.SUITE_ERROR: ("ERROR", "red"),
+_COLORS = {
+    Outcome.PASSED: "green",
+    Outcome.NOT_ASKED: "yellow",
+    Outcome.FAILED: "red",
+    Outcome.NOT_YET_IMPLEMENTED: "yellow",
+    Outcome.COULD_NOT_RUN: "yellow",
+    Outcome.FRAMEWORK_ERROR: "red",
+    Outcome.SUITE_ERROR: "red",
 }
 _HEADINGS = {
-    Outcome.NOT_ASKED: "Not asked: this costs no points, and earns no bonus",
-    Outcome.NOT_YET_IMPLEMENTED: "To do: not yet implemented",
-    Outcome.COULD_NOT_RUN: "Could not run",
-    Outcome.FAILED: "Failed",
-    Outcome.FRAMEWORK_ERROR: "Faults of the framework, and of nobody else: please report them",
-    Outcome.SUITE_ERROR: "Mistakes in the suite, and not in the submission",
+    Outcome.NOT_ASKED: ": this costs no points, and earns no bonus",
+    Outcome.NOT_YET_IMPLEMENTED: "",
+    Outcome.COULD_NOT_RUN: "",
+    Outcome.FAILED: "",
+    Outcome.FRAMEWORK_ERROR: ": a fault of the framework, and of nobody else; please report it",
+    Outcome.SUITE_ERROR: ": a mistake in the suite, and not in the submission",
 }
-_SENTENCE = " " * 19
-"""Indentation of the sentence of a case, after its result and points."""
+"""What follows the word for an outcome in its heading."""
+_RESULT = max(len(str(outcome)) for outcome in Outcome) + len(" +0/10")
+"""Width of the outcome and the points of a case together."""
+_SENTENCE = " " * (_RESULT + 4)
+"""Indentation of the sentence of a case, after its outcome and points."""
 
 
 def line(verdict: Verdict, stream: TextIO) -> str:
     """Return the line of one case: its result, its points, its sentence, what was looked at."""
-    word, color = _MARKS[verdict.outcome]
+    word, color = str(verdict.outcome), _COLORS[verdict.outcome]
     words = verdict.case.sentence + " (hidden)" * verdict.case.hidden
     sentence = "\n".join(wrapped(words, _SENTENCE, _SENTENCE)).lstrip()
-    points = points_of(verdict).rjust(15 - len(word))
+    points = f" {points_of(verdict)}".rjust(_RESULT - len(word))
     looked_at = wrapped(f"({verdict.looked_at})", _SENTENCE, _SENTENCE) if verdict.looked_at else []
     first = f"  {colored(word, color, stream)}{points}  {sentence}"
     return "\n".join([first, *(looked_at if verdict.outcome is Outcome.PASSED else [])])
@@ -135,7 +138,7 @@ def rest(report: Report, stream: TextIO) -> Iterator[str]:
         verdicts = [one for one in report.verdicts if one.outcome is outcome]
         if verdicts:
             yield ""
-            yield colored(heading, "bold", stream)
+            yield colored(f"{str(outcome).capitalize()}{heading}", "bold", stream)
             in_full = outcome in (Outcome.FAILED, Outcome.FRAMEWORK_ERROR)
             yield from _one_by_one(verdicts) if in_full else _by_cause(verdicts)
     yield ""

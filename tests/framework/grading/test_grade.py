@@ -23,7 +23,7 @@ def test_the_template_is_to_do_and_nothing_failed(tmp_path):
     status, out, err = command("grade", "--lecture", 7, "--seeds", 1, "--out", tmp_path)
     assert (status, err) == (0, "")
     assert "not yet implemented" in out.splitlines()[-1]
-    assert "FAILED" not in out
+    assert "  failed " not in out
 
 
 def test_a_failure_is_told_with_the_command_that_shows_it(wrong, tmp_path):
