@@ -1,0 +1,61 @@
+"""A table in a file, whatever its format, and the numbers in its cells."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from typing import BinaryIO, Protocol
+
+from emulators.errors import UsageError
+from emulators.files import Replacement
+from emulators.input_limits import MB
+
+SHEET_BYTES = 16 * MB
+FORMULA_SIGNS = ("=", "+", "-", "@")
+"""What makes a spreadsheet take a text for a formula, at its beginning."""
+
+Cells = Mapping[tuple[int, int], str | float]
+"""New values by row and column, both counted from 0."""
+
+_PLAIN = re.compile(r"[-+]?(\d+([.,]\d*)?|[.,]\d+)")
+_GROUPED = re.compile(r"\d{1,3}([.,'\s])\d{3}(\1\d{3})*(?!\1)[.,]\d+")
+
+
+class Table(Protocol):
+    """The texts of a file's cells, and a way to change some of them.
+
+    `encoding` is one that has all characters which a cell can hold.
+    """
+
+    rows: list[list[str]]
+    encoding: str
+
+    def changed(self, cells: Cells, decimal_sign: str) -> bytes:
+        """Return the file with new values in some cells; the sign is empty if no cell shows it."""
+
+
+def number_in(cell: str) -> float | None:
+    """Return the number in a cell, with either decimal sign, or None if it holds none."""
+    text = cell.strip()
+    if grouped := _GROUPED.fullmatch(text):
+        text = text.replace(grouped[1], "")
+    return float(text.replace(",", ".")) if _PLAIN.fullmatch(text) else None
+
+
+def number_text(number: float, decimal_sign: str = ".") -> str:
+    """Return a number without needless zeros, to the five places that course systems keep."""
+    return f"{number:.5f}".rstrip("0").rstrip(".").replace(".", decimal_sign)
+
+
+@contextlib.contextmanager
+def replaced(path: Path) -> Iterator[BinaryIO]:
+    """Context manager: write a file whole or not at all, with its folders. Raises `UsageError`."""
+    try:
+        path.parent.mkdir(parents=True, exist_ok=True)
+        with Replacement(path) as replacement:
+            yield replacement.file
+            replacement.finish()
+    except OSError as error:
+        raise UsageError(f"cannot write {path}: {error.strerror}") from None
