@@ -37,7 +37,7 @@ _PROGRAMS = ("monitor/", "network/byzantine.py")
 """Parts of the framework that run as devices, as a student's code does."""
 _CHECKS_ITS_CALLERS = (
     *("Device.py", "legacy_syntax.py", "Medium.py", "MessageStub.py", "operations.py"),
-    *("todo.py", "grading/batch/sandbox.py", "start/", "stdlib/"),
+    *("todo.py", "grading/batch/access_rules.py", "start/", "stdlib/"),
 )
 """Parts that raise Python's own exceptions on purpose, when a program does something wrong."""
 _ENTRANCES = ("Device.py", "Medium.py", "simulation/port.py")

@@ -177,7 +177,9 @@ def _environment(own: Path) -> dict[str, str]:
     names = ("PATH", "SYSTEMROOT", "LANG")
     kept = {name: os.environ[name] for name in names if name in os.environ}
     home = str(own / "work")
-    return {**kept, "HOME": home, "TMPDIR": home, "PYTHONHASHSEED": "0", "PYTHONUTF8": "1"}
+    folders = dict.fromkeys(("HOME", "USERPROFILE", "TMPDIR"), home)
+    threads = {"OMP_NUM_THREADS": "1"}  # else numpy takes memory for each core when it is imported
+    return {**kept, **folders, **threads, "PYTHONHASHSEED": "0", "PYTHONUTF8": "1"}
 
 
 def _attended(process: subprocess.Popen[bytes], told: bytes, seconds: float) -> _Ended:

@@ -10,7 +10,7 @@ import builtins
 import importlib.util
 import sys
 from collections.abc import Callable, Iterator
-from types import BuiltinFunctionType, FunctionType, ModuleType
+from types import BuiltinFunctionType, FunctionType, MethodType, ModuleType
 from typing import Any
 
 _JUDGED_WITH = frozenset(
@@ -75,6 +75,41 @@ def _belongs_to(value: Any, module: str) -> bool:
 def changed(before: list[Place]) -> list[str]:
     """Return the names of functions and data that are no longer the same."""
     return sorted({name for name, read, key, value in before if _now(read, key) is not value})
+
+
+def restorer() -> Callable[[], bool]:
+    """Return a function that puts back the functions and classes of Python as they are now.
+
+    It returns whether any had been replaced.
+    """
+    modules = [module for name, module in _modules.items() if name in _JUDGED_WITH]
+    classes = [
+        value
+        for module in modules
+        for value in vars(module).values()
+        if type(value) is type and _belongs_to(value, module.__name__)
+    ]
+    owners: list[tuple[Any, Callable[[str, Any], None]]] = [
+        *((vars(module), vars(module).__setitem__) for module in modules),
+        *((vars(kind), MethodType(setattr, kind)) for kind in classes),
+    ]
+    places = [
+        (holder, write, key, value)
+        for holder, write in owners
+        for key, value in holder.items()
+        if isinstance(value, _CALLED)
+    ]
+    removed: list[Any] = []  # kept, or their finalizers would run in the caller's thread
+
+    def restore() -> bool:
+        count = len(removed)
+        for holder, write, key, value in places:
+            if holder.get(key) is not value:
+                removed.append(holder.get(key))
+                write(key, value)
+        return len(removed) > count
+
+    return restore
 
 
 def _now(read: Callable[[Any], Any], key: Any) -> Any:

@@ -26,9 +26,8 @@ from emulators.course.catalog import Course, current_course
 from emulators.course.declaration import Lecture
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.property_registry import properties_of
-from emulators.grading.batch import sandbox as silent
 from emulators.grading.batch import tamper_detection as integrity
-from emulators.grading.batch.sandbox import Confinement, Limits
+from emulators.grading.batch.sandbox import Confinement, Limits, close
 from emulators.grading.grader import Judging, judged
 from emulators.grading.reports.text_and_json import as_case
 from emulators.grading.submission import Submission
@@ -69,13 +68,20 @@ def main() -> int:
     limits.begin()
     watchdog.reduce_patience(limits.patience)
     watchdog.on_unresponsive = lambda place: print(f"{STUCK}{place}", file=sys.__stderr__)
-    silent.close()
+    close()
     guard = integrity.hidden()
     before = guard.state()
+    restore = guard.restorer()
+
+    def judge(case: Case, submission: Submission) -> Verdict:
+        verdict = _in_a_thread(case, submission, confinement)
+        # A package that patches Python does so once, at its import; student code does it again.
+        return _in_a_thread(case, submission, confinement) if restore() else verdict
+
     confinement.begin()
     tell("begun", None)
     told = 0
-    judging = Judging(cases, submission, _in_a_thread)
+    judging = Judging(cases, submission, judge)
     tell("remark", judging.submission.remark)
     tell("template", judging.template)
     for verdict in judging.verdicts():
@@ -137,7 +143,7 @@ def _played(verdict: Verdict) -> dict[str, Any]:
     return {"played": verdict.evidence.played} if verdict.evidence else {}
 
 
-def _in_a_thread(case: Case, submission: Submission) -> Verdict:
+def _in_a_thread(case: Case, submission: Submission, confinement: Confinement) -> Verdict:
     verdicts: list[Verdict] = []
 
     def judge() -> None:
@@ -146,6 +152,7 @@ def _in_a_thread(case: Case, submission: Submission) -> Verdict:
             verdicts.append(judged(case, submission))
         finally:
             gc.disable()  # what they leave behind is not called in our thread
+            confinement.settle()
 
     threading.stack_size(_STACK)
     thread = threading.Thread(target=judge, daemon=True)
