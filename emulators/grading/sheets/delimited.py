@@ -39,6 +39,7 @@ class Delimited:
     """A `Table` in a file of comma-separated values, or its like. Raises `UsageError`."""
 
     def __init__(self, path: Path, content: bytes) -> None:
+        self.where = str(path)
         self._text, self.encoding = _decoded(path, content)
         preamble = _PREAMBLE.match(self._text)
         assert preamble is not None

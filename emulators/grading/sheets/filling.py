@@ -19,6 +19,7 @@ from emulators.grading.sheets.table import (
     Table,
     number_in,
     number_text,
+    one_line,
     replaced,
 )
 from emulators.grading.sheets.workbook import Workbook
@@ -111,10 +112,10 @@ class Filled:
                 self._give(grade, grade.total, join)
         if self._new_comments:
             self.changes.append(f"The comment is replaced for {listed(self._new_comments)}")
-        self.changes = [_one_line(change) for change in self.changes]
+        self.changes = [one_line(change) for change in self.changes]
         missing = [grade for grade, join in pairs if not join.rows and not join.doubt]
         self.is_complete = not self._unfilled and all(grade.total is None for grade in missing)
-        self.lines = [_one_line(line) for line in self._lines(grades, joins, missing)]
+        self.lines = [one_line(line) for line in self._lines(grades, joins, missing)]
 
     def write(self, path: Path) -> None:
         """Write the sheet, whole or not at all. Raises `UsageError`."""
@@ -221,7 +222,10 @@ class Filled:
             yield f"Save the workbook as CSV before you upload it to {sheet.layout.system}."
 
     def _on_maxima(self, maxima: set[float]) -> Iterable[str]:
-        if self._maximum is not None and (others := sorted(maxima - {self._maximum})):
+        if self._maximum is None:
+            if self._sheet.layout.system:
+                yield "The sheet tells no maximum: see to it that no grade is above the real one."
+        elif others := sorted(maxima - {self._maximum}):
             ours, theirs = listed(map(number_text, others)), number_text(self._maximum)
             if self._scale:
                 yield f"The points are converted from a maximum of {ours} to the sheet's {theirs}."
@@ -236,10 +240,6 @@ def _called(student: Student) -> str:
     """Return a student's name, with what tells them from a namesake."""
     detail = student.login or student.number or student.email
     return f"{student.name} ({detail})" if student.name and detail else student.submission
-
-
-def _one_line(text: str) -> str:
-    return legible(" ".join(text.split()))
 
 
 def _as_text(comment: str, is_html: bool, encoding: str) -> str:

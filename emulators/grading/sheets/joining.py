@@ -5,6 +5,7 @@ A grade in the wrong row is worse than none. So what fits two people is given to
 
 from __future__ import annotations
 
+import re
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
@@ -13,6 +14,7 @@ from emulators.grading.grades import Student, System
 from emulators.grading.sheets.layout import Layout, Row
 from emulators.grading.sheets.names import agree, as_in_file_name, folded, spellings, words
 
+_WHOLE_NUMBER = re.compile(r"0*([1-9]\d*)(?:[.,]0+)?")
 _SEVERAL_ROWS = "several rows fit"
 _SEVERAL_SUBMISSIONS = "several submissions fit one row"
 _OTHER_NAME = "the row with their number has another name"
@@ -68,9 +70,9 @@ def _by_group(rows: Sequence[Row], place: int) -> _Index:
 
 
 def _key(text: str) -> str:
-    """Return an address, login or number as it is compared. Spreadsheets drop leading zeros."""
+    """Return an address, login or number as it is compared. Spreadsheets drop and add zeros."""
     key = folded(text)
-    return key.lstrip("0") if key.isdigit() else key
+    return number[1] if (number := _WHOLE_NUMBER.fullmatch(key)) else key
 
 
 def _only(rows: Sequence[Row], is_by_name: bool = False) -> Join:

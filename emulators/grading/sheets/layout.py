@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from emulators.grading.grades import System
 from emulators.grading.sheets.names import folded
@@ -16,7 +16,7 @@ class Column:
 
     place: int
     header: str
-    cells: Mapping[int, str]
+    cells: Mapping[int, str] = field(compare=False)
 
     @property
     def values(self) -> list[str]:
@@ -31,6 +31,10 @@ class Column:
     def mostly(self, holds: Callable[[str], object]) -> bool:
         """Return whether something holds for more than half of the values."""
         return 2 * sum(bool(holds(value)) for value in self.values) > len(self.values)
+
+    def only(self, places: Iterable[int]) -> Column:
+        """Return the column with the cells of some rows."""
+        return Column(self.place, self.header, {place: self.cells[place] for place in places})
 
     def tells_rows_apart(self) -> bool:
         """Return whether the values differ as those of people do, and not as those of groups."""

@@ -30,6 +30,8 @@ def moodle_layout(columns: Sequence[Column]) -> Layout | None:
     identifier = (headed(columns, "identifier", "id") or columns)[0]
     if not identifier.mostly(_IDENTIFIER.fullmatch):
         return None
+    people = [place for place, cell in identifier.cells.items() if _IDENTIFIER.fullmatch(cell)]
+    columns = [column.only(people) for column in columns]
     limits = headed(columns, "maximum grade", "scale", "bestwertung", "skala") or _limits(columns)
     if not limits and len([column for column in columns if _has_dates(column)]) < 2:
         return None

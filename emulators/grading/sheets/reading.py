@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-from emulators.errors import UsageError, legible
+from emulators.errors import UsageError
 from emulators.grading.grades import System
 from emulators.grading.sheets.delimited import Delimited
 from emulators.grading.sheets.filling import Sheet
@@ -18,14 +18,13 @@ from emulators.grading.sheets.systems import (
     brightspace_layout,
     canvas_layout,
 )
-from emulators.grading.sheets.table import SHEET_BYTES, Table, number_in
+from emulators.grading.sheets.table import MOST_CELLS, SHEET_BYTES, Table, number_in, one_line
 from emulators.grading.sheets.workbook import Workbook
 from emulators.input_limits import at_most, read_bytes
 
 _LAYOUTS = (blackboard_layout, canvas_layout, moodle_layout, brightspace_layout)
 _NO_COLUMN = "none"
 _ROWS_TO_TELL_HEADER = 20
-_MOST_CELLS = 5_000_000
 
 
 def read_sheet(
@@ -37,7 +36,7 @@ def read_sheet(
     """
     content = read_bytes(path, "sheet", SHEET_BYTES)
     table: Table = (Workbook if content.startswith(b"PK\3\4") else Delimited)(path, content)
-    columns = _columns(path, table.rows)
+    columns = _columns(table.where, table.rows)
     layout = next(filter(None, (recognised(columns) for recognised in _LAYOUTS)), None)
     if layout is None:
         layout = any_layout(columns, headed(columns, folded(grade_column), folded(comment_column)))
@@ -49,11 +48,11 @@ def read_sheet(
     if not layout.rows:
         choice.questions.append("no column has names, logins or addresses: add one")
     if choice.questions or assignment is None:
-        raise UsageError(legible(" ".join(f"{path}: {'. Also, '.join(choice.questions)}".split())))
+        raise UsageError(one_line(f"{table.where}: {'. Also, '.join(choice.questions)}"))
     return Sheet(path, table, columns, layout, assignment, comments, choice.remarks)
 
 
-def _columns(path: Path, rows: Sequence[Sequence[str]]) -> list[Column]:
+def _columns(where: str, rows: Sequence[Sequence[str]]) -> list[Column]:
     """Return the columns of a table, without empty rows and the titles above its header."""
     used = {
         place: [cell.strip() for cell in row]
@@ -64,13 +63,13 @@ def _columns(path: Path, rows: Sequence[Sequence[str]]) -> list[Column]:
     top = next((place for place in counts if 2 * counts[place] > max(counts.values())), 0)
     below = {place: row for place, row in used.items() if place > top}
     if not below or len(used[top]) < 2:
-        raise UsageError(f"{path} is no table with a header and a row for each student")
+        raise UsageError(f"{where} is no table with a header and a row for each student")
     header = used[top]
-    at_most(len(header) * len(below), _MOST_CELLS, f"cells in {path}")
+    at_most(len(header) * len(below), MOST_CELLS, f"cells in {where}")
     for place, row in below.items():
         if any(row[len(header) :]):
             raise UsageError(
-                f"{path}, row {place + 1} has more cells than the header: give each column a "
+                f"{where}, row {place + 1} has more cells than the header: give each column a "
                 "header, or download the sheet again"
             )
         row.extend([""] * (len(header) - len(row)))

@@ -8,28 +8,30 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import BinaryIO, Protocol
 
-from emulators.errors import UsageError
+from emulators.errors import UsageError, legible
 from emulators.files import Replacement
 from emulators.input_limits import MB
 
 SHEET_BYTES = 16 * MB
+MOST_CELLS = 5_000_000
 FORMULA_SIGNS = ("=", "+", "-", "@")
 """What makes a spreadsheet take a text for a formula, at its beginning."""
 
 Cells = Mapping[tuple[int, int], str | float]
 """New values by row and column, both counted from 0."""
 
-_PLAIN = re.compile(r"[-+]?(\d+([.,]\d*)?|[.,]\d+)")
+_PLAIN = re.compile(r"[-+]?(\d+([.,]\d*)?|[.,]\d+)([eE][-+]?\d\d?)?")
 _GROUPED = re.compile(r"\d{1,3}([.,'\s])\d{3}(\1\d{3})*(?!\1)[.,]\d+")
 
 
 class Table(Protocol):
     """The texts of a file's cells, and a way to change some of them.
 
-    `encoding` is one that has all characters which a cell can hold.
+    `where` names it in messages. `encoding` has all characters that a cell can hold.
     """
 
     rows: list[list[str]]
+    where: str
     encoding: str
 
     def changed(self, cells: Cells, decimal_sign: str) -> bytes:
@@ -47,6 +49,11 @@ def number_in(cell: str) -> float | None:
 def number_text(number: float, decimal_sign: str = ".") -> str:
     """Return a number without needless zeros, to the five places that course systems keep."""
     return f"{number:.5f}".rstrip("0").rstrip(".").replace(".", decimal_sign)
+
+
+def one_line(text: str) -> str:
+    """Return a message, with cells in it, as one line that a terminal only shows."""
+    return legible(" ".join(text.split()))
 
 
 @contextlib.contextmanager

@@ -12,14 +12,13 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from emulators.errors import UsageError, legible
-from emulators.grading.sheets.table import FORMULA_SIGNS, SHEET_BYTES, Cells, replaced
+from emulators.grading.sheets.table import FORMULA_SIGNS, MOST_CELLS, SHEET_BYTES, Cells, replaced
 from emulators.input_limits import at_most, read_bytes, too_large
 
 if TYPE_CHECKING:
     from openpyxl.cell import Cell
 
 _UNPACKED_BYTES = 10 * SHEET_BYTES
-_MOST_CELLS = 5_000_000
 _ROWS_TO_TELL_WIDTHS = 200
 _NARROWEST, _WIDEST = 6, 60
 
@@ -41,11 +40,13 @@ class Workbook:
             book = openpyxl.load_workbook(io.BytesIO(content), read_only=True, data_only=True)
             sheet = book.active or book.worksheets[0]
             self._title = sheet.title
+            shown = f' (its sheet "{legible(sheet.title)}", which was shown when it was saved)'
+            self.where = f"{path}{shown if len(book.sheetnames) > 1 else ''}"
             sheet.reset_dimensions()  # some programs write wrong ones
             count = 0
             for values in sheet.iter_rows(values_only=True):
                 count += len(values) or 1
-                at_most(count, _MOST_CELLS, f"cells in {path}")
+                at_most(count, MOST_CELLS, f"cells in {path}")
                 self.rows.append([_text(value) for value in values])
 
     def changed(self, cells: Cells, decimal_sign: str) -> bytes:
@@ -99,7 +100,7 @@ def read_workbook(path: Path) -> list[list[str]]:
     """Return the cells of a workbook as texts, in rows of equal length. Raises `UsageError`."""
     rows = Workbook(path, read_bytes(path, "workbook", SHEET_BYTES)).rows
     width = max(map(len, rows), default=0)
-    at_most(width * len(rows), _MOST_CELLS, f"cells in {path}")
+    at_most(width * len(rows), MOST_CELLS, f"cells in {path}")
     return [row + [""] * (width - len(row)) for row in rows]
 
 
