@@ -65,6 +65,11 @@ class Evidence:
     def __post_init__(self) -> None:
         object.__setattr__(self, "lines", tuple(map(_shown, self.lines)))
 
+    @property
+    def algorithm(self) -> str:
+        """The class that ran, by the name that the submission gives it."""
+        return self.run.partition(",")[0]
+
 
 @dataclass(frozen=True)
 class Verdict:

@@ -92,8 +92,8 @@ def loaded(path: Path, key: str) -> Record | None:
         return None
 
 
-_OPTION = re.compile(r""" (--(?:lecture|algorithm|type|devices|seed|check)) ['"]?([^\s'"]+)""")
-"""An option in the command of a failed run that is the same on every computer."""
+_CHECKS = re.compile(r""" (--check) ['"]?([^\s'"]+)""")
+"""The option in the command of a failed run that is the same on every computer."""
 
 
 def _evidence(known: dict[str, Any], recordings: Path | None) -> Evidence | None:
@@ -102,7 +102,7 @@ def _evidence(known: dict[str, Any], recordings: Path | None) -> Evidence | None
         return None
     name = Path(given["recording"] or "").name
     recording = recordings / name if recordings is not None and name else None
-    options = tuple(word for pair in _OPTION.findall(given.get("replay", "")) for word in pair)
+    options = tuple(word for pair in _CHECKS.findall(given.get("replay", "")) for word in pair)
     return Evidence(
         str(given["run"]),
         tuple(map(str, given["events"])),

@@ -14,7 +14,7 @@ FINE = frozenset({Outcome.PASSED, Outcome.NOT_ASKED})
 
 @dataclass
 class Cause:
-    """The first verdict that shows a mistake, and the later ones that have the same cause."""
+    """The first verdict that shows a mistake, and those that repeat it or follow from it."""
 
     verdict: Verdict
     consequences: list[Verdict] = field(default_factory=list)
@@ -54,7 +54,7 @@ def _identity(verdict: Verdict) -> tuple[object, ...]:
         return verdict.outcome, verdict.happened
     if is_exception(verdict):
         return kind_of(verdict.happened), _PLACE.findall(verdict.happened)[-1]
-    return verdict.case.algorithm, verdict.expected, verdict.happened
+    return verdict.expected, verdict.happened
 
 
 _PLACE = re.compile(r", at [^,]+, line \d+(?:, in \S+)?$")

@@ -52,6 +52,7 @@ class Overview:
         self._notes: dict[Status, list[tuple[Member, str]]] = {
             status: [] for status in (Status.NEEDS_A_LOOK, Status.NOT_GRADED, Status.NO_PROGRAM)
         }
+        self._namesakes: Counter[str] = Counter()
         self._totals: list[float] = []
         self._outcomes: dict[str, Counter[Outcome]] = {case.name: Counter() for case in cases}
         self._groups = FailureGroups(lecture)
@@ -60,7 +61,8 @@ class Overview:
     def add(self, grade: Grade, report: Report, program: bytes, page: str) -> None:
         """Take in a student. `program` is the graded source in UTF-8, `page` a relative path."""
         student = grade.student
-        member = Member(student.name or student.submission, page)
+        member = Member(student.name or student.submission, student.submission, page)
+        self._namesakes[member.name] += 1
         self._statuses[grade.status] += 1
         if grade.total is not None:
             self._totals.append(grade.total)
@@ -96,7 +98,7 @@ class Overview:
                 title = f"<h2>{str(status).capitalize()}: {len(notes)}</h2>"
                 yield f'<details{" open" * is_open}><summary>{title}</summary><ul class="card">'
                 for member, note in notes:
-                    yield f"<li>{_link(member)} <small>{escaped(note)}</small></li>"
+                    yield f"<li>{self._link(member)} <small>{escaped(note)}</small></li>"
                 yield "</ul></details>"
 
     def _distribution(self) -> Iterator[str]:
@@ -152,15 +154,15 @@ class Overview:
             yield "<p>By the cause alone, not by what follows from it. A student may have several; "
             yield "“…” stands for what differs.</p>"
         for group in shared:
-            yield from _group(group, is_open=group is shared[0])
+            yield from self._group(group, is_open=group is shared[0])
         if single := mistakes[len(shared) :]:
             yield f'<details class="fold"{" open" * (not shared)}>'
             yield f"<summary>{counted(len(single), 'cause')} that only one student has</summary>"
-            yield from (line for group in single for line in _group(group))
+            yield from (line for group in single for line in self._group(group))
             yield "</details>"
         if open_parts:
             yield "<h2>Parts that were left open</h2>"
-            yield from (line for group in open_parts for line in _group(group))
+            yield from (line for group in open_parts for line in self._group(group))
 
     def _equal_files(self) -> Iterator[str]:
         found, left = self._equal.largest_first(), self._equal.not_compared
@@ -171,40 +173,40 @@ class Overview:
         if left:
             yield f"Not compared: {counted(left, 'file')} with a syntax error or of unusual size."
         yield '</p><ul class="card">'
-        yield from (f"<li>{_names(members)}</li>" for members in found)
+        yield from (f"<li>{self._names(members)}</li>" for members in found)
         yield "</ul>" if found else "<li>There are none.</li></ul>"
+
+    def _group(self, group: Group, is_open: bool = False) -> Iterator[str]:
+        size = counted(len(group.members), "student")
+        head = row(group.outcome, group.reason, group.sentence, size)
+        yield f'<details class="case {style_of(group.outcome)}"{" open" * is_open}>'
+        yield f'<summary>{head}</summary><div class="about">'
+        comment = f'<span>{escaped(group.comment)}</span>\n<button class="copy">Copy</button>'
+        parts = {"who": self._names(group.members), "comment": comment}
+        example, evidence = group.example, group.example.evidence if group.example else None
+        if example and evidence and group.shown:
+            parts["example"] = f"{self._link(group.shown)}: {escaped(example.happened)}"
+            parts["in"] = escaped(evidence.run)
+        yield terms(parts)
+        if evidence:
+            yield from run(evidence, is_open=not is_open)  # what is open at first stays short
+        yield "</div></details>"
+
+    def _names(self, members: Iterable[Member]) -> str:
+        links = [self._link(member) for member in sorted(members)]
+        if len(links) <= _FEW:
+            return " · ".join(links)
+        more = f"<summary>and {len(links) - _FEW} more</summary>{' · '.join(links[_FEW:])}"
+        return f'{" · ".join(links[:_FEW])}<details class="fold">{more}</details>'
+
+    def _link(self, member: Member) -> str:
+        is_shared = self._namesakes[member.name] > 1
+        name = escaped(f"{member.name} ({member.submission})" if is_shared else member.name)
+        address = quote(member.page, errors="replace")
+        return f'<a href="{address}">{name}</a>' if address else name
 
 
 def _step(width: float) -> int:
     """Return the points that a bar of the histogram covers: 1, 2, 5, 10, 20, …"""
     power = 10 ** math.floor(math.log10(max(1, width / _MOST_BARS)))
     return next(int(step * power) for step in (1, 2, 5, 10) if width / (step * power) <= _MOST_BARS)
-
-
-def _group(group: Group, is_open: bool = False) -> Iterator[str]:
-    head = row(group.outcome, group.reason, group.sentence, counted(len(group.members), "student"))
-    yield f'<details class="case {style_of(group.outcome)}"{" open" * is_open}>'
-    yield f'<summary>{head}</summary><div class="about">'
-    comment = f'<span>{escaped(group.comment)}</span> <button class="copy">Copy</button>'
-    parts = {"who": _names(group.members), "comment": comment}
-    example, evidence = group.example, group.example.evidence if group.example else None
-    if example and evidence and group.shown:
-        parts["example"] = f"{_link(group.shown)}: {escaped(example.happened)}"
-        parts["in"] = escaped(evidence.run)
-    yield terms(parts)
-    if evidence:
-        yield from run(evidence, is_open=not is_open)  # what is open at first stays short
-    yield "</div></details>"
-
-
-def _names(members: Iterable[Member]) -> str:
-    links = [_link(member) for member in sorted(members)]
-    if len(links) <= _FEW:
-        return " · ".join(links)
-    more = f"<summary>and {len(links) - _FEW} more</summary>{' · '.join(links[_FEW:])}"
-    return f'{" · ".join(links[:_FEW])}<details class="fold">{more}</details>'
-
-
-def _link(member: Member) -> str:
-    name = escaped(member.name)
-    return f'<a href="{quote(member.page, errors="replace")}">{name}</a>' if member.page else name

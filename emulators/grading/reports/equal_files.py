@@ -100,11 +100,19 @@ def _hashed(value: object) -> str:
 def _pieces(tree: ast.Module) -> Iterator[_Piece]:
     parts = list(_parts(tree, ""))
     names = {name for part, _ in parts for name in _defined(part)}
-    names |= _stored(tree, "attr")
-    parameters = {node.arg for node in ast.walk(tree) if isinstance(node, ast.arg)}
+    names |= _stored(tree, "attr") | set(_fields(tree))
+    parameters = {node.arg for node in ast.walk(tree) if isinstance(node, ast.arg)} | names
     aliases = {node.asname: node.name for node in ast.walk(tree) if isinstance(node, ast.alias)}
     for part, owner in parts:
         yield _Reader(part, names, parameters, aliases).piece(owner)
+
+
+def _fields(tree: ast.Module) -> Iterator[str]:
+    """Return the attributes that classes declare by a type hint, as a dataclass does."""
+    for node in ast.walk(tree):
+        for statement in node.body if isinstance(node, ast.ClassDef) else ():
+            if isinstance(statement, ast.AnnAssign):
+                yield from _stored(statement.target, "id")
 
 
 def _parts(whole: ast.Module | ast.ClassDef, owner: str) -> Iterator[tuple[ast.stmt, str]]:

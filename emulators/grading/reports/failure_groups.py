@@ -19,9 +19,10 @@ _OWN_CLASSES = re.compile(r"(?<=has no class )(\w+)[;.] .*")
 
 
 class Member(NamedTuple):
-    """A student in a list: the name, and the path of the student's page, if there is one."""
+    """A student in a list: the name, what is unique in the class, and the path of a page if any."""
 
     name: str
+    submission: str
     page: str
 
 
@@ -44,10 +45,8 @@ class Group:
     @property
     def comment(self) -> str:
         """A text for all members."""
-        case = f"“{self.sentence}” " if self.sentence else ""
-        what = f"{case}{str(self.outcome).capitalize()}: {self.reason}"
-        parts = [what, f"Look at: {self.hint}"] if self.hint else [what]
-        return " ".join(part if part.endswith((".", "?", "…")) else f"{part}." for part in parts)
+        parts = {"case": self.sentence, str(self.outcome): self.reason, "look at": self.hint}
+        return "\n".join(f"{name.capitalize()}: {words}" for name, words in parts.items() if words)
 
 
 class FailureGroups:
@@ -100,7 +99,7 @@ class FailureGroups:
 def _reason(verdict: Verdict) -> str:
     """Return what happened, with the published name for a class that the student has renamed."""
     reason = _OWN_CLASSES.sub(r"\1", without_place(verdict.happened))
-    own = verdict.evidence.run.partition(",")[0] if verdict.evidence else ""
+    own = verdict.evidence.algorithm if verdict.evidence else ""
     if not own.isidentifier():
         return reason
     return re.sub(rf"\b{own}\b", lambda _: verdict.case.algorithm, reason)

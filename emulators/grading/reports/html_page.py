@@ -43,6 +43,8 @@ def for_student(
     project = OwnProject(lecture, file, seeds, rests_on)
     report = project.report(report)
     graded = [f"<p>The file that counted: <code>{escaped(file)}</code></p>"] if file else []
+    if project.is_notebook:
+        graded.append("<p>Lines are counted in its code cells, put together as one file.</p>")
     if grade.total is None:
         return page(lecture, name, [*_no_grade(report, grade.status), *graded], ())
     header = [*_points(report, grade.total, grade.decision), *graded, *_remarks(report)]
@@ -69,9 +71,7 @@ def _points(report: Report, points: float, decision: str) -> Iterator[str]:
         yield f'<p class="decision">Decided by your instructor: {escaped(decision)}</p>'
         yield f"<p>The cases alone give {total(report)}.</p>"
     else:
-        yield from _sum(
-            report, f"{words}, with {counted(bonus, 'bonus point')}" if bonus else words
-        )
+        yield from _sum(report, f"{words}, {bonus:g} of them bonus" if bonus else words)
 
 
 def _sum(report: Report, points: str) -> Iterator[str]:
@@ -116,39 +116,55 @@ def _cause(cause: Cause, plays: bool, preparation: str) -> Iterator[str]:
     if table:
         yield f"<pre>{escaped(table)}</pre>"
     if verdict.outcome in _OF_FILE:
-        yield from _folded(cause.verdicts, "case")
+        words = f"{counted(len(cause.verdicts), 'case')} did not pass because of this"
+        yield from _folded(cause.verdicts, words, preparation)
     else:
-        yield _about(verdict, preparation)
-        yield from _folded(cause.consequences, "more case")
-    if verdict.evidence is not None:
-        yield from run(verdict.evidence, plays)
-    if verdict.details:
-        yield f"<pre>{escaped(''.join(verdict.details))}</pre>"
+        yield _about(verdict)
+        words = f"The same or a consequence in {counted(len(cause.consequences), 'more case')}"
+        yield from _folded(cause.consequences, words, preparation)
+    yield from _evidence(verdict, plays, preparation)
     yield "</div>\n</details>"
 
 
-def _about(verdict: Verdict, preparation: str) -> str:
-    case, evidence = verdict.case, verdict.evidence
+def _about(verdict: Verdict) -> str:
+    evidence = verdict.evidence
     parts = {
-        "case": f"{case.sentence}{' (hidden)' * case.hidden} ({points_of(verdict)})",
-        "expected": "" if verdict.expected == case.sentence else verdict.expected,
+        "case": f"{_sentence(verdict)} ({points_of(verdict)})",
+        "expected": "" if verdict.expected == verdict.case.sentence else verdict.expected,
         "look at": verdict.hint,
         "in": evidence.run if evidence else "",
         "exempt": evidence.exempt if evidence else "",
-        "to try it": preparation if evidence and evidence.replay else "",
     }
     return terms({name: escaped(words) for name, words in parts.items()})
 
 
-def _folded(verdicts: list[Verdict], noun: str) -> Iterator[str]:
-    if verdicts:
-        words = f"{counted(len(verdicts), noun)} did not pass because of this"
-        yield f'<details class="fold"><summary>{words}</summary>'
-        yield from map(_line, verdicts)
+def _evidence(verdict: Verdict, plays: bool, preparation: str) -> Iterator[str]:
+    if verdict.evidence is not None:
+        yield from run(verdict.evidence, plays, preparation)
+    if verdict.details:
+        yield f"<pre>{escaped(''.join(verdict.details))}</pre>"
+
+
+def _folded(verdicts: list[Verdict], words: str, preparation: str) -> Iterator[str]:
+    """Return cases below a fold; one with a run of its own unfolds further."""
+    if not verdicts:
+        return
+    yield f'<details class="fold"><summary>{words}</summary>'
+    for verdict in verdicts:
+        if verdict.evidence is None:
+            yield _line(verdict)
+            continue
+        head = row(verdict.outcome, _sentence(verdict), verdict.evidence.run, points_of(verdict))
+        yield f'<details class="case {style_of(verdict.outcome)}"><summary>{head}</summary>'
+        yield from ('<div class="about">', *_evidence(verdict, True, preparation), "</div>")
         yield "</details>"
+    yield "</details>"
+
+
+def _sentence(verdict: Verdict) -> str:
+    return verdict.case.sentence + " (hidden)" * verdict.case.hidden
 
 
 def _line(verdict: Verdict, remark: str = "") -> str:
-    sentence = verdict.case.sentence + " (hidden)" * verdict.case.hidden
-    head = row(verdict.outcome, sentence, remark, points_of(verdict))
+    head = row(verdict.outcome, _sentence(verdict), remark, points_of(verdict))
     return f'<div class="case {style_of(verdict.outcome)}"><p>{head}</p></div>'

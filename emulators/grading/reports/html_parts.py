@@ -96,9 +96,14 @@ def terms(parts: Mapping[str, str]) -> str:
     return f"<dl>{items}</dl>" if items else ""
 
 
-def run(evidence: Evidence, is_open: bool) -> Iterator[str]:
-    """Return the commands of a failed run, and below a fold its player and its last events."""
-    yield terms({"again": _command(evidence.replay), "to watch": _command(evidence.window)})
+def run(evidence: Evidence, is_open: bool, preparation: str = "") -> Iterator[str]:
+    """Return the commands of a failed run, and below a fold its player and its last events.
+
+    `preparation` says what the commands need.
+    """
+    if evidence.replay:
+        commands = {"again": _command(evidence.replay), "to watch": _command(evidence.window)}
+        yield terms({"to try it": escaped(preparation), **commands})
     if evidence.played is None and not evidence.lines:
         return
     words = "The run" if evidence.played is None else "Play the run"

@@ -40,17 +40,21 @@ class OwnProject:
 
     def report(self, report: Report) -> Report:
         """Return a report from an isolated process with the commands and paths of this project."""
-        return replace(report, verdicts=tuple(map(self._verdict, report.verdicts)))
+        published = {verdict.case.algorithm for verdict in report.verdicts}
+        published.update(current_course()[self.lecture].algorithms)
+        verdicts = (self._verdict(verdict, published) for verdict in report.verdicts)
+        return replace(report, verdicts=tuple(verdicts))
+
+    @property
+    def is_notebook(self) -> bool:
+        """Whether the program was handed in as a notebook."""
+        return self.file.lower().endswith(".ipynb")
 
     @property
     def preparation(self) -> str:
         """The sentence that says where the commands expect the program."""
-        place, handed_in = f"exercises/{self._name}", PurePosixPath(self.file)
-        if handed_in.suffix == ".ipynb":
-            return f"copy the code of your notebook's cells into {place}; then, in your project:"
-        if handed_in.name != self._name:
-            return f"save your program as {place}; then, in your project:"
-        return f"in your project, with your file as {place}:"
+        what = "the code of your notebook's cells" if self.is_notebook else "your program"
+        return f"with {what} saved as exercises/{self._name}, in your project and in this order:"
 
     @cached_property
     def _template(self) -> str:
@@ -65,27 +69,27 @@ class OwnProject:
     def _command(self, *words: str) -> str:
         file = [] if self._name == self._template else ["--file", f"exercises/{self._name}"]
         quoted = (
-            word if re.fullmatch(r"[\w./-]+", word) else f'"{word}"' for word in (*words, *file)
+            word if re.fullmatch(r"[\w./=-]+", word) else f'"{word}"' for word in (*words, *file)
         )
         return " ".join([_PROGRAM, *quoted])
 
-    def _commands(self, evidence: Evidence) -> tuple[str, str]:
-        """Return the command that runs it again, and the one that opens it in the window."""
-        if evidence.recording is not None:
-            seeds = ["--seeds", str(self.seeds)] if self.seeds else []
-            template = ["--template", self.rests_on] if self.rests_on else []
-            replay = ["--replay", f"grading/{evidence.recording.name}", *evidence.options]
-            grade = self._command("grade", "--lecture", str(self.lecture), *seeds, *template)
-            return grade, f"{self._command(*replay)} --gui"
-        if "--seed" in evidence.options:
-            again = self._command(*evidence.options)
-            return again, f"{again} --gui"
-        return "", ""
+    def _commands(self, evidence: Evidence, stand_in: str) -> tuple[str, str]:
+        """Return the command that grades again, and the one that opens the recording of that."""
+        seeds = ["--seeds", str(self.seeds)] if self.seeds else []
+        template = ["--template", self.rests_on] if self.rests_on else []
+        names = ["--algorithm", stand_in] if stand_in else []
+        grade = self._command("grade", "--lecture", str(self.lecture), *names, *seeds, *template)
+        if evidence.recording is None:
+            return grade, ""
+        recording = f"grading/{evidence.recording.name}"
+        return grade, self._command("--replay", recording, *evidence.options, "--gui")
 
-    def _verdict(self, verdict: Verdict) -> Verdict:
+    def _verdict(self, verdict: Verdict, published: set[str]) -> Verdict:
         evidence = verdict.evidence
         if evidence is not None:
-            replay, window = ("", "") if verdict.case.hidden else self._commands(evidence)
+            case, own = verdict.case, evidence.algorithm
+            stand_in = "" if own in published else f"{case.algorithm}={own}"
+            replay, window = ("", "") if case.hidden else self._commands(evidence, stand_in)
             played = evidence.played and {
                 name: {**value, "file": self.text(value["file"])}
                 if name == "source"
