@@ -48,9 +48,13 @@ def listed(*programs, teams=("", "", "")):
 COPIES = {
     "variables and attributes": changed(WORK, other="o", right="after", heard="got", _secrets="k"),
     "classes": changed(WORK, Mine="Ours", Tally="Count", GossipMessage="Letter"),
-    "a method named like one of the medium": WORK.replace("f.send", "f.go").replace("f send", "f go"),
+    "a method named like one of the medium": WORK.replace("f.send", "f.go").replace(
+        "f send", "f go"
+    ),
     "the order": f"{TEMPLATE}class Mine(Gossip):{SEND}{RUN}{FIELDS}",
-    "comments, hints, prints": WORK.replace("other):", "other: int):\n        'Hi'; print(1) # mine"),
+    "comments, hints, prints": WORK.replace(
+        "other):", "other: int):\n        'Hi'; print(1) # mine"
+    ),
     "less of the template": WORK.replace(TEMPLATE[TEMPLATE.index("    def print_result") :], ""),
 }
 

@@ -25,7 +25,9 @@ FIRST = Case("first", "The first holds.", print, "Gossip", points=2, hint="who b
 SECOND = Case("second", "The second holds.", print, "Gossip", needs=("first",))
 THIRD = Case("third", "The third holds.", print, "RingGossip")
 CASES = [FIRST, SECOND, THIRD]
-RAISED = "Device {} failed at 0.5 virtual seconds: KeyError: {}, at submission/exercise1.py, line {}"
+RAISED = (
+    "Device {} failed at 0.5 virtual seconds: KeyError: {}, at submission/exercise1.py, line {}"
+)
 
 
 def failed(case, happened, hint=""):
@@ -89,7 +91,9 @@ def test_an_exception_at_one_line_is_one_cause(line, causes):
 def test_what_needs_a_look_has_the_reason_and_no_points():
     report = report_of(*(Verdict(case, Outcome.COULD_NOT_RUN, "two versions") for case in CASES))
     text = read(page_of(report, "", status=Status.NEEDS_A_LOOK, total=None, note="ask her"))
-    assert text.endswith("Ida No points yet: a person will look at what you handed in. Why: two versions")
+    assert text.endswith(
+        "Ida No points yet: a person will look at what you handed in. Why: two versions"
+    )
 
 
 def test_the_header_has_what_a_person_decided_and_the_file_but_not_the_note():
@@ -126,7 +130,9 @@ def test_no_path_of_the_grader_is_in_the_page(folder):
     said = f"in {folder}, {str(path)!r}, at submission/exercise1.py; --course {folder} --gui"
     verdict = replace(failed(FIRST, said, said), details=(said,))
     page = page_of(report_of(verdict), "mine.py")
-    assert not [word for word in (str(folder), "submission/", "--course", "results") if word in page]
+    assert not [
+        word for word in (str(folder), "submission/", "--course", "results") if word in page
+    ]
     assert "x.py', at mine.py; --gui" in read(page)
 
 
@@ -167,7 +173,9 @@ def test_reasons_that_differ_in_numbers_and_devices_are_one_group_with_one_run()
 
 def test_an_exception_is_one_group_in_whatever_case_and_line():
     verdicts = failed(FIRST, RAISED.format(0, 1, 20)), failed(THIRD, RAISED.format(3, 4, 77))
-    assert "who S0 · S1 comment Failed: KeyError: …" in read(overview_of(*map(report_of, verdicts)).text())
+    assert "who S0 · S1 comment Failed: KeyError: …" in read(
+        overview_of(*map(report_of, verdicts)).text()
+    )
 
 
 def test_a_comment_has_no_hint_that_fits_only_some():
