@@ -72,6 +72,7 @@ export class Player {
   }
 
   private play(on = !this.timer): void {
+    if (on && this.at >= this.last) this.go(0);
     clearInterval(this.timer);
     this.timer = on ? window.setInterval(() => {
       if (this.at >= this.last) this.play(false);
