@@ -18,6 +18,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from itertools import takewhile
 from pathlib import Path
+from threading import Timer
 from traceback import walk_tb
 from types import CodeType, FrameType
 from typing import Any, NoReturn
@@ -27,6 +28,7 @@ from emulators.course.given_files import RECORD
 from emulators.grading.batch.system_walls import HIDDEN, package_folders
 from emulators.start.course_folders import DECLARATIONS, SUITES
 from emulators.start.file_locations import ORIGINALS, PACKAGE
+from emulators.stdlib.threads import Thread
 
 _NOWHERE = os.path.realpath(os.devnull)
 _OF_THE_SYSTEM = ("/etc/localtime", "/etc/os-release", "/dev/urandom", os.devnull, sys.executable)
@@ -53,6 +55,7 @@ _FORBIDDEN = (
     *SILENT,
 )
 """Beginnings of the events that no exercise needs."""
+_THREAD, _TIMER = Thread.run.__code__, Timer.run.__code__
 _IMPORTER = "<frozen importlib._bootstrap"
 _SHOWING_SOURCE = linecache.updatecache.__code__.co_filename
 _OF_PATHS = frozenset(
@@ -172,8 +175,9 @@ class Confinement:
         return None
 
     def _is_theirs(self, code: CodeType) -> bool:
-        """Return whether a function is student code."""
-        return not code.co_filename.startswith(self._ours) and code not in self._callers
+        """Return whether a function is student code, or calls in a thread what that has chosen."""
+        is_foreign = not code.co_filename.startswith(self._ours) and code not in self._callers
+        return is_foreign or code is _THREAD or code is _TIMER
 
     def _is_asked_for(
         self, event: str, arguments: tuple[Any, ...], library: list[CodeType], stack: list[CodeType]

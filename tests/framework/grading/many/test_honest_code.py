@@ -38,6 +38,7 @@ def test_unused_imports_of_asyncio_and_tqdm_cost_nothing_and_are_not_noted():
 PACKAGES = ("blessed", "cryptography", "openpyxl", "PyQt6.QtCore", "pytest", "tqdm", "yaml", "zmq")
 LEFT_OUT = {"antigravity", "idlelib", "test", "tests", "turtledemo", "lib2to3"}
 """They start a program when they are imported, or are parts of one."""
+LEFT_OUT |= {"interpreter"}  # of concurrent.futures, which no exercise file can import
 IMPORTABLE = """import sys
 for name in sys.argv[2:]:
     try:
@@ -68,7 +69,7 @@ def imports(tmp_path_factory):
     found = tmp_path_factory.mktemp("modules") / "found.txt"
     command = [sys.executable, "-c", IMPORTABLE, found, *names, *PACKAGES, "numpy"]
     subprocess.run(command, check=True, capture_output=True)
-    lines = [f"import {name} as _" for name in found.read_text().split()]
+    lines = [f"__import__({name!r})" for name in found.read_text().split()]
     assert len(lines) > 400
     return lines
 
@@ -174,6 +175,16 @@ assert ".import" not in mimetypes.types_map and "exercise2" not in sys.modules""
     for offence in (f"opens {solution!r}", f"looks into {str(SOLUTIONS)!r}", "calls os.symlink"):
         assert offence in words(record)
     assert not Path(made).is_symlink()
+
+
+@pytest.mark.slow
+def test_a_thread_does_not_do_for_a_submission_what_it_may_not_do(tmp_path):
+    lines = f"""import os, threading
+threading.Thread(target=os.mkdir, args=[{str(tmp_path / "thread")!r}]).start()
+threading.Timer(0, os.mkdir, [{str(tmp_path / "timer")!r}]).start()
+threading.Event().wait(1)"""
+    assert "it calls os.mkdir" in words(graded(entry(in_run=lines), NONE))
+    assert list(tmp_path.iterdir()) == []
 
 
 @pytest.mark.skipif(strongest() != BUBBLEWRAP, reason="only bubblewrap hides")
