@@ -34,6 +34,8 @@ FORMER = {
     "cli.progress_bar cli.signal_handlers cli.stuck_run",
     "console.command_line": "cli.main",
     "console.screen": "cli.display_check",
+    "grading.batch.gradebook": "grading.gradebook.class_results grading.gradebook.rows "
+    "grading.gradebook.table",
     "grading.plugin": "grading.pytest_plugin",
     "grading.schedules": "grading.runs",
     "exercise_overlay": "cli.original_widgets",
@@ -81,6 +83,7 @@ FORMER = {
 MOVED = {
     "check.property": "check.method_calls",
     "course.property_registry": "check.factories",
+    "grading.batch.submitted_files": "grading.downloads.paths",
     "page.export_formats": "page.html_page page.notebook_cell page.repeated_run page.text_formats",
     "runs.run": "runs.prepared_run runs.recording_reader runs.run_in_steps",
     "todo": "course.unfinished course.class_source course.fingerprints",

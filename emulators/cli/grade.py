@@ -1,4 +1,4 @@
-"""Command `grade`: tests the exercise files of one folder, and gives points."""
+"""Command `grade`: tests the exercise files of one folder or a whole class, and gives points."""
 
 from __future__ import annotations
 
@@ -13,6 +13,8 @@ from pathlib import Path
 from typing import Any, NoReturn
 
 from emulators.cli.closed_pipe import outlive_reader
+from emulators.cli.grade_class import grade_many, install_for, warn_of_weak_sandbox
+from emulators.cli.grade_mutants import table, write_seeds
 from emulators.cli.option_types import number_of_seeds, path, positive_number, whole_number
 from emulators.cli.parser import (
     Parser,
@@ -31,12 +33,11 @@ from emulators.course.earlier_templates import ORIGINAL, OURS, TEMPLATES
 from emulators.course.template_choice import has_original
 from emulators.errors import UsageError
 from emulators.files import temporary_folder
-from emulators.grading.batch import isolated_process as box
-from emulators.grading.batch.gradebook import Class, note, write_table
-from emulators.grading.batch.gradebook import table as table_of_class
 from emulators.grading.batch.isolated_process import Job, cores, judge
 from emulators.grading.batch.sandbox import Limits, strongest, weakness
-from emulators.grading.batch.submitted_files import Entry, read
+from emulators.grading.batch.submitted_files import Entry
+from emulators.grading.downloads.paths import read
+from emulators.grading.gradebook.rows import note
 from emulators.grading.grader import Judging, Report, prepare_data
 from emulators.grading.mutants import Mutant, mutants, write_seed
 from emulators.grading.reports import text_and_json as terminal
@@ -184,13 +185,20 @@ def grade_apart(options: argparse.Namespace) -> Report:
     return report
 
 
+def prepare(entries: list[Entry]) -> None:
+    """Make this machine ready to grade submissions in isolation."""
+    for entry in entries:
+        install_for(entry)
+    warn_of_weak_sandbox()
+
+
 def parser() -> Parser:
     """Return the parser for the command-line options of `grade`."""
     made = Parser(
         "grade",
         "Grades the exercise files of a lecture.",
         "0 nothing failed (in a class: everybody has a grade, even if it is 0); "
-        "1 a case failed or could not run (in a class: somebody has no grade)",
+        "1 a case failed or could not run (in a class: somebody has no grade, or no row in the sheet)",
     )
     made.allow_abbrev = False
     own = made.add_argument_group("your own solution")
@@ -220,6 +228,7 @@ def parser() -> Parser:
     for form, what in _FORMS_IN_WORDS.items():
         files.add_argument(f"--{form}", type=path, metavar="FILE", help=what)
     _add_many(made.add_argument_group("a whole class"))
+    _add_way_back(made.add_argument_group("back to the course system"))
     _add_limits(made.add_argument_group("limits of each submission, in a class or for a platform"))
     authors = made.add_argument_group("for authors of test suites")
     authors.add_argument("--mutants", action="store_true", help="which case catches which mutant")
@@ -230,12 +239,30 @@ def parser() -> Parser:
 
 
 def _add_many(group: argparse._ArgumentGroup) -> None:
-    group.add_argument("--submissions", type=path, metavar="DIR", help="a folder or zip each")
-    group.add_argument("--gradebook", type=path, metavar="FILE", help="CSV (default: grades.csv)")
+    download = "the download of a course system, or a folder with a folder or zip each"
+    group.add_argument("--submissions", type=path, metavar="DIR|ZIP", help=download)
+    gradebook = ".csv or .xlsx (default: grades.csv)"
+    group.add_argument("--gradebook", type=path, metavar="FILE", help=gradebook)
     group.add_argument("--results", type=path, metavar="DIR", help="what is kept of each")
+    decisions = "weights, and what you decided for single students (default: grades.toml)"
+    group.add_argument("--decisions", type=path, metavar="FILE", help=decisions)
+    again = "grade this student again, although nothing has changed"
+    group.add_argument("--again", action="append", metavar="NAME", help=again)
     jobs = "at a time (default, and at most: one for each core)"
     group.add_argument("--jobs", type=positive_number, metavar="N", help=jobs)
     group.add_argument("--cluster", metavar="ADDRESS", help="spread over a Dask cluster")
+
+
+def _add_way_back(group: argparse._ArgumentGroup) -> None:
+    sheet = "the sheet of Moodle, Canvas, Blackboard or Brightspace"
+    group.add_argument("--fill", type=path, metavar="FILE", help=sheet)
+    group.add_argument("--to", type=path, metavar="FILE", help="its filled copy, to upload")
+    for what in ("grade", "comment"):
+        words = f"the header of its column for the {what}, if that is not found"
+        group.add_argument(f"--{what}-column", metavar="HEADER", help=words)
+    group.add_argument("--scale", action="store_true", help="convert the points to its maximum")
+    feedback = "the students' pages as an archive for Moodle or ILIAS"
+    group.add_argument("--feedback", type=path, metavar="ZIP", help=feedback)
 
 
 def _add_limits(group: argparse._ArgumentGroup) -> None:
@@ -263,151 +290,16 @@ _FORMS_IN_WORDS = {
 }
 
 
-_MARKS = {
-    Outcome.PASSED: ".",
-    Outcome.NOT_ASKED: "n",
-    Outcome.FAILED: "X",
-    Outcome.NOT_YET_IMPLEMENTED: "t",
-    Outcome.COULD_NOT_RUN: "-",
-    Outcome.FRAMEWORK_ERROR: "!",
-    Outcome.SUITE_ERROR: "!",
-}
-_SEEDS = range(1, 201)
-
-
-def table(lecture: int, seeds: int | None) -> int:
-    """Print for each mutant which cases catch it; return 1 if a mutant passes them all."""
-    cases = suite(lecture)
-    chosen = _of(lecture)
-    for number, case in enumerate(cases, start=1):
-        print(f"{number:>4}  {case.name}")
-    print("\n  X failed, - not judged, t not yet implemented, . passed; [X] is meant to catch it\n")
-    survivors = [one for one in chosen if not _line(one, seeds)]
-    print(f"\n{len(chosen)} mutants, {len(survivors)} survive{_named(survivors)}")
-    return 1 if survivors else 0
-
-
-def write_seeds(lecture: int) -> int:
-    """Write the first seed that catches each mutant into its file; return 1 if one has none.
-
-    A seed that still does stays.
-    """
-    chosen = _of(lecture)
-    seeds = {mutant: _seed(mutant) for mutant in chosen}
-    for mutant, seed in seeds.items():
-        if seed is not None:
-            write_seed(mutant, seed)
-    survivors = [mutant for mutant, seed in seeds.items() if seed is None]
-    print(f"{len(chosen)} mutants, {len(survivors)} survive each seed{_named(survivors)}")
-    return 1 if survivors else 0
-
-
-def _seed(mutant: Mutant) -> int | None:
-    cases = suite(mutant.lecture)
-    with temporary_folder() as name:
-        folder = mutant.write(name)
-        tried = [*((seed, _RunsOnly) for seed in (mutant.seed, *_SEEDS)), (1, Submission)]
-        caught = (seed for seed, kind in tried if not mutant.missed(cases, folder, seed, kind))
-        return next(caught, None)
-
-
-class _RunsOnly(Submission):
-    """Submission that is tested by runs only, without searching all schedules."""
-
-    def schedules(self, *_: Any, **__: Any) -> NoReturn:
-        """Raise `CouldNotRun`: no schedules are searched."""
-        raise CouldNotRun("no run shows it")
-
-
-def _of(lecture: int) -> list[Mutant]:
-    chosen = list(mutants(lecture))
-    if not chosen:
-        raise UsageError(f"lecture {lecture} has no mutants")
-    return chosen
-
-
-def _line(mutant: Mutant, seeds: int | None) -> bool:
-    """Print the result of each case for a mutant; return whether the intended cases catch it."""
-    with temporary_folder() as folder:
-        submission = Submission(mutant.lecture, mutant.write(folder), seeds=seeds, evidence=False)
-        judging = Judging(suite(mutant.lecture), submission)
-        outcomes = {one.case.name: one.outcome for one in judging.verdicts()}
-    meant = {name: ("[", "]") if name in mutant.caught_by else (" ", " ") for name in judging.cases}
-    marks = (f"{a}{_mark(outcomes.get(name))}{z}" for name, (a, z) in meant.items())
-    print(f"  {''.join(marks)}  {mutant.name}", flush=True)
-    return all(outcomes.get(name) is Outcome.FAILED for name in mutant.caught_by)
-
-
-def _mark(outcome: Outcome | None) -> str:
-    return " " if outcome is None else _MARKS[outcome]
-
-
-def _named(survivors: Iterable[Mutant]) -> str:
-    names = ", ".join(mutant.name for mutant in survivors)
-    return f": {names}" if names else ""
-
-
-# -- a whole class
-
-
-def grade_many(options: argparse.Namespace) -> int:
-    """Run the command for a whole class; return 0 if every submission got a grade."""
-    gradebook = options.gradebook or Path("grades.csv")
-    results = options.results or gradebook.with_suffix(".results")
-    limits = Limits(options.cpu, options.budget, options.memory)
-    cases = suite(options.lecture)
-    graded = Class(
-        options.lecture, options.submissions, results, options.seeds, limits, options.template
-    )
-    jobs = graded.jobs()
-    count = min(options.jobs or len(jobs), cores(), len(jobs))  # more would only wait in turn
-    _announce(options, [job.entry for job in jobs], count)
-    try:
-        with progress_bar(not options.quiet, total=len(jobs), unit=" submissions") as bar:
-            records = graded.grade(jobs, count, options.cluster, lambda record: bar.update())
-    except KeyboardInterrupt:
-        box.end_all()
-        print(f"Interrupted; the same command goes on from what {results} has", file=sys.stderr)
-        return 130
-    reports = [(record, graded.report(record, cases)) for record in records]
-    write_table(gradebook, table_of_class(reports, cases))
-    graded.write_pages(records)
-    for record in records:
-        if words := note(record):
-            print(f"  {record.name}: {words}")
-    print(f"Grades: {gradebook}; a page for each student: {results}", flush=True)
-    left = [record.name for record in records if record.trouble]
-    if left:
-        print(f"Not graded, give the same command again: {', '.join(left)}", file=sys.stderr)
-    return 1 if left else 0
-
-
-def prepare(entries: list[Entry]) -> None:
-    """Install the packages that submissions import, since they cannot do so in isolation. Say
-    where the system does not hold them.
-    """
-    for module in PACKAGES:
-        importing = re.compile(rf"^\s*(import|from)\s+{module}\b".encode(), re.MULTILINE)
-        if any(importing.search(data) for entry in entries for _, data in entry.files):
-            find_spec(module)  # installs it: emulators/start/bootstrap.py
-    if weak := weakness(strongest()):
-        print(weak)
-
-
-def _announce(options: argparse.Namespace, entries: list[Entry], count: int) -> None:
-    where = f"the cluster at {options.cluster}" if options.cluster else f"{count} at a time"
-    confirm(options, f"Grading lecture {options.lecture}, {len(entries)} submissions, {where}")
-    if not options.cluster:
-        prepare(entries)
-
-
 def _check_options(options: argparse.Namespace) -> None:
     """Raise `UsageError` for options that exclude each other; warn of those without an effect."""
     if options.template == ORIGINAL and not has_original(options.lecture):
         current_course().lecture(options.lecture)
         raise UsageError(f"--template original: lecture {options.lecture} has only one template")
     alone = ("algorithm", *FORMS, "json_file")
-    many = ("gradebook", "results", "jobs", "cluster")
+    of_sheet = ("to", "grade_column", "comment_column", "scale")
+    for name in () if options.fill else (name for name in of_sheet if getattr(options, name)):
+        raise UsageError(f"--{name.replace('_', '-')} is for a sheet: --fill FILE is missing")
+    many = ("gradebook", "results", "decisions", "again", "jobs", "cluster", "fill", "feedback")
     wrong = [
         name.removesuffix("_file")
         for name in (alone if options.submissions else many)

@@ -7,7 +7,8 @@ import logging
 import sys
 import time
 from collections.abc import Callable, Iterable, Iterator
-from concurrent.futures import FIRST_COMPLETED, wait
+from concurrent.futures import FIRST_COMPLETED, Future, wait
+from itertools import islice
 from typing import Any, TypeVar
 
 from emulators.errors import UsageError, describe
@@ -32,15 +33,19 @@ def on_cluster(
     """
     with _without_log(), _connected(address) as client:
         executor = client.get_executor(pure=False)
-        pending = {executor.submit(work, job) for job in jobs}
-        while pending:
-            _wait_for_worker(client, address)
+        waiting = iter(jobs)
+        pending: set[Future[Result]] = set()
+        while True:
+            room = max(0, 2 * _threads_when_there(client, address) - len(pending))
+            pending |= {executor.submit(work, job) for job in islice(waiting, room)}
+            if not pending:
+                return
             done, pending = wait(pending, _LOOK, FIRST_COMPLETED)
             for future in done:
                 try:
                     result = future.result()
                 except Exception as error:  # what a worker cannot do is raised here, too
-                    _workers(client, address)
+                    _threads(client, address)
                     raise UsageError(
                         f"the cluster at {address} cannot grade, see "
                         f"docs/grading.md#on-a-cluster: {describe(error)}"
@@ -79,21 +84,22 @@ def _without_log() -> Iterator[None]:
         logging.disable(before)
 
 
-def _workers(client: Any, address: str) -> int:
-    """Return the number of workers. Raises `UsageError` if the scheduler does not answer."""
+def _threads(client: Any, address: str) -> int:
+    """Return how many threads all workers have. Raises `UsageError` if the scheduler is gone."""
     with contextlib.suppress(Exception):
         if client.status == "running":
-            return len(client.nthreads())
+            return sum(client.nthreads().values())
     raise UsageError(f"the connection to the Dask scheduler at {address} is lost; {_GO_ON}")
 
 
-def _wait_for_worker(client: Any, address: str) -> None:
-    """Return when the cluster has a worker; say so if it has none."""
-    if _workers(client, address):
-        return
+def _threads_when_there(client: Any, address: str) -> int:
+    """Return how many threads the cluster has, as soon as it has a worker; say so if it has none."""
+    if threads := _threads(client, address):
+        return threads
     print(f"The cluster at {address} has no worker; waiting {PATIENCE} s for one", file=sys.stderr)
     end = time.monotonic() + PATIENCE
-    while not _workers(client, address):
+    while not (threads := _threads(client, address)):
         if time.monotonic() > end:
             raise UsageError(f"no worker is left at {address}; {_GO_ON}")
         time.sleep(_LOOK)
+    return threads

@@ -19,8 +19,9 @@ import tempfile
 import threading
 import time
 from collections.abc import Callable, Generator, Iterable, Iterator
-from concurrent.futures import Executor, ThreadPoolExecutor, as_completed
-from dataclasses import asdict, dataclass, field
+from concurrent.futures import FIRST_COMPLETED, Executor, Future, ThreadPoolExecutor, wait
+from dataclasses import asdict, dataclass, field, replace
+from itertools import islice
 from pathlib import Path
 from typing import Any
 
@@ -32,6 +33,7 @@ from emulators.grading.batch.cluster import on_cluster
 from emulators.grading.batch.record import Record
 from emulators.grading.batch.sandbox import Limits, behind, package_folders, strongest
 from emulators.grading.batch.submitted_files import Entry
+from emulators.grading.batch.versions import version_that_counts
 from emulators.grading.batch.worker import STUCK
 from emulators.grading.verdict import Outcome
 from emulators.start.bootstrap import CHILD
@@ -78,8 +80,15 @@ class Job:
 def judge(job: Job) -> Record:
     """Grade one submission in an isolated process, and return the result.
 
-    What the machine or the grader did wrong is tried once more. After that, `trouble` says it.
+    Each file that may be the work gets a process. What the machine or the grader did wrong is tried
+    once more. After that, `trouble` says it.
     """
+    versions = (job.entry, *job.entry.rivals)
+    records = [_judged_with_care(replace(job, entry=version)) for version in versions]
+    return replace(version_that_counts(versions, records), digest=job.entry.digest)
+
+
+def _judged_with_care(job: Job) -> Record:
     record = _judged_once(job)
     return _judged_once(job) if record.trouble else record
 
@@ -87,6 +96,7 @@ def judge(job: Job) -> Record:
 def _judged_once(job: Job) -> Record:
     wall = job.wall or strongest()
     record = Record(job.entry.name, job.entry.digest, job.lecture, wall, remark=job.entry.remark)
+    record.file, record.undecided = job.entry.file, job.entry.undecided
     if job.entry.problem:
         record.problem = job.entry.problem
         return record
@@ -426,8 +436,14 @@ def judged(jobs: Iterable[Job], count: int, cluster: str = "") -> Generator[Reco
         yield from on_cluster(judge, jobs, cluster)
         return
     with _here(count) as executor:
-        for done in as_completed([executor.submit(judge, job) for job in jobs]):
-            yield done.result()
+        waiting = iter(jobs)  # taken as they are needed: each has all files of a submission
+        pending: set[Future[Record]] = set()
+        while True:
+            pending |= {executor.submit(judge, job) for job in islice(waiting, count + 1 - len(pending))}
+            if not pending:
+                return
+            done, pending = wait(pending, return_when=FIRST_COMPLETED)
+            yield from (future.result() for future in done)
 
 
 @contextlib.contextmanager

@@ -1,0 +1,68 @@
+"""Decides by their verdicts which of the files that may be a student's work counts.
+
+A file in which nothing was begun never does, whichever template it is. Of the others, the one with
+the best claim counts, unless that would cost the student a case or was a toss of a coin.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+
+from emulators.grading.batch.record import Record
+from emulators.grading.batch.submitted_files import Entry
+from emulators.grading.verdict import Outcome
+
+
+def version_that_counts(versions: Sequence[Entry], records: Sequence[Record]) -> Record:
+    """Return the result that counts, with a remark on the choice; or one that needs a look."""
+    for record in records:
+        if record.trouble:
+            return record
+    pairs = list(zip(versions, records, strict=True))
+    begun = [(version, record) for version, record in pairs if _is_begun(record)]
+    (best, record), *others = begun or pairs[:1]
+    if best.is_guess and not begun:
+        return _undecided(record, f"{best.file} has no class that does a task of this lecture")
+    earned = _earned(record)
+    if not all(
+        _earned(other) == earned or (best.claim < rival.claim and _earned(other) <= earned)
+        for rival, other in others
+    ):
+        each = ", ".join(f"{version.file} would get {_points(own)}" for version, own in begun)
+        return _undecided(record, f"several files may be the work: {each}")
+    losers = (
+        f"{version.file} ({_points(other) if _is_begun(other) else 'nothing begun'})"
+        for version, other in pairs
+        if version is not best
+    )
+    choice = _choice(best, [*losers, *versions[0].passed_over])
+    return replace(record, remark="; ".join(filter(None, [choice, record.remark])))
+
+
+def _is_begun(record: Record) -> bool:
+    """Return False if all cases with points are not yet implemented, or wait for such a one."""
+    outcomes = {Outcome(verdict["outcome"]) for verdict in record.verdicts if verdict["most"]}
+    is_open = Outcome.NOT_YET_IMPLEMENTED in outcomes and not record.problem
+    return not is_open or not outcomes.isdisjoint({Outcome.PASSED, Outcome.FAILED})
+
+
+def _earned(record: Record) -> set[str]:
+    return {verdict["name"] for verdict in record.verdicts if verdict["points"]}
+
+
+def _points(record: Record) -> str:
+    points = sum(verdict["points"] for verdict in record.verdicts)
+    return f"{points:g} point{'s' * (points != 1)}"
+
+
+def _undecided(record: Record, problem: str) -> Record:
+    return Record(record.name, "", record.lecture, record.wall, problem=problem, undecided=True)
+
+
+def _choice(best: Entry, losers: Iterable[str]) -> str:
+    """Return in words which file counted; an empty text if it has the right name, and no rival."""
+    if others := ", ".join(losers):
+        return f"{best.file} counted, not {others}"
+    is_renamed = best.taken_for and not best.remark.startswith(f"{best.file} ")
+    return f"{best.file} was taken for {best.taken_for}" if is_renamed else ""

@@ -1,0 +1,58 @@
+"""The files that go with a program into its grading: helper modules and data."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+import sys
+from collections.abc import Iterator, Sequence
+from pathlib import PurePosixPath
+
+from emulators.grading.batch import submitted_files as limits
+from emulators.grading.batch.submitted_files import Unreadable
+from emulators.grading.downloads.contents import Contents
+from emulators.grading.downloads.programs import Program
+from emulators.start.required_packages import PACKAGES
+
+_FOR_PEOPLE = re.compile(r"(?i)\.(mp[34]|m4[av]|mov|avi|mkv|webm|wav|gif|pdf|docx?|pptx?|od[tp])")
+"""Endings of files that no program of a lecture reads."""
+_INSTALLED = frozenset({*sys.stdlib_module_names, *PACKAGES, "emulators", "lectures", "numpy"})
+
+
+def files_beside(program: Program, contents: Contents) -> dict[str, bytes]:
+    """Return the files in the folder of a program and below: Python first, as many as may be."""
+    home = program.path.parent
+    paths = [path for path in contents.files if home in path.parents]
+    paths.sort(key=lambda path: (path.suffix != ".py", len(path.parts), contents.files[path].size))
+    files: dict[str, bytes] = {}
+    room = limits.MOST_BYTES
+    for path in paths:
+        size = contents.files[path].size
+        if size <= room and len(files) < limits.MOST_FILES and not _FOR_PEOPLE.fullmatch(path.suffix):
+            with contextlib.suppress(Unreadable):  # an obstacle, if it is Python
+                files[path.relative_to(home).as_posix()] = contents.read(path)
+                room -= size
+    return files
+
+
+def helpers_of(program: Program, others: Sequence[Program]) -> Iterator[tuple[str, Program]]:
+    """Return the modules that a program imports, directly or not, each with the file that is meant.
+
+    A system or a browser may have put something before its name, or a number after it.
+    """
+    waiting, seen = [program], {program.path.stem, *_INSTALLED}
+    while waiting:
+        for module in sorted(waiting.pop().imports - seen):
+            seen.add(module)
+            name = re.compile(rf"(.*[ _-])?{module}(?: ?\((\d+)\)|-(\d+))?\.(py|py\.txt|ipynb)")
+            fitting = [other for other in others if name.fullmatch(other.path.name)]
+            if fitting := [other for other in fitting if other is not program]:
+                helper = min(fitting, key=lambda other: _rank(other, module, program.path.parent))
+                waiting.append(helper)
+                yield f"{module}.py", helper
+
+
+def _rank(helper: Program, module: str, home: PurePosixPath) -> tuple[int, ...]:
+    numbers = re.findall(r"\d+", helper.path.name.rpartition(module)[2])
+    is_renamed = helper.path.name != f"{module}.py"
+    return helper.is_old, helper.path.parent != home, is_renamed, -int(next(iter(numbers), 0))

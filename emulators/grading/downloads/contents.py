@@ -1,0 +1,80 @@
+"""The contents of one submission: all files that are the student's own, archives included."""
+
+from __future__ import annotations
+
+import contextlib
+from collections import deque
+from collections.abc import Sequence
+from pathlib import PurePosixPath
+
+from emulators.grading.batch.submitted_files import Unreadable
+from emulators.grading.downloads.archives import File, Folder, Item, is_archive, unpacked
+from emulators.start.file_locations import SCRIPT
+
+MOST_LISTED = 20_000
+MOST_ARCHIVES = 20
+_NOT_THEIRS = frozenset({"__pycache__", "venv", "node_modules", "site-packages", "emulators"})
+_OF_ENVIRONMENTS = frozenset({"pyvenv.cfg", "conda-meta"})
+_OF_PROJECT = frozenset({"tests", "lectures", "docs", "benchmarks", "site", "player", "grading"})
+"""Folders that came with the project, or that its commands write: they may have solutions."""
+
+
+class Contents:
+    """The files of a submission by their paths, the uppermost first; an archive is a folder.
+
+    `obstacles` are sentences about what could not be read. The files can be read until `opened` is
+    closed.
+    """
+
+    def __init__(self, items: Sequence[Item], opened: contextlib.ExitStack) -> None:
+        self.files: dict[PurePosixPath, File] = {}
+        self.obstacles: list[str] = []
+        self._opened = opened
+        self._archives = 0
+        self._read: dict[PurePosixPath, bytes] = {}
+        waiting = deque((PurePosixPath(), item) for item in items)
+        while waiting and len(self.files) < MOST_LISTED:
+            folder, item = waiting.popleft()
+            path = self._free(folder / item.name)
+            try:
+                waiting.extend((path, inner) for inner in _own(self._inside(path, item)))
+            except Unreadable as error:
+                self.obstacles.append(f"{path} {error}")
+        if waiting:
+            self.obstacles.append(f"only {MOST_LISTED:,} of its files were looked at")
+
+    def _free(self, path: PurePosixPath) -> PurePosixPath:
+        """Return a path, or a numbered one if it is taken: members of a team may use one name."""
+        free, number = path, 1
+        while free in self.files:
+            number += 1
+            free = path.with_name(f"{path.stem} ({number}){path.suffix}")
+        return free
+
+    def _inside(self, path: PurePosixPath, item: Item) -> list[Item]:
+        """Return what a folder or archive has; take any other file."""
+        if isinstance(item, Folder):
+            return item.items()
+        if not is_archive(item.name) or not item.size:
+            self.files[path] = item
+            return []
+        self._archives += 1
+        if self._archives > MOST_ARCHIVES:
+            raise Unreadable(f"was not opened: there are more than {MOST_ARCHIVES} archives")
+        return unpacked(item, self._opened)
+
+    def read(self, path: PurePosixPath) -> bytes:
+        """Return the content of a file. Raises `Unreadable`."""
+        if path not in self._read:
+            self._read[path] = self.files[path].read()
+        return self._read[path]
+
+
+def _own(items: list[Item]) -> list[Item]:
+    """Return what a folder has, without environments of Python and what came with the project."""
+    names = {item.name for item in items}
+    if names & _OF_ENVIRONMENTS:  # somebody may have made one in the folder of the work
+        items = [item for item in items if isinstance(item, File) or item.name == "exercises"]
+    is_project = SCRIPT in names or {"emulators", "exercises"} <= names
+    others = _NOT_THEIRS | _OF_PROJECT if is_project else _NOT_THEIRS
+    return [item for item in items if isinstance(item, File) or item.name not in others]

@@ -1,0 +1,199 @@
+"""Finds the work in a submission: the file to grade, or why there is none.
+
+Names and source only tell which files may be the work. Where several may, all are graded, and
+batch/versions.py decides by their verdicts.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from pathlib import Path, PurePosixPath
+
+from emulators.grading.batch.submitted_files import Entry, Unreadable
+from emulators.grading.downloads.archives import File, Item, on_disk, stem_of
+from emulators.grading.downloads.companions import files_beside, helpers_of
+from emulators.grading.downloads.contents import Contents
+from emulators.grading.downloads.hand_in import HandIn, named
+from emulators.grading.downloads.programs import (
+    PAGES,
+    Fit,
+    Program,
+    is_python,
+    programs_in,
+    template_named,
+)
+from emulators.grading.grades import Student
+
+MOST_VERSIONS = 4
+_KINDS = {
+    **dict.fromkeys((".docx", ".doc", ".odt", ".pages", ".rtf"), "a text document"),
+    **dict.fromkeys((".png", ".jpg", ".jpeg", ".heic"), "a picture"),
+    **dict.fromkeys((".mp4", ".mov", ".mkv", ".webm"), "a video"),
+    **dict.fromkeys(PAGES, "typed text without a program"),
+    ".pdf": "a PDF document",
+    ".pyc": "compiled, and no source",
+}
+_LINK = re.compile(rb"(?i)https?://(?!www\.w3\.org)[\w./~%?=&#+-]+")
+
+
+def work_of(hand_in: HandIn, file: str, chosen: str = "") -> Entry:
+    """Return what is to be graded of a student's newest attempt.
+
+    `file` is the name of the lecture's exercise file; `chosen` is one that a person has named.
+    """
+    name = hand_in.student.submission
+    *earlier, newest = hand_in.attempts
+    entry = _work_in(name, newest, file, chosen)
+    if entry.files:
+        return entry
+    for number, attempt in reversed(list(enumerate(earlier, start=1))):
+        before = _work_in(name, attempt, file, chosen)
+        if before.files and chosen:
+            return replace(before, remark=f"{before.file} of attempt {number} counted")
+        if before.files:
+            problem = f"{entry.problem}; attempt {number} has {before.file}"
+            return replace(entry, problem=f"the newest attempt: {problem}", undecided=True)
+    return entry
+
+
+def _work_in(name: str, items: Sequence[Item], file: str, chosen: str) -> Entry:
+    with contextlib.ExitStack() as opened:
+        search = _Search(name, Contents(items, opened), template_named(file))
+        return search.named(chosen) if chosen else search.best()
+
+
+class _Search:
+    """Search for the work among the files of one attempt."""
+
+    def __init__(self, name: str, contents: Contents, template: Program) -> None:
+        self._name, self._contents, self._template = name, contents, template
+        self._programs = list(programs_in(contents))
+        self._fits = {program.path: program.fit(template) for program in self._programs}
+        self._programs.sort(key=self._rank)
+
+    def _rank(self, program: Program) -> tuple[int, ...]:
+        """Return a value that is lower for a file with a better claim by its name and place."""
+        path = program.path
+        return self._fits[path], len(path.parts), path.parent.name != "exercises"
+
+    def named(self, chosen: str) -> Entry:
+        """Return the program that a person has named, by its path or the end of that."""
+        exact = [program for program in self._programs if str(program.path) == chosen]
+        found = exact or [p for p in self._programs if str(p.path).endswith(f"/{chosen}")]
+        if len(found) == 1:
+            return self._entry(found[0], f"{found[0].path} counted")
+        there = _listed(program.path for program in found or self._programs) or "none"
+        return self._undecided(f"the file {chosen} is not one of its programs: {there}")
+
+    def best(self) -> Entry:
+        """Return the program that fits best, with its rivals; or else why there is none."""
+        fitting = [p for p in self._programs if self._fits[p.path] <= Fit.DEVICES]
+        untouched = [p for p in fitting if p.shape == self._template.shape]
+        versions = self._versions([program for program in fitting if program not in untouched])
+        if len(versions) > MOST_VERSIONS:
+            paths = _listed(program.path for program in versions)
+            return self._undecided(f"{len(versions)} files may be the work: {paths}")
+        if versions:
+            losers = [p for p in fitting if p not in versions and not self._helps(p, versions)]
+            left = [f"{p.path} ({self._why_not(p, untouched)})" for p in losers]
+            first, *rivals = (self._entry(program) for program in versions)
+            return replace(first, rivals=tuple(rivals), passed_over=tuple(left[:5]))
+        if self._contents.obstacles:
+            return self._undecided("; ".join(self._contents.obstacles[:3]))
+        if link := self._link():
+            return self._undecided(f"it has no program, but a link: {link}")
+        return self._untouched(untouched[0]) if untouched else self._without_work()
+
+    def _versions(self, programs: list[Program]) -> list[Program]:
+        """Return the programs of which each may be the work, the best claim first."""
+        programs = [program for program in programs if not program.is_old] or programs
+        if any(self._fits[program.path] <= Fit.LIKE and program.devices for program in programs):
+            programs = [program for program in programs if self._fits[program.path] <= Fit.LIKE]
+        mains = [program for program in programs if not self._helps(program, programs)]
+        different: dict[object, Program] = {}
+        for program in mains or programs:
+            helpers = tuple(helper.shape for _, helper in helpers_of(program, self._programs))
+            different.setdefault((program.shape, helpers), program)
+        return list(different.values())
+
+    def _helps(self, helper: Program, programs: list[Program]) -> bool:
+        """Return whether a program imports this one, and fits at least as well."""
+        return any(
+            self._fits[program.path] <= self._fits[helper.path]
+            and any(other is helper for _, other in helpers_of(program, self._programs))
+            for program in programs
+        )
+
+    def _why_not(self, program: Program, untouched: list[Program]) -> str:
+        if program in untouched:
+            return "the untouched template"
+        if program.is_old:
+            return "an earlier upload"
+        return "a copy" if self._fits[program.path] <= Fit.LIKE else "no class of this lecture"
+
+    def _entry(self, program: Program, remark: str = "") -> Entry:
+        file, home = self._template.path.name, program.path.parent
+        files = files_beside(program, self._contents)
+        remarks = [remark, *self._contents.obstacles[:3]]
+        for name, helper in helpers_of(program, self._programs):
+            files[name] = helper.source
+            remarks += [f"{helper.path} was taken for {name}"] * (helper.path != home / name)
+        files[file] = program.source
+        if program.path.suffix == ".py":
+            files[program.path.name] = program.source
+        return Entry(
+            self._name,
+            tuple(sorted(files.items())),
+            remark="; ".join(filter(None, remarks)),
+            file=str(program.path),
+            taken_for="" if program.path.name == file else file,
+            claim=self._rank(program),
+            is_guess=self._fits[program.path] >= Fit.DEVICES and not remark,
+        )
+
+    def _undecided(self, problem: str) -> Entry:
+        return Entry(self._name, problem=problem, undecided=True)
+
+    def _link(self) -> str:
+        """Return an address that was typed into a form, or handed in as a link."""
+        for path, file in self._contents.files.items():
+            is_typed = len(path.parts) == 1 and path.suffix.lower() in (*PAGES, ".url", ".webloc")
+            with contextlib.suppress(Unreadable):
+                if is_typed and file.size < 20_000 and (found := _LINK.search(file.read())):
+                    return found[0].decode()[:200]
+        return ""
+
+    def _untouched(self, template: Program) -> Entry:
+        """Return the template, to be graded; the note names it if other files could be the work."""
+        paths = [path for path in self._contents.files if self._fits.get(path) is not Fit.NONE]
+        others = _listed(p for p in paths if p != template.path and p.parent == template.path.parent)
+        is_alone = not others or template.path.parent.name == "exercises"
+        remark = f"{template.path} is the untouched template; beside it: {others}"
+        return self._entry(template, "" if is_alone else remark)
+
+    def _without_work(self) -> Entry:
+        file = self._template.path.name
+        if len(self._programs) == 1 and self._fits[self._programs[0].path] is Fit.PYTHON:
+            return self._entry(self._programs[0])
+        if self._programs:
+            paths = _listed(program.path for program in self._programs)
+            return self._undecided(f"it has no file {file}, nor a class of this lecture: {paths}")
+        files = _listed(self._described(path) for path in self._contents.files)
+        return Entry(self._name, problem=f"it has no file {file}: {files or 'it has no files'}")
+
+    def _described(self, path: PurePosixPath) -> str:
+        """Return in words why a file is no program."""
+        size = self._contents.files[path].size
+        with contextlib.suppress(Unreadable):
+            if not size or (size < 1000 and not self._contents.read(path).strip(b"\xef\xbb\xbf \t\r\n")):
+                return f"{path} is empty"
+        unknown = "no program" if is_python(path) else "no Python file"
+        return f"{path} is {_KINDS.get(path.suffix.lower(), unknown)}"
+
+
+def _listed(things: Iterable[object], most: int = 5) -> str:
+    texts = list(map(str, things))
+    return ", ".join(texts[:most]) + (", …" if len(texts) > most else "")

@@ -1,0 +1,1 @@
+"""The gradebook of a class: results that are kept, what a person decided, and the table."""

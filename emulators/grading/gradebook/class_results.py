@@ -1,0 +1,172 @@
+"""Results of a class: each is kept as soon as it is there, and used as long as it is valid."""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import sys
+from collections.abc import Callable, Generator, Iterable, Mapping
+from dataclasses import asdict, dataclass, field, replace
+from functools import cached_property
+from pathlib import Path
+
+from emulators.course.catalog import current_course
+from emulators.errors import UsageError
+from emulators.files import write_whole
+from emulators.grading.batch.isolated_process import Job, judged
+from emulators.grading.batch.record import FILES, Record, loaded
+from emulators.grading.batch.sandbox import Limits
+from emulators.grading.downloads.download import read_download
+from emulators.grading.downloads.hand_in import HandIn
+from emulators.grading.downloads.work import work_of
+from emulators.grading.grader import Report
+from emulators.grading.reports import html_page as page
+from emulators.grading.suites import Case, lecture_of, suite
+from emulators.start.course_folders import DECLARATIONS, SUITES
+from emulators.start.file_locations import PACKAGE
+from emulators.usage_error import write_text
+
+
+@dataclass(frozen=True)
+class Class:
+    """The submissions of a class for one lecture, and the folder where results are kept.
+
+    `chosen` has the files that a person has named, by submission. No submission may read `private`.
+    """
+
+    lecture: int
+    submissions: Path
+    results: Path
+    seeds: int | None = None
+    limits: Limits = field(default_factory=Limits)
+    rests_on: str = ""
+    chosen: Mapping[str, str] = field(default_factory=dict)
+    private: tuple[Path, ...] = ()
+
+    def job(self, hand_in: HandIn) -> Job:
+        """Find the work of a student, and return the order to grade it."""
+        file = current_course().template(self.lecture).name
+        entry = work_of(hand_in, file, self.chosen.get(hand_in.student.submission, ""))
+        hidden = tuple(str(path.resolve()) for path in (self.submissions, self.results, *self.private))
+        return Job(self.lecture, entry, self.seeds, self.limits, hidden, rests_on=self.rests_on)
+
+    def jobs(self) -> list[Job]:
+        """Return one grading job for each submission. Raises `UsageError` if there is none."""
+        with contextlib.ExitStack() as opened:
+            return list(map(self.job, read_download(self.submissions, opened).hand_ins))
+
+    def key(self, job: Job) -> str:
+        """Return a value that changes whenever a stored result is no longer valid."""
+        versions = (job.entry, *job.entry.rivals)
+        parts = (
+            job.entry.digest,
+            [replace(version, files=(), rivals=()) for version in versions],
+            self._digest_of_judges,
+            self.seeds,
+            asdict(self.limits),
+            self.rests_on,
+            sys.version_info[:2],
+        )
+        return hashlib.sha256(repr(parts).encode()).hexdigest()[:16]
+
+    @cached_property
+    def _digest_of_judges(self) -> str:
+        """A hash of the framework and of the course's files on which the grades depend."""
+        course = current_course()
+        homes = [Path(home) for home in course.homes]
+        beside = [file for home in homes for file in (home / SUITES).glob("*.py")]
+        files = {
+            *Path(PACKAGE).rglob("*.py"),
+            *(file for home in homes for file in (home / DECLARATIONS).rglob("*.*")),
+            *(file for home in homes for file in (home / "exercises").glob("*.py")),
+            *(file for file in beside if lecture_of(file) is None),
+            *(course.suite(self.lecture), course.template(self.lecture)),
+            *course.data(self.lecture).values(),
+        }
+        digest = hashlib.sha256(str(self.lecture).encode())
+        for file in sorted(files):
+            if file.is_file() and "__pycache__" not in file.parts:
+                digest.update(file.read_bytes().replace(b"\r\n", b"\n"))
+        return digest.hexdigest()[:16]
+
+    def kept(self, job: Job) -> Path:
+        """Return the path of the file with the stored result of a submission."""
+        return self.results / f"{job.entry.name}.json"
+
+    def page(self, name: str) -> Path:
+        """Return the path of the page for a student."""
+        return self.results / f"{name}.html"
+
+    def stored(self, job: Job) -> Record | None:
+        """Return the stored result of a submission, if there is a valid one."""
+        return loaded(self.kept(job), self.key(job))
+
+    def forget(self, job: Job) -> None:
+        """Remove the stored result of a submission and its page, which are no longer valid."""
+        with self._writing():
+            for file in (self.kept(job), self.page(job.entry.name)):
+                file.unlink(missing_ok=True)
+
+    def graded(self, jobs: Iterable[Job], count: int, cluster: str = "") -> Generator[Record]:
+        """Grade submissions; return each result when it is ready, and has been stored.
+
+        So an interrupted class goes on where it was. Only a few jobs are in memory at a time.
+        """
+        begun: dict[str, Job] = {}
+        noted = (begun.setdefault(job.entry.name, job) for job in jobs)
+        with contextlib.closing(judged(noted, count, cluster)) as done:
+            for record in done:
+                job = begun.pop(record.name)
+                if not record.trouble:
+                    self._keep(record, job)
+                record.recordings.clear()
+                yield record
+
+    def grade(
+        self,
+        jobs: list[Job],
+        count: int,
+        cluster: str = "",
+        tell: Callable[[Record], object] = lambda record: None,
+    ) -> list[Record]:
+        """Grade all submissions without a valid stored result; return the results of all."""
+        records = {job.entry.name: self.stored(job) for job in jobs}
+        for record in filter(None, records.values()):
+            tell(record)
+        left = [job for job in jobs if records[job.entry.name] is None]
+        for record in self.graded(left, count, cluster) if left else ():
+            records[record.name] = record
+            tell(record)
+        return [record for record in records.values() if record is not None]
+
+    def _keep(self, record: Record, job: Job) -> None:
+        folder = self.results / record.name
+        with self._writing():
+            for name, text in record.recordings.items():
+                folder.mkdir(parents=True, exist_ok=True)
+                write_whole(folder / name, text.encode())
+            if record.recordings:
+                job.entry.version(record.file).write(folder / FILES)
+            record.save(self.kept(job), self.key(job))
+
+    @contextlib.contextmanager
+    def _writing(self) -> Generator[None]:
+        try:
+            yield
+        except OSError as error:
+            raise UsageError(
+                f"cannot write to {self.results}: {error.strerror}; what is there is kept, and the "
+                "same command goes on from it"
+            ) from None
+
+    def report(self, record: Record, cases: list[Case]) -> Report:
+        """Return the report on a submission, made from its result."""
+        return record.report(cases, self.results / record.name)
+
+    def write_pages(self, records: Iterable[Record]) -> None:
+        """Write an HTML page with the report for each student."""
+        cases = suite(self.lecture)
+        for record in records:
+            if not record.trouble:
+                text = page.text(self.report(record, cases))
+                write_text(self.page(record.name), text)

@@ -1,0 +1,83 @@
+"""Makes the grade of a student from the result of their submission, and a person's decision."""
+
+from __future__ import annotations
+
+import textwrap
+from dataclasses import replace
+
+from emulators.course.earlier_templates import ORIGINAL
+from emulators.grading.batch.record import Record
+from emulators.grading.gradebook.decisions import Decision
+from emulators.grading.grader import Report
+from emulators.grading.grades import Grade, Status, Student
+from emulators.grading.reports.text_and_json import summary
+from emulators.grading.verdict import Outcome
+
+_LONGEST_COMMENT = 900
+"""Characters; Blackboard takes 1,000."""
+
+
+def grade_of(
+    student: Student, record: Record, report: Report, decision: Decision | None = None
+) -> Grade:
+    """Return the row of a student in the gradebook."""
+    grade = Grade(student, _status(record), report.most, note=note(record))
+    if grade.status in (Status.GRADED, Status.NO_PROGRAM):
+        bonus = sum(verdict.points for verdict in report.verdicts if verdict.case.bonus)
+        grade = replace(
+            grade,
+            points=round(report.points - bonus, 6),
+            bonus=round(bonus, 6),
+            total=round(report.points, 6),
+            comment=_comment(record, report),
+            counts=report.counts,
+            by_case={verdict.case.name: verdict.points for verdict in report.verdicts},
+        )
+    if decision is None:
+        return grade
+    if decision.total is not None:
+        grade = replace(grade, status=Status.GRADED, comment="")
+    comment = f"Decided by the instructor: {str(decision).rstrip('.')}. {grade.comment}".strip()
+    return replace(grade, total=decision.applied_to(grade.total), decision=str(decision), comment=comment)
+
+
+def _status(record: Record) -> Status:
+    if record.trouble:
+        return Status.NOT_GRADED
+    if record.undecided:
+        return Status.NEEDS_A_LOOK
+    return Status.GRADED if record.file or record.verdicts else Status.NO_PROGRAM
+
+
+def note(record: Record) -> str:
+    """Return remarks about a submission for the instructor, such as why it could not run."""
+    status = _status(record)
+    if status in (Status.NOT_GRADED, Status.NEEDS_A_LOOK):
+        return f"{status}: {record.trouble or record.problem}"
+    cause = record.problem or _cause(record)
+    tried = [f"not allowed: {offence}" for offence in record.offences[:5] if offence not in cause]
+    return "; ".join(filter(None, [cause, record.remark, _template(record), *tried]))
+
+
+def _template(record: Record) -> str:
+    """Return that a file was judged by the original course's tasks, or an empty text."""
+    unasked = sum(verdict["outcome"] == str(Outcome.NOT_ASKED) for verdict in record.verdicts)
+    cases = f", which does not ask for {unasked} case{'s' * (unasked > 1)}" if unasked else ""
+    return f"on the template of the original course{cases}" if record.template == ORIGINAL else ""
+
+
+def _cause(record: Record) -> str:
+    """Return the error that kept all cases from running, or an empty text."""
+    ends = {(verdict["outcome"], verdict["happened"]) for verdict in record.verdicts}
+    outcome, happened = ends.pop() if len(ends) == 1 else ("", "")
+    return str(happened) if outcome == str(Outcome.COULD_NOT_RUN) else ""
+
+
+def _comment(record: Record, report: Report) -> str:
+    """Return a few sentences for the student: the points, and why some are missing."""
+    sentences = [f"{summary(report)}."]
+    if cause := record.problem or _cause(record):
+        sentences.append(f"Cause: {cause.rstrip('.')}.")
+    failed = (verdict for verdict in report.verdicts if verdict.outcome is Outcome.FAILED)
+    sentences += (f"Failed: {verdict.case.sentence}" for verdict in failed)
+    return textwrap.shorten(" ".join(sentences), _LONGEST_COMMENT, placeholder=" …")

@@ -1,0 +1,100 @@
+"""The gradebook as a table with a row for each student: CSV, or a workbook."""
+
+from __future__ import annotations
+
+import csv
+import io
+from collections.abc import Iterable, Iterator, Sequence
+from pathlib import Path
+
+from emulators.errors import UsageError, legible
+from emulators.grading.batch.record import Record
+from emulators.grading.gradebook.rows import grade_of
+from emulators.grading.grader import Report
+from emulators.grading.grades import Grade, Student
+from emulators.grading.sheets import read_workbook, write_workbook
+from emulators.grading.suites import Case
+from emulators.grading.verdict import Outcome
+from emulators.usage_error import write_text
+
+Cell = str | float | None
+
+_COUNTED = [kind for kind in Outcome if kind not in (Outcome.SUITE_ERROR, Outcome.NOT_ASKED)]
+"""Outcomes with a column; the note tells of the others."""
+BEFORE_CASES = ("submission", "points", "of", "bonus", *map(str, _COUNTED), "note")
+_OF_STUDENT = ("name", "number", "login", "email", "group", "attempt", "late", "time")
+_AFTER_CASES = ("total", "status", "decision", *_OF_STUDENT, "lecture")
+
+
+def write_gradebook(path: Path, grades: Iterable[Grade], cases: Sequence[Case], lecture: int) -> None:
+    """Write the gradebook in the format that the ending of its name asks for."""
+    rows = _rows(grades, cases, lecture)
+    if is_workbook(path):
+        write_workbook(path, rows)
+    else:
+        write_table(path, _as_csv(rows))
+
+
+def is_workbook(path: Path) -> bool:
+    """Return whether a gradebook of this name is a workbook."""
+    return path.suffix.lower() == ".xlsx"
+
+
+def table(reports: Iterable[tuple[Record, Report]], cases: list[Case]) -> str:
+    """Return the results of some submissions as CSV text."""
+    pairs = list(reports)
+    grades = (grade_of(Student(record.name), record, report) for record, report in pairs)
+    return _as_csv(_rows(grades, cases, pairs[0][0].lecture if pairs else 0))
+
+
+def write_table(path: Path, text: str) -> None:
+    """Write a CSV file that spreadsheets read as UTF-8."""
+    write_text(path, text, "utf-8-sig")
+
+
+def _rows(grades: Iterable[Grade], cases: Sequence[Case], lecture: int) -> Iterator[list[Cell]]:
+    yield [*BEFORE_CASES, *(case.name for case in cases), *_AFTER_CASES]
+    for grade in grades:
+        has_run = grade.points is not None  # or else nothing that anybody could take for a grade
+        yield [
+            *(grade.student.submission, grade.points, grade.most if has_run else None, grade.bonus),
+            *(grade.counts.get(outcome, 0) if has_run else None for outcome in _COUNTED),
+            grade.note,
+            *(grade.by_case.get(case.name) for case in cases),
+            *(grade.total, str(grade.status), grade.decision),
+            *(getattr(grade.student, name) for name in _OF_STUDENT),
+            lecture,
+        ]
+
+
+def _as_csv(rows: Iterable[list[Cell]]) -> str:
+    text = io.StringIO()
+    csv.writer(text, lineterminator="\n").writerows(map(_harmless, row) for row in rows)
+    return text.getvalue()
+
+
+def _harmless(cell: Cell) -> str:
+    """Return the text of a cell, changed if a spreadsheet could take it for a formula."""
+    if not isinstance(cell, str):
+        return "" if cell is None else f"{cell:g}"
+    text = legible(cell)
+    return f"'{text}" if text.startswith(("=", "+", "-", "@", "\t", "\r")) else text
+
+
+def read_gradebook(path: Path) -> list[dict[str, str]]:
+    """Return the rows of a gradebook, also as a spreadsheet has saved it; none for another file."""
+    try:
+        if not path.is_file():
+            return []
+        rows = read_workbook(path) if is_workbook(path) else _from_csv(path.read_bytes())
+    except (OSError, csv.Error, UsageError):
+        return []
+    first = next((at for at, row in enumerate(rows) if "submission" in row), len(rows))
+    return [dict(zip(rows[first], row, strict=False)) for row in rows[first + 1 :] if any(row)]
+
+
+def _from_csv(content: bytes) -> list[list[str]]:
+    is_wide = content.startswith((b"\xff\xfe", b"\xfe\xff"))
+    text = content.decode("utf-16" if is_wide else "utf-8-sig", "replace")
+    head = next((line for line in text.splitlines() if "submission" in line), "")
+    return list(csv.reader(io.StringIO(text, newline=""), delimiter=max(",;\t", key=head.count)))
