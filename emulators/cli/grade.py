@@ -5,12 +5,8 @@ from __future__ import annotations
 import argparse
 import contextlib
 import os
-import re
 import sys
-from collections.abc import Iterable
-from importlib.util import find_spec
 from pathlib import Path
-from typing import Any, NoReturn
 
 from emulators.cli.closed_pipe import outlive_reader
 from emulators.cli.grade_class import grade_many, install_for, warn_of_weak_sandbox
@@ -26,29 +22,25 @@ from emulators.cli.parser import (
     confirm,
     warn_of_ignored,
 )
-from emulators.cli.progress_bar import progress_bar
 from emulators.cli.stuck_run import last_words, say
 from emulators.course.catalog import LECTURES, current_course, default_exercises, using_course
 from emulators.course.earlier_templates import ORIGINAL, OURS, TEMPLATES
 from emulators.course.template_choice import has_original
 from emulators.errors import UsageError
-from emulators.files import temporary_folder
-from emulators.grading.batch.isolated_process import Job, cores, judge
-from emulators.grading.batch.sandbox import Limits, strongest, weakness
+from emulators.grading.batch.isolated_process import Job, judge
+from emulators.grading.batch.sandbox import Limits
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.downloads.paths import read
 from emulators.grading.gradebook.rows import note
 from emulators.grading.grader import Judging, Report, prepare_data
-from emulators.grading.mutants import Mutant, mutants, write_seed
 from emulators.grading.reports import text_and_json as terminal
 from emulators.grading.reports.course_platforms import FOR_OTHERS, FORMS, write
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, known_suites, names_for, suite
-from emulators.grading.verdict import CouldNotRun, Outcome
+from emulators.grading.verdict import CouldNotRun
 from emulators.input_limits import LONGEST_TIME
 from emulators.start.course_folders import brings_lectures
 from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS
-from emulators.start.required_packages import PACKAGES
 from emulators.usage_error import missing_folder, warn
 
 
@@ -198,7 +190,8 @@ def parser() -> Parser:
         "grade",
         "Grades the exercise files of a lecture.",
         "0 nothing failed (in a class: everybody has a grade, even if it is 0); "
-        "1 a case failed or could not run (in a class: somebody has no grade, or no row in the sheet)",
+        "1 a case failed or could not run "
+        "(in a class: somebody has no grade, or no row in the sheet)",
     )
     made.allow_abbrev = False
     own = made.add_argument_group("your own solution")

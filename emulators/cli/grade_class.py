@@ -75,7 +75,9 @@ class _Grading:
         self._decisions = self._asking(self._read_decisions) or Decisions()
         columns = (options.grade_column or "", options.comment_column or "")
         title = current_course()[options.lecture].title
-        self._sheet = self._asking(lambda: read_sheet(options.fill, *columns, title) if options.fill else None)
+        self._sheet = self._asking(
+            lambda: read_sheet(options.fill, *columns, title) if options.fill else None
+        )
         if options.feedback:
             self._asking(lambda: check_feedback(options.feedback, self._download.system))
         if self._questions:
@@ -105,12 +107,15 @@ class _Grading:
         options = self._options
         named = {
             **{f"--{name}": getattr(options, name) for name in ("submissions", "fill", "feedback")},
-            **{"--to": self._filled, "--gradebook": self.places.gradebook},
+            "--to": self._filled,
+            "--gradebook": self.places.gradebook,
         }
         seen: dict[Path, str] = {}
         for option, path in named.items():
             if path and seen.setdefault(path.resolve(), option) != option:
-                raise UsageError(f"{seen[path.resolve()]} and {option} are both {path}: name another")
+                raise UsageError(
+                    f"{seen[path.resolve()]} and {option} are both {path}: name another"
+                )
         if is_workbook(self.places.gradebook):
             find_spec("openpyxl")  # installs it now, and not after an hour of grading
 
@@ -120,10 +125,10 @@ class _Grading:
             raise UsageError(f"--again: {'; '.join(unknown)}")
         return {student.submission for students in found.values() for student in students}
 
-    def _read_decisions(self) -> Decisions | None:
+    def _read_decisions(self) -> Decisions:
         file, lecture = self._options.decisions or self.places.decisions, self._options.lecture
         if not (self._options.decisions or file.exists()):
-            return None
+            return Decisions()
         return read_decisions(file, lecture, suite(lecture), self._students)
 
     # -- the grades
@@ -156,7 +161,10 @@ class _Grading:
         count = min(options.jobs or cores(), cores(), len(left))  # more would only wait in turn
         where = f"the cluster at {options.cluster}" if options.cluster else f"{count} at a time"
         head = f"Grading lecture {options.lecture}, {len(self._students)} submissions"
-        confirm(options, ", ".join([head, *[f"{kept} kept from before"] * bool(kept), *[where] * bool(left)]))
+        confirm(
+            options,
+            ", ".join([head, *[f"{kept} kept from before"] * bool(kept), *[where] * bool(left)]),
+        )
         if not left:
             return {}
         if not options.cluster:
@@ -181,7 +189,9 @@ class _Grading:
 
     def _with_bar(self, what: str, items: Iterable[Value], total: int = 0) -> Iterator[Value]:
         looks = {"desc": what, "bar_format": _BAR, "smoothing": 0, "leave": False}
-        with progress_bar(not self._options.quiet, total=total or len(self._students), **looks) as bar:
+        with progress_bar(
+            not self._options.quiet, total=total or len(self._students), **looks
+        ) as bar:
             for item in items:
                 yield item
                 bar.update()
@@ -212,14 +222,21 @@ class _Grading:
         if self._sheet is not None and self._filled is not None:
             filled = self._sheet.filled(grades, self._options.scale)
             if filled.changes:
-                _say(f"Uploading {self._filled} changes what is there:", *(f"  {line}" for line in filled.changes))
+                _say(
+                    f"Uploading {self._filled} changes what is there:",
+                    *(f"  {line}" for line in filled.changes),
+                )
             filled.write(self._filled)
             _say(*filled.lines, f"To upload: {self._filled}")
             is_whole = filled.is_complete
         if self._options.feedback:
             students = (grade.student for grade in grades if grade.total is not None)
             pages = ((student, self._class.page(student.submission)) for student in students)
-            _say(*write_feedback(self._options.feedback, (pair for pair in pages if pair[1].is_file())))
+            _say(
+                *write_feedback(
+                    self._options.feedback, (pair for pair in pages if pair[1].is_file())
+                )
+            )
         return is_whole
 
     def say_what_is_left(self, grades: Sequence[Grade]) -> None:
@@ -236,7 +253,9 @@ def install_for(entry: Entry) -> None:
     """Install the packages that a submission imports, since it cannot do so in isolation."""
     files = (file for version in (entry, *entry.rivals) for file in version.files)
     lines = (line for name, data in files if name.endswith(".py") for line in _IMPORT.findall(data))
-    for module in {word.decode() for line in lines for word in re.findall(rb"\w+", line)} & {*PACKAGES}:
+    for module in {word.decode() for line in lines for word in re.findall(rb"\w+", line)} & {
+        *PACKAGES
+    }:
         find_spec(module)  # installs it: emulators/start/bootstrap.py
 
 

@@ -191,7 +191,10 @@ def test_a_class_goes_on_with_the_same_grades(tmp_path: Path, run: Any) -> None:
     with published(f"a class continues: {line}"):
         ended = run(line)
         assert ended.status == 0, ended.err
-        assert points("grades.csv") == then
+        now = points("grades.csv")
+        assert now.keys() == then.keys()
+        for name, row in then.items():  # new columns come after the old ones
+            assert [*now[name].items()][: len(row)] == [*row.items()]
 
 
 def test_a_suite_of_ones_own_judges_as_it_did(folder: Path) -> None:

@@ -93,7 +93,7 @@ def _threads(client: Any, address: str) -> int:
 
 
 def _threads_when_there(client: Any, address: str) -> int:
-    """Return how many threads the cluster has, as soon as it has a worker; say so if it has none."""
+    """Return the number of threads as soon as the cluster has a worker; say so if it has none."""
     if threads := _threads(client, address):
         return threads
     print(f"The cluster at {address} has no worker; waiting {PATIENCE} s for one", file=sys.stderr)

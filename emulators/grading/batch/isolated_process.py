@@ -439,7 +439,9 @@ def judged(jobs: Iterable[Job], count: int, cluster: str = "") -> Generator[Reco
         waiting = iter(jobs)  # taken as they are needed: each has all files of a submission
         pending: set[Future[Record]] = set()
         while True:
-            pending |= {executor.submit(judge, job) for job in islice(waiting, count + 1 - len(pending))}
+            pending |= {
+                executor.submit(judge, job) for job in islice(waiting, count + 1 - len(pending))
+            }
             if not pending:
                 return
             done, pending = wait(pending, return_when=FIRST_COMPLETED)

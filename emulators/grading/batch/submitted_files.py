@@ -33,8 +33,9 @@ class Entry:
 
     `problem` says why there are none; if it is `undecided`, a person has to look. `remark` is for
     the instructor. `file` is the student's path of the work, which is `taken_for` the exercise file
-    if that has another name. `rivals` are other files that may be the work, and `passed_over` those that are not, with the reasons. A lower
-    `claim` is a better one. `is_guess`: neither name nor classes tell that it is for this lecture.
+    if that has another name. `rivals` are other files that may be the work, and `passed_over` those
+    that are not, with the reasons. A lower `claim` is a better one. `is_guess`: neither its name
+    nor its classes tell that the file is for this lecture.
     """
 
     name: str

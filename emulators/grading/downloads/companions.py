@@ -28,7 +28,11 @@ def files_beside(program: Program, contents: Contents) -> dict[str, bytes]:
     room = limits.MOST_BYTES
     for path in paths:
         size = contents.files[path].size
-        if size <= room and len(files) < limits.MOST_FILES and not _FOR_PEOPLE.fullmatch(path.suffix):
+        if (
+            size <= room
+            and len(files) < limits.MOST_FILES
+            and not _FOR_PEOPLE.fullmatch(path.suffix)
+        ):
             with contextlib.suppress(Unreadable):  # an obstacle, if it is Python
                 files[path.relative_to(home).as_posix()] = contents.read(path)
                 room -= size

@@ -59,7 +59,9 @@ def read_download(path: Path, opened: contextlib.ExitStack, own: Collection[Path
         raise UsageError(f"{path} has no submissions: a folder or a zip archive for each student")
     taken |= {upload.source for upload in others} | _OF_SYSTEMS
     found.sort(key=lambda hand_in: hand_in.student.submission)
-    return Download(system, [*_unique(found)], [item.name for item in items if item.name not in taken])
+    return Download(
+        system, [*_unique(found)], [item.name for item in items if item.name not in taken]
+    )
 
 
 def _top(path: Path, opened: contextlib.ExitStack) -> list[Item]:
@@ -82,9 +84,9 @@ def _of_a_system(
     people = {upload.source for upload in folders.uploads(items)}
     if len(people) == 1 and level < _LEVELS:
         (only,) = (item for item in items if item.name in people)
-        if below := _of_a_system(_inside(only, opened), opened, level + 1):
-            if not _uploads(items, people) or len(below[1]) > 1:
-                return below
+        below = _of_a_system(_inside(only, opened), opened, level + 1)
+        if below and (len(below[1]) > 1 or not _uploads(items, people)):
+            return below
     uploads = _uploads(items, people)
     return (items, uploads) if uploads else None
 

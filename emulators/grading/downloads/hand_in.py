@@ -51,7 +51,7 @@ def hand_ins(uploads: Iterable[Upload]) -> Iterator[HandIn]:
 
 
 def named(item: Item, name: str | None) -> list[Item]:
-    """Return a file under the name that its student gave it; a folder without one is see-through."""
+    """Return a file under the name that its student gave it; a folder may do without one."""
     return [replace(item, name=name or ("" if isinstance(item, Folder) else item.name))]
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from emulators.errors import UsageError
 from emulators.grading.batch.submitted_files import Entry
-from emulators.grading.downloads.archives import File, on_disk, stem_of
+from emulators.grading.downloads.archives import on_disk, stem_of
 from emulators.grading.downloads.hand_in import HandIn, named
 from emulators.grading.downloads.systems.folders import is_handed_in
 from emulators.grading.downloads.work import work_of

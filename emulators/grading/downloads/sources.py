@@ -86,13 +86,16 @@ def _python_of_cell(cell: str) -> str:
 
 
 def _start(statement: ast.stmt) -> int:
-    return min(node.lineno for node in (statement, *getattr(statement, "decorator_list", ()))) - 1
+    decorators: list[ast.expr] = getattr(statement, "decorator_list", [])
+    return (decorators[0] if decorators else statement).lineno - 1
 
 
 def _needed(statements: list[ast.stmt]) -> list[ast.stmt]:
     """Return the classes, and all statements that set or change a name which these read."""
     sets = {statement: set(_names_set(statement)) for statement in statements}
-    kept = {statement for statement in statements if isinstance(statement, ast.ClassDef)}
+    kept: set[ast.stmt] = {
+        statement for statement in statements if isinstance(statement, ast.ClassDef)
+    }
     wanted = {"*", "annotations", *(name for statement in kept for name in sets[statement])}
     new = set(kept)
     while new:

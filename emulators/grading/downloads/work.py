@@ -10,13 +10,13 @@ import contextlib
 import re
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
-from pathlib import Path, PurePosixPath
+from pathlib import PurePosixPath
 
 from emulators.grading.batch.submitted_files import Entry, Unreadable
-from emulators.grading.downloads.archives import File, Item, on_disk, stem_of
+from emulators.grading.downloads.archives import Item
 from emulators.grading.downloads.companions import files_beside, helpers_of
 from emulators.grading.downloads.contents import Contents
-from emulators.grading.downloads.hand_in import HandIn, named
+from emulators.grading.downloads.hand_in import HandIn
 from emulators.grading.downloads.programs import (
     PAGES,
     Fit,
@@ -25,11 +25,11 @@ from emulators.grading.downloads.programs import (
     programs_in,
     template_named,
 )
-from emulators.grading.grades import Student
 
 MOST_VERSIONS = 4
 _KINDS = {
-    **dict.fromkeys((".docx", ".doc", ".odt", ".pages", ".rtf"), "a text document"),
+    **dict.fromkeys((".docx", ".doc"), "a Word document"),
+    **dict.fromkeys((".odt", ".pages", ".rtf"), "a document of a word processor"),
     **dict.fromkeys((".png", ".jpg", ".jpeg", ".heic"), "a picture"),
     **dict.fromkeys((".mp4", ".mov", ".mkv", ".webm"), "a video"),
     **dict.fromkeys(PAGES, "typed text without a program"),
@@ -169,13 +169,17 @@ class _Search:
     def _untouched(self, template: Program) -> Entry:
         """Return the template, to be graded; the note names it if other files could be the work."""
         paths = [path for path in self._contents.files if self._fits.get(path) is not Fit.NONE]
-        others = _listed(p for p in paths if p != template.path and p.parent == template.path.parent)
+        others = _listed(
+            p for p in paths if p != template.path and p.parent == template.path.parent
+        )
         is_alone = not others or template.path.parent.name == "exercises"
         remark = f"{template.path} is the untouched template; beside it: {others}"
         return self._entry(template, "" if is_alone else remark)
 
     def _without_work(self) -> Entry:
         file = self._template.path.name
+        for path in (path for path in self._contents.files if path.name == file):
+            return Entry(self._name, problem=self._described(path))
         if len(self._programs) == 1 and self._fits[self._programs[0].path] is Fit.PYTHON:
             return self._entry(self._programs[0])
         if self._programs:
@@ -188,9 +192,11 @@ class _Search:
         """Return in words why a file is no program."""
         size = self._contents.files[path].size
         with contextlib.suppress(Unreadable):
-            if not size or (size < 1000 and not self._contents.read(path).strip(b"\xef\xbb\xbf \t\r\n")):
+            if not size or (
+                size < 1000 and not self._contents.read(path).strip(b"\xef\xbb\xbf \t\r\n")
+            ):
                 return f"{path} is empty"
-        unknown = "no program" if is_python(path) else "no Python file"
+        unknown = "no text, whatever its name says" if is_python(path) else "no Python file"
         return f"{path} is {_KINDS.get(path.suffix.lower(), unknown)}"
 
 

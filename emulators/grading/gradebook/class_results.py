@@ -47,7 +47,9 @@ class Class:
         """Find the work of a student, and return the order to grade it."""
         file = current_course().template(self.lecture).name
         entry = work_of(hand_in, file, self.chosen.get(hand_in.student.submission, ""))
-        hidden = tuple(str(path.resolve()) for path in (self.submissions, self.results, *self.private))
+        hidden = tuple(
+            str(path.resolve()) for path in (self.submissions, self.results, *self.private)
+        )
         return Job(self.lecture, entry, self.seeds, self.limits, hidden, rests_on=self.rests_on)
 
     def jobs(self) -> list[Job]:

@@ -56,7 +56,7 @@ def read_decisions(
     values = read_toml(file, "decisions")
     weights, decided = values.get("weights", {}), values.get("students", {})
     if "lecture" not in values:
-        raise UsageError(f"{file} has to say what it is for, in its first line: lecture = {lecture}")
+        raise UsageError(f"{file} has to begin with the line lecture = {lecture}")
     if values["lecture"] != lecture:
         raise UsageError(f"{file} is for lecture {values['lecture']!r}, not for {lecture}")
     if not isinstance(weights, dict) or not isinstance(decided, dict):
@@ -66,14 +66,20 @@ def read_decisions(
     mistakes = [
         *_unknown(values, ("lecture", "weights", "students"), "key"),
         *_unknown(weights, [case.name for case in cases], "case"),
-        *(f"the weight of {name} must be 0 or more" for name in weights if not _are_points(weights[name])),
+        *(
+            f"the weight of {name} must be 0 or more"
+            for name in weights
+            if not _are_points(weights[name])
+        ),
         *(not_one(name, found, students) for name, found in whose.items() if len(found) != 1),
         *(f"{key} is there twice" for key in dict.fromkeys(keys) if keys.count(key) > 1),
         *(f"{name}: {words}" for name in decided for words in _mistakes(decided[name])),
     ]
     if mistakes:
         raise UsageError(f"{file}: {'; '.join(mistakes)}")
-    return Decisions(weights, {whose[name][0].submission: Decision(**decided[name]) for name in decided})
+    return Decisions(
+        weights, {whose[name][0].submission: Decision(**decided[name]) for name in decided}
+    )
 
 
 def _unknown(table: Mapping[str, Any], known: Sequence[str], what: str) -> Iterator[str]:
@@ -103,7 +109,7 @@ def _are_points(value: Any, least: float = 0) -> bool:
 
 
 def called(name: str, students: Sequence[Student]) -> list[Student]:
-    """Return the student with this submission; or else all with this name, number, login or group."""
+    """Return the student with this submission, or all with this name, number, login or group."""
     name = unicodedata.normalize("NFC", name)
     return [student for student in students if student.submission == name] or [
         student for student in students if name and name.casefold() in _names(student)

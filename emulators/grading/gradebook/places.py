@@ -9,6 +9,7 @@ import json
 import shutil
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
 from emulators.errors import UsageError
@@ -45,7 +46,7 @@ class Places:
             raise UsageError(f"cannot write {copy}: {error.strerror}") from None
         if gone:
             return f"{self.gradebook} had {len(gone)} who are not in this download: kept as {copy}"
-        return f"{self.gradebook} was edited: kept as {copy}; what shall last goes in {self.decisions}"
+        return f"{self.gradebook} was edited: kept as {copy}; write decisions in {self.decisions}"
 
     def remember(self) -> None:
         """Note what the gradebook is like now, to tell later whether somebody has edited it."""
@@ -78,8 +79,10 @@ def places(
             raise UsageError(f"{path} has the grades of {whose}: name another, as in {advice}")
         return path
 
-    book = free(gradebook, Path("grades.csv"), lambda path: _other_in_book(path, lecture, cases), "--gradebook")
-    folder = free(results, book.with_suffix(".results"), lambda path: _other_in_results(path, lecture), "--results")
+    in_book = partial(_other_in_book, lecture, cases)
+    book = free(gradebook, Path("grades.csv"), in_book, "--gradebook")
+    in_folder = partial(_other_in_results, lecture)
+    folder = free(results, book.with_suffix(".results"), in_folder, "--results")
     stem = book if results and book.suffix else folder.with_name(f"{folder.stem}.results")
     return Places(book, folder, stem.with_suffix(".html"), stem.with_suffix(".toml"))
 
@@ -88,7 +91,7 @@ def _renamed(path: Path, addition: str) -> Path:
     return path.with_name(f"{path.stem}-{addition}{path.suffix}")
 
 
-def _other_in_book(path: Path, lecture: int, cases: Sequence[Case]) -> str:
+def _other_in_book(lecture: int, cases: Sequence[Case], path: Path) -> str:
     """Return in words which other lecture a gradebook is for, or an empty text."""
     rows = read_gradebook(path)
     if told := next((row["lecture"] for row in rows if row.get("lecture")), ""):
@@ -98,7 +101,7 @@ def _other_in_book(path: Path, lecture: int, cases: Sequence[Case]) -> str:
     return "another lecture" if 2 * len(shared) < min(len(columns), len(cases)) else ""
 
 
-def _other_in_results(folder: Path, lecture: int) -> str:
+def _other_in_results(lecture: int, folder: Path) -> str:
     """Return in words which other lecture a folder of results is for, or an empty text."""
     told = []
     for file in folder.glob("*.json") if folder.is_dir() else ():

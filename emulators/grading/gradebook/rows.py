@@ -38,7 +38,9 @@ def grade_of(
     if decision.total is not None:
         grade = replace(grade, status=Status.GRADED, comment="")
     comment = f"Decided by the instructor: {str(decision).rstrip('.')}. {grade.comment}".strip()
-    return replace(grade, total=decision.applied_to(grade.total), decision=str(decision), comment=comment)
+    return replace(
+        grade, total=decision.applied_to(grade.total), decision=str(decision), comment=comment
+    )
 
 
 def _status(record: Record) -> Status:

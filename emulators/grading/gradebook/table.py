@@ -26,7 +26,9 @@ _OF_STUDENT = ("name", "number", "login", "email", "group", "attempt", "late", "
 _AFTER_CASES = ("total", "status", "decision", *_OF_STUDENT, "lecture")
 
 
-def write_gradebook(path: Path, grades: Iterable[Grade], cases: Sequence[Case], lecture: int) -> None:
+def write_gradebook(
+    path: Path, grades: Iterable[Grade], cases: Sequence[Case], lecture: int
+) -> None:
     """Write the gradebook in the format that the ending of its name asks for."""
     rows = _rows(grades, cases, lecture)
     if is_workbook(path):

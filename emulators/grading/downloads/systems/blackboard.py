@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from html import escape
-from os.path import commonprefix
+from itertools import takewhile
 
 from emulators.grading.downloads.archives import File, Item
 from emulators.grading.downloads.hand_in import TYPED_TEXT, Upload, named, text_of
@@ -26,9 +26,9 @@ def uploads(items: Sequence[Item]) -> Iterator[Upload]:
     known = [(item, found) for item in items if (found := _NAME.fullmatch(item.name))]
     receipts = {found["attempt"]: text_of(item) for item, found in known if not found["own"]}
     people = {
-        found["who"]: told.groupdict("")
+        found["who"]: line.groupdict("")
         for _, found in known
-        if (told := _STUDENT.match(receipts.get(found["attempt"], "")))
+        if (line := _STUDENT.match(receipts.get(found["attempt"], "")))
     }
     title = _title([found["who"] for _, found in known], people)
     for item, found in known:
@@ -47,7 +47,8 @@ def _title(prefixes: list[str], people: dict[str, dict[str, str]]) -> str:
     for prefix, told in people.items():
         if told["login"] and prefix.endswith(told["login"]):
             return prefix.removesuffix(told["login"])
-    return "".join(commonprefix(prefixes).rpartition("_")[:2])
+    words = zip(*(prefix.split("_")[:-1] for prefix in prefixes), strict=False)
+    return "".join(f"{same[0]}_" for same in takewhile(lambda same: len(set(same)) == 1, words))
 
 
 def _typed(receipt: str) -> list[Item]:

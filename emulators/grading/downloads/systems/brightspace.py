@@ -11,7 +11,8 @@ from emulators.grading.downloads.hand_in import Upload, named
 from emulators.grading.grades import Student, System
 
 _NAME = re.compile(
-    r"(?P<number>\d+)-\d+ ?- (?P<who>.+?) ?- (?P<date>(?:(?! - ).)*\b20\d\d\b.*?)(?: - (?P<own>.+))?"
+    r"(?P<number>\d+)-\d+ ?- (?P<who>.+?) ?- (?P<date>(?:(?! - ).)*\b20\d\d\b.*?)"
+    r"(?: - (?P<own>.+))?"
 )
 _MONTHS = (
     *("jan|ene", "feb|fév|fev", "mar|mär|mrt|maa", "apr|avr|abr", "may|mai|maj|mei", "jun|juin"),

@@ -19,7 +19,9 @@ _REPEATED = re.compile(r"-\d+(?=\.\w+$)")
 def uploads(items: Sequence[Item]) -> Iterator[Upload]:
     """Return the uploads that are named as Canvas does it; of a repeated one, all are kept."""
     files = [item for item in items if isinstance(item, File)]
-    names = ((file, _ANONYMOUS.fullmatch(file.name) or _NAMED.fullmatch(file.name)) for file in files)
+    names = (
+        (file, _ANONYMOUS.fullmatch(file.name) or _NAMED.fullmatch(file.name)) for file in files
+    )
     known = [(file, found.groupdict("")) for file, found in names if found]
     seen = set()
     for file, told in sorted(known, key=lambda pair: -int(pair[1]["id"] or 0)):

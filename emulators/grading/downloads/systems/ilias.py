@@ -1,4 +1,4 @@
-"""Downloads of ILIAS: a folder ``Holm_Ida_iholm_6021`` each, in ``Team 12`` where there are teams."""
+"""Downloads of ILIAS: a folder ``Holm_Ida_iholm_6021`` each, perhaps within ``Team 12``."""
 
 from __future__ import annotations
 
@@ -21,7 +21,9 @@ def uploads(items: Sequence[Item]) -> Iterator[Upload]:
     for item in items:
         team = items_of(item) if _TEAM.fullmatch(item.name) else []
         if members := [member for member in team if _is_of_student(member)]:
-            files = [file for part in team for file in (items_of(part) if part in members else [part])]
+            files = [
+                file for part in team for file in (items_of(part) if part in members else [part])
+            ]
             yield from (_upload(item, member, files, item.name) for member in members)
         elif _is_of_student(item):
             yield _upload(item, item, items_of(item), "")

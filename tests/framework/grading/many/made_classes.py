@@ -267,7 +267,7 @@ def _ilias(draft, programs, works):
         owner = f"{last}_{first}_{person.login}_{person.number}"
         draft.put(f"Abgaben/{level}{owner}/{late}", work.files)
         told = {"name": f"{first} {last}", "number": str(person.number), "login": person.login}
-        draft.expect(person, work, late="perhaps" if work.late else "no", **told)
+        draft.expect(person, work, late="yes" if work.late else "no", **told)
 
 
 def _gradescope(draft, programs, works):

@@ -13,7 +13,7 @@ import zipfile
 
 import pytest
 
-from emulators.grading.batch import gradebook, isolated_process
+from emulators.grading.batch import isolated_process
 from emulators.grading.batch.gradebook import Class, table
 from emulators.grading.batch.record import Record
 from emulators.grading.batch.submitted_files import Entry
@@ -133,7 +133,7 @@ def handed_in(tmp_path):
 def test_what_is_kept_is_not_graded_again(handed_in, monkeypatch):
     graded = handed_in("")
     first = graded.grade(graded.jobs(), 1)
-    monkeypatch.setattr(gradebook, "judged", None)
+    monkeypatch.setattr(isolated_process, "judge", None)
     assert graded.grade(graded.jobs(), 1) == first
     with pytest.raises(TypeError):
         graded.grade(handed_in("changed = 1").jobs(), 1)

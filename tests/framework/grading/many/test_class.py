@@ -1,0 +1,274 @@
+"""Who gets a row, what counts in it, and what stays when the command is given again.
+
+A submission here says in its last line which cases pass, so that no process has to be started.
+"""
+
+import csv
+import io
+import re
+import shutil
+import zipfile
+from pathlib import Path
+
+import openpyxl
+import pytest
+
+from emulators.grading.batch import isolated_process
+from emulators.grading.batch.record import Record
+from emulators.grading.suites import suite
+from tests.framework.commands import ROOT, command, refusal
+
+BEGUN_NOTHING = "class Gossip(Device): ...\nPASSES = -1"
+
+
+def passing(cases, name="Gossip"):
+    return f"class {name}(Device): ...\nPASSES = {cases}"
+
+
+ALL, ONE = passing(99), passing(1)
+
+
+@pytest.fixture(autouse=True)
+def runs(monkeypatch, tmp_path):
+    """The names of the submissions that were run."""
+    names = []
+    judge = isolated_process._judged_once
+
+    def told(job):
+        entry = job.entry
+        if not entry.files:
+            return judge(job)
+        names.append(entry.name)
+        source = next(data for name, data in entry.files if name == f"exercise{job.lecture}.py")
+        passes = int(source.split()[-1])
+        otherwise = "failed" if passes >= 0 else "not yet implemented"
+        verdicts = [
+            dict.fromkeys(("happened", "expected", "hint", "details"), "")
+            | {"name": case.name, "most": case.points, "points": case.points * (at < passes)}
+            | {"outcome": "passed" if at < passes else otherwise, "seconds": 0}
+            for at, case in enumerate(suite(job.lecture))
+        ]
+        return Record(entry.name, "", job.lecture, "", verdicts, "", entry.remark, file=entry.file)
+
+    monkeypatch.setattr(isolated_process, "_judged_once", told)
+    monkeypatch.chdir(tmp_path)
+    return names
+
+
+def hand_in(files):
+    with zipfile.ZipFile("in.zip", "w") as archive:
+        for name, text in files.items():
+            archive.writestr(name, text)
+
+
+def grade(*options, lecture=1):
+    return command("grade", "--lecture", lecture, "--submissions", "in.zip", *options)
+
+
+def rows(file="grades.csv"):
+    text = io.StringIO(Path(file).read_text("utf-8-sig"))
+    return {row["submission"]: row for row in csv.DictReader(text)}
+
+
+def totals(files):
+    hand_in(files)
+    grade()
+    return {name: row["total"] for name, row in rows().items()}
+
+
+def decide(text):
+    Path("grades.toml").write_text(f"lecture = 1\n{text}", "utf-8")
+
+
+# -- who gets a row
+
+
+def test_a_folder_and_an_archive_of_one_name_are_one_student():
+    assert totals({"anna/exercise1.py": ALL, "anna.docx": "x", "Anna/exercise1.py": ONE}) == {
+        "Anna": "2",
+        "anna (2)": "13",
+    }
+
+
+@pytest.mark.parametrize("around", ["", "week 1/", "a/b/"])
+def test_somebody_who_was_added_to_a_download_has_a_row(around):
+    files = {"Ida_7_assignsubmission_file/a.py": ALL, "by mail.py": ONE, "notes.md": "x"}
+    hand_in({around + name: text for name, text in files.items()})
+    out = grade().out
+    assert list(rows()) == ["Ida_7", "by mail"]
+    assert "Taken for nobody's work: notes.md\n" in out
+    assert "2 handed in (Moodle). 2 graded\n" in out
+
+
+def test_the_folder_around_a_plain_class_is_no_student():
+    assert totals({"all/anna/exercise1.py": ALL, "all/ben.py": ONE}) == {"anna": "13", "ben": "2"}
+
+
+@pytest.mark.parametrize(
+    ("earlier", "later"),
+    [
+        ("Dec 1, 2026 1205 AM", "Dec 1, 2026 905 AM"),
+        ("Dec 1, 2026 1205 PM", "Dec 1, 2026 105 PM"),
+        ("Nov 30, 2026 1159 PM", "Dec 2, 2026 100 AM"),
+        ("9 okt. 2026 2359", "10 dec. 2026 0800"),
+    ],
+)
+def test_attempts_are_ordered_by_their_dates(earlier, later):
+    files = {f"5-8 - Ida - {earlier} - a - b.py": ALL, f"5-8 - Ida - {later} - a - b.py": ONE}
+    assert totals(files) == {"Ida_5": "2"}
+
+
+def test_attempts_without_a_readable_date_are_not_guessed():
+    files = {"5-8 - Ida - 1.12.2026 0900 - a.py": ALL, "5-8 - Ida - 2.11.2026 0900 - a.py": ONE}
+    assert totals(files) == {"Ida_5": ""}
+
+
+def test_a_report_that_was_handed_in_after_the_work_needs_a_look():
+    attempt = "T_ida_attempt_2026-12-0{}-10-00-00_".format
+    assert totals({f"{attempt(1)}exercise1.py": ALL, f"{attempt(2)}a.pdf": "x"}) == {"ida": ""}
+    assert "attempt 1 has exercise1.py" in rows()["ida"]["note"]
+    decide('[students.ida]\nfile = "exercise1.py"\nreason = "the report came later"')
+    assert (grade().status, rows()["ida"]["total"]) == (0, "13")
+
+
+# -- which file counts
+
+
+@pytest.mark.parametrize(
+    ("files", "total", "note"),
+    [
+        ({"exercise1.py": BEGUN_NOTHING, "b.py": ONE}, "2", "b.py counted, not exercise1.py (not"),
+        ({"exercise1.py": ALL, "old.py": ONE}, "13", "exercise1.py counted, not old.py (2 points)"),
+        ({"a.py": ALL, "b.py": passing(98)}, "13", "a.py counted, not b.py (13 points)"),
+        ({"exercise1.py": ONE, "b.py": ALL}, "", "exercise1.py would get 2 points, b.py would get"),
+        ({"a.py": ALL, "b.py": ONE}, "", "needs a look: several files may be the work"),
+        ({"a.py": passing(-1, "Router")}, "", "a.py has no class that does a task"),
+    ],
+)
+def test_a_choice_of_files_is_named_and_costs_no_points(files, total, note):
+    hand_in({"ben/exercise1.py": ALL, **{f"anna/{name}": text for name, text in files.items()}})
+    status, row = grade().status, rows()["anna"]
+    assert (row["total"], row["points"] == "", status) == (total, not total, 0 if total else 1)
+    assert note in row["note"]
+
+
+# -- decisions
+
+
+@pytest.fixture
+def graded(runs):
+    """Grades a class of two."""
+    hand_in({"Ida_7_assignsubmission_file/a.py": ALL, "Ida_8_assignsubmission_file/a.py": ONE})
+    assert grade().status == 0
+    runs.clear()
+
+
+def test_weights_and_decisions_need_no_run(graded, runs):
+    decide('[weights]\neverybody_knows_everything = 4.5\n[students.7]\nadd = -1\nreason = "late"')
+    assert (grade().status, runs) == (0, [])
+    first, second = rows().values()
+    assert (first["of"], first["total"], first["decision"]) == ("13.5", "14.5", "-1 point: late")
+    assert second["total"] == "4.5"
+    assert "-1 point: late" in Path("grades.results/Ida_7.html").read_text("utf-8")
+
+
+def test_a_total_settles_what_needs_a_look():
+    hand_in({"anna.rar": "x", "ben.rar": "x"})
+    decide('[students.anna]\ntotal = 9\nreason = "seen"\n[students.ben]\nadd = 1\nreason = "why"')
+    assert "1 graded; 1 needs a look: ben" in grade().out
+    assert [row["total"] for row in rows().values()] == ["9", ""]
+
+
+def test_all_questions_are_asked_at_once_and_before_any_run(runs):
+    hand_in({"Ida_7_assignsubmission_file/a.py": ALL, "Ida_8_assignsubmission_file/a.py": ONE})
+    decide("[weights]\nfifty_device = -1\n[students.Ida]\ntotal = nan")
+    asked = ("--submissions", "in.zip", "--again", "Ida_9", "--fill", "none.csv")
+    words = refusal("grade", "--lecture", 1, *asked)
+    parts = (
+        "Ida_9",
+        "(fifty_devices?)",
+        "weight of",
+        "Ida_7 or Ida_8",
+        "reason",
+        "total",
+        "none.csv",
+    )
+    assert ([part for part in parts if part not in words], runs) == ([], [])
+
+
+def test_the_decisions_of_another_lecture_are_refused(graded):
+    Path("grades.toml").write_text("lecture = 2")
+    assert "is for lecture 2, not for 1" in grade().err
+
+
+# -- nothing is stale or lost
+
+
+def test_only_those_who_are_named_are_graded_again(graded, runs):
+    assert (grade("--again", "8").status, runs) == (0, ["Ida_8"])
+
+
+def test_a_changed_template_makes_kept_results_old(runs):
+    course = shutil.copytree(ROOT / "tests" / "contract" / "own_course", "course")
+    hand_in({"anna/exercise42.py": ALL, "ben.docx": "x"})
+    for addition in ("", "", "\nLARGEST = 1\n"):
+        with Path(course, "exercises", "exercise42.py").open("a") as template:
+            template.write(addition)
+        assert grade("--course", course, lecture=42).status == 0
+    assert runs == ["anna", "anna"]
+
+
+@pytest.mark.parametrize("has_lecture", [True, False])
+def test_another_lecture_leaves_last_weeks_files_alone(has_lecture, graded):
+    if not has_lecture:  # as releases wrote it
+        text = Path("grades.csv").read_text("utf-8")
+        Path("grades.csv").write_text(re.sub(r",[^,\n]*\n", "\n", text), "utf-8")
+    before = {file: file.read_bytes() for file in Path().rglob("*.*") if file.is_file()}
+    assert "Grades: grades-lecture2.csv" in grade(lecture=2).out
+    assert "name another, as in --gradebook" in grade("--gradebook", "grades.csv", lecture=2).err
+    assert "lecture 1: name another" in grade("--results", "grades.results", lecture=2).err
+    assert {file: file.read_bytes() for file in before} == before
+
+
+def test_a_gradebook_that_was_edited_is_kept(graded):
+    assert "kept as" not in grade().out
+    edited = Path("grades.csv").read_bytes().replace(b",", b";")
+    Path("grades.csv").write_bytes(edited)
+    assert "grades.csv was edited: kept as grades-before1.csv" in grade().out
+    assert Path("grades-before1.csv").read_bytes() == edited
+
+
+def test_a_gradebook_with_other_students_is_kept(graded):
+    assert totals({"late/exercise1.py": ALL}) == {"late": "13"}
+    assert list(rows("grades-before1.csv")) == ["Ida_7", "Ida_8"]
+
+
+def test_the_sheet_is_never_written_over(graded):
+    Path("sheet.csv").write_text("Name,Grade\nIda,\n")
+    assert "--fill and --to are both" in grade("--fill", "sheet.csv", "--to", "sheet.csv").err
+
+
+def test_a_workbook_has_numbers_and_texts():
+    hand_in({"=1+1_007_assignsubmission_file/a.py": ALL})
+    grade("--gradebook", "grades.xlsx")
+    head, row = openpyxl.load_workbook("grades.xlsx").active.iter_rows()
+    cells = {
+        title.value: (cell.value, cell.data_type) for title, cell in zip(head, row, strict=True)
+    }
+    assert [cells[name] for name in ("name", "number", "total")] == [
+        ("=1+1", "s"),
+        ("007", "s"),
+        (13, "n"),
+    ]
+
+
+def test_only_a_few_submissions_are_in_memory_at_a_time(runs):
+    ahead = []
+
+    def jobs():
+        for number in range(20):
+            ahead.append(number - len(runs))
+            yield isolated_process.Job(1, isolated_process.Entry("a", (("exercise1.py", b"1"),)))
+
+    assert len(list(isolated_process.judged(jobs(), 2))) == 20
+    assert max(ahead) <= 3

@@ -1,0 +1,176 @@
+"""The work is found among a student's files, and nothing leaves its archive."""
+
+import io
+import json
+import tarfile
+import zipfile
+
+import pytest
+
+from emulators.errors import UsageError
+from emulators.grading.batch import submitted_files
+from emulators.grading.batch.submitted_files import Entry, entries, name_of, read
+from tests.running import EXERCISES
+
+FILE = "exercise1.py"
+TEMPLATE = (EXERCISES / FILE).read_text("utf-8")
+WORK = "class Gossip(Device):\n    name = 'Søren'\n"
+OTHER = "class Gossip(Device):\n    name = 'Ida'\n"
+
+
+def packed(members):
+    content = io.BytesIO()
+    with zipfile.ZipFile(content, "w", zipfile.ZIP_DEFLATED) as archive:
+        for name, text in members.items():
+            archive.writestr(name, text)
+    return content.getvalue()
+
+
+def notebook(*cells):
+    return json.dumps({"cells": [{"cell_type": "code", "source": [cell]} for cell in cells]})
+
+
+@pytest.fixture
+def found(tmp_path):
+    """Hands in an archive with some members, and returns what is to be graded of it."""
+
+    def found(members):
+        (tmp_path / "a.zip").write_bytes(packed(members))
+        return read(tmp_path / "a.zip", FILE)
+
+    return found
+
+
+def work(entry):
+    return dict(entry.files)[FILE].decode()
+
+
+def test_folders_and_files_are_listed_by_name_without_notes(tmp_path):
+    for name in ("zoe.ZIP", "ben.tar.gz", "cy.docx", "notes.txt", "grades.csv", ".DS_Store"):
+        (tmp_path / name).write_bytes(b"")
+    (tmp_path / "anna").mkdir()
+    assert [name_of(path) for path in entries(tmp_path)] == ["anna", "ben", "cy", "zoe"]
+    with pytest.raises(UsageError, match="has no submissions"):
+        entries(tmp_path / "anna")
+
+
+@pytest.mark.parametrize(
+    "path",
+    [
+        *(FILE, f"project-main/exercises/{FILE}", "Exercise 1.py", "exercise01.py", "gossip.py"),
+        *("exercise1 (1).py", "exercise1.py.txt", "mine.txt", "mine", "exercise1_ü.PY", "demo.py"),
+    ],
+)
+def test_the_work_wins_against_the_template_whatever_its_name(path, found):
+    entry = found({f"given/{FILE}": f"# Ida Holm\n{TEMPLATE}", "exercise10.py": "b", path: WORK})
+    assert (work(entry), entry.file, entry.rivals) == (WORK, path, ())
+
+
+@pytest.mark.parametrize("path", ["../x/", "/", "a/../../", "C:/", "..\\"])
+def test_no_path_leads_out_of_a_submission(path, found):
+    entry = found({f"{path}{FILE}": WORK, f"{path}../data.txt": "x"})
+    assert [name for name, _ in entry.files] == ["data.txt", FILE]
+
+
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "utf-16-be", "cp1252"])
+def test_a_file_is_read_in_any_encoding(encoding, found):
+    assert work(found({FILE: WORK.encode(encoding)})) == WORK
+
+
+def test_archives_are_opened_inside_each_other_and_side_by_side(found):
+    content = io.BytesIO()
+    with tarfile.open(fileobj=content, mode="w:gz") as archive:
+        member = tarfile.TarInfo(FILE)
+        member.size = len(WORK.encode())
+        archive.addfile(member, io.BytesIO(WORK.encode()))
+    entry = found({"a.zip": packed({"a.pdf": "x"}), "b.zip": packed({"c.tgz": content.getvalue()})})
+    assert (work(entry), entry.file) == (WORK, f"b.zip/c.tgz/{FILE}")
+
+
+def test_archives_without_end_need_a_look(found):
+    content = packed({FILE: WORK})
+    for _ in range(30):
+        content = packed({"a.zip": content})
+    entry = found({"a.zip": content})
+    assert (entry.undecided, entry.problem.endswith("more than 20 archives")) == (True, True)
+
+
+def test_a_notebook_gives_its_classes_with_what_they_need_and_not_its_trials(found):
+    cells = (
+        "%pip install x\nimport plots\nimport random\nSIZES = [2]\nSIZES.append(3)",
+        "%%bash\nls",
+        "class Gossip(Device):\n    def run(self):\n        result = random.choice(SIZES)",
+        "result = run(Gossip)\nplots.show(result)",
+        "help?",
+    )
+    lines = work(found({"a.ipynb": notebook(*cells)})).split("\n\n")
+    assert lines == ["import random", "SIZES = [2]", "SIZES.append(3)", f"{cells[2]}\n"]
+
+
+def test_typed_text_keeps_its_lines_and_their_indentation(found):
+    page = "<p>class Gossip(Device):<br>&nbsp; &nbsp; less = 1 &lt; 2</p>"
+    assert work(found({"onlinetext.html": page})) == "class Gossip(Device):\n    less = 1 < 2\n"
+
+
+@pytest.mark.parametrize(
+    "path", ["tools.py", "ida_tools.py", "tools-2.py", "tools (1).py", "b.zip/tools.py"]
+)
+def test_a_helper_is_found_by_the_name_under_which_it_is_imported(path, found):
+    entry = found(
+        {FILE: f"from tools import x\nimport random\n{WORK}", path: "x", "a_random.py": "y"}
+    )
+    files = dict(entry.files)
+    assert (files["tools.py"], "random.py" in files) == (b"x", False)
+
+
+def test_a_helper_and_a_test_are_no_rivals_of_the_work(found):
+    members = {"base.py": OTHER, "test_exercise1.py": "import mine\nclass Mock(Device): ..."}
+    entry = found({"mine.py": f"import base\n{WORK}", **members})
+    assert (entry.file, entry.rivals) == ("mine.py", ())
+
+
+def test_the_solutions_of_a_whole_project_are_not_the_students_work(found):
+    members = {"exercise_runner.py": "1", f"tests/solutions/{FILE}": WORK}
+    assert work(found({**members, f"exercises/{FILE}": TEMPLATE})) == TEMPLATE
+
+
+def test_what_is_too_much_is_left_out_and_the_work_is_not(found, monkeypatch):
+    monkeypatch.setattr(submitted_files, "MOST_BYTES", 1000)
+    monkeypatch.setattr(submitted_files, "MOST_FILES", 3)
+    many = {f"data/{number}.txt": "x" * number for number in range(1, 5)}
+    environment = {"env/pyvenv.cfg": "", f"env/lib/{FILE}": OTHER}
+    entry = found({FILE: WORK, "a.mp4": "x", "big.bin": "x" * 1001, **many, **environment})
+    assert [name for name, _ in entry.files] == ["data/1.txt", "data/2.txt", FILE]
+
+
+@pytest.mark.parametrize(
+    ("members", "undecided", "problem"),
+    [
+        ({}, False, "it has no files"),
+        ({"a.docx": "PK"}, False, "a.docx is a Word document"),
+        ({FILE: "\ufeff\n"}, False, "exercise1.py is empty"),
+        ({FILE: b"PK\3\4\0\0"}, False, "exercise1.py is no text"),
+        ({"Exercise 2.py": "class Router(Device): ..."}, True, "nor a class of this lecture"),
+        ({FILE: TEMPLATE, "b.zip": "nothing"}, True, "b.zip is damaged"),
+        ({"a.ipynb": "{"}, True, "a.ipynb is a damaged notebook"),
+        ({"a.html": "<p>class Gossip(Device):</p><p>pass</p>"}, True, "has Python in it"),
+        ({f"v{n}.py": f"{WORK}n = {n}" for n in range(5)}, True, "5 files may be the work"),
+    ],
+)
+def test_without_work_the_cause_is_said(members, undecided, problem, found):
+    entry = found(members)
+    assert problem in entry.problem
+    assert (entry.files, entry.undecided) == ((), undecided)
+
+
+def test_a_file_that_this_system_cannot_name_is_left_out(tmp_path):
+    Entry("a", ((FILE, b"a"), (f"{FILE}/b", b""), ("x" * 300, b""))).write(tmp_path)
+    assert [path.name for path in tmp_path.iterdir()] == [FILE]
+
+
+def test_the_same_files_have_the_same_digest_and_links_are_left_out(found, tmp_path):
+    (tmp_path / "anna").mkdir()
+    (tmp_path / "anna" / FILE).write_bytes(WORK.encode())
+    (tmp_path / "anna" / "link").symlink_to(EXERCISES / FILE)
+    digest = read(tmp_path / "anna", FILE).digest
+    assert found({f"deep/{FILE}": WORK}).digest == digest != found({FILE: OTHER}).digest
