@@ -32,14 +32,16 @@ class Contents:
         self._opened = opened
         self._archives = 0
         self._read: dict[PurePosixPath, bytes] = {}
+        only_archive = items[0] if len(items) == 1 and _is_packed(items[0]) else None
         waiting = deque((PurePosixPath(), item) for item in items)
         while waiting and len(self.files) < MOST_LISTED:
             folder, item = waiting.popleft()
-            path = self._free(folder / item.name)
+            is_whole = item is only_archive  # its name would only make all paths longer
+            path = folder if is_whole else self._free(folder / item.name)
             try:
                 waiting.extend((path, inner) for inner in _own(self._inside(path, item)))
             except Unreadable as error:
-                self.obstacles.append(f"{path} {error}")
+                self.obstacles.append(f"{path if path.name else item.name} {error}")
         if waiting:
             self.obstacles.append(f"only {MOST_LISTED:,} of its files were looked at")
 
@@ -55,7 +57,7 @@ class Contents:
         """Return what a folder or archive has; take any other file."""
         if isinstance(item, Folder):
             return item.items()
-        if not is_archive(item.name) or not item.size:
+        if not _is_packed(item):
             self.files[path] = item
             return []
         self._archives += 1
@@ -70,11 +72,15 @@ class Contents:
         return self._read[path]
 
 
+def _is_packed(item: Item) -> bool:
+    return isinstance(item, File) and is_archive(item.name) and item.size > 0
+
+
 def _own(items: list[Item]) -> list[Item]:
     """Return what a folder has, without environments of Python and what came with the project."""
     names = {item.name for item in items}
     if names & _OF_ENVIRONMENTS:  # somebody may have made one in the folder of the work
-        items = [item for item in items if isinstance(item, File) or item.name == "exercises"]
+        items = [item for item in items if item.name.endswith((".py", ".ipynb", "exercises"))]
     is_project = SCRIPT in names or {"emulators", "exercises"} <= names
     others = _NOT_THEIRS | _OF_PROJECT if is_project else _NOT_THEIRS
     return [item for item in items if isinstance(item, File) or item.name not in others]

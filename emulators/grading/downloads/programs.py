@@ -32,12 +32,14 @@ class Fit(IntEnum):
 
     NAME = 0
     """It is called as the template."""
-    LIKE = 1
-    """It has classes of the lecture, or device classes and a name like the template's."""
-    DEVICES = 2
-    """It has device classes, or a name like the template's."""
-    PYTHON = 3
-    NONE = 4
+    CLASSES = 1
+    """It has classes of the lecture."""
+    LIKE = 2
+    """It has device classes, and a name like the template's."""
+    PERHAPS = 3
+    """It has only one of these two."""
+    PYTHON = 4
+    NONE = 5
     """It belongs to another lecture."""
 
 
@@ -95,11 +97,13 @@ class Program:
         other = None if is_like else f"exercise{numbered[1]}.py" if numbered else name
         given = _given(other) if other else None
         own = self.classes - given.classes if given else self.classes
-        if own & template.devices or (is_like and self.devices):
+        if own & template.devices:
+            return Fit.CLASSES
+        if is_like and self.devices:
             return Fit.LIKE
         if given or (numbered and not is_like):
             return Fit.NONE
-        return Fit.DEVICES if self.devices or is_like else Fit.PYTHON
+        return Fit.PERHAPS if self.devices or is_like else Fit.PYTHON
 
 
 def template_named(file: str) -> Program:

@@ -90,7 +90,7 @@ class _Search:
 
     def best(self) -> Entry:
         """Return the program that fits best, with its rivals; or else why there is none."""
-        fitting = [p for p in self._programs if self._fits[p.path] <= Fit.DEVICES]
+        fitting = [p for p in self._programs if self._fits[p.path] <= Fit.PERHAPS]
         untouched = [p for p in fitting if p.shape == self._template.shape]
         versions = self._versions([program for program in fitting if program not in untouched])
         if len(versions) > MOST_VERSIONS:
@@ -98,7 +98,7 @@ class _Search:
             return self._undecided(f"{len(versions)} files may be the work: {paths}")
         if versions:
             losers = [p for p in fitting if p not in versions and not self._helps(p, versions)]
-            left = [f"{p.path} ({self._why_not(p, untouched)})" for p in losers]
+            left = [f"{p.path} ({self._why_not(p, versions)})" for p in losers]
             first, *rivals = (self._entry(program) for program in versions)
             return replace(first, rivals=tuple(rivals), passed_over=tuple(left[:5]))
         if self._contents.obstacles:
@@ -110,8 +110,8 @@ class _Search:
     def _versions(self, programs: list[Program]) -> list[Program]:
         """Return the programs of which each may be the work, the best claim first."""
         programs = [program for program in programs if not program.is_old] or programs
-        if any(self._fits[program.path] <= Fit.LIKE and program.devices for program in programs):
-            programs = [program for program in programs if self._fits[program.path] <= Fit.LIKE]
+        if len(programs) > MOST_VERSIONS:
+            programs = [p for p in programs if self._fits[p.path] <= Fit.LIKE] or programs
         mains = [program for program in programs if not self._helps(program, programs)]
         different: dict[object, Program] = {}
         for program in mains or programs:
@@ -127,12 +127,13 @@ class _Search:
             for program in programs
         )
 
-    def _why_not(self, program: Program, untouched: list[Program]) -> str:
-        if program in untouched:
+    def _why_not(self, program: Program, versions: list[Program]) -> str:
+        shapes = {version.shape for version in versions}
+        if program.shape == self._template.shape:
             return "the untouched template"
         if program.is_old:
             return "an earlier upload"
-        return "a copy" if self._fits[program.path] <= Fit.LIKE else "no class of this lecture"
+        return "a copy" if program.shape in shapes else "no class of this lecture"
 
     def _entry(self, program: Program, remark: str = "") -> Entry:
         file, home = self._template.path.name, program.path.parent
@@ -151,7 +152,7 @@ class _Search:
             file=str(program.path),
             taken_for="" if program.path.name == file else file,
             claim=self._rank(program),
-            is_guess=self._fits[program.path] >= Fit.DEVICES and not remark,
+            is_guess=self._fits[program.path] >= Fit.PERHAPS and not remark,
         )
 
     def _undecided(self, problem: str) -> Entry:

@@ -29,10 +29,11 @@ class Decision(NamedTuple):
         return None if base is None else max(0, round(base + self.add, 6))
 
     def __str__(self) -> str:
+        points = f"{abs(self.add):g} point{'s' * (abs(self.add) != 1)}"
         parts = (
             f"{self.file} counts" if self.file else "",
             "" if self.total is None else f"total set to {self.total:g}",
-            f"{self.add:+g} point{'s' * (abs(self.add) != 1)}" if self.add else "",
+            f"{points} {'more' if self.add > 0 else 'less'}" if self.add else "",
         )
         return ": ".join(filter(None, (", ".join(filter(None, parts)), self.reason)))
 

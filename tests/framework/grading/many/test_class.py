@@ -167,9 +167,13 @@ def test_weights_and_decisions_need_no_run(graded, runs):
     decide('[weights]\neverybody_knows_everything = 4.5\n[students.7]\nadd = -1\nreason = "late"')
     assert (grade().status, runs) == (0, [])
     first, second = rows().values()
-    assert (first["of"], first["total"], first["decision"]) == ("13.5", "14.5", "-1 point: late")
+    assert (first["of"], first["total"], first["decision"]) == (
+        "13.5",
+        "14.5",
+        "1 point less: late",
+    )
     assert second["total"] == "4.5"
-    assert "-1 point: late" in Path("grades.results/Ida_7.html").read_text("utf-8")
+    assert "1 point less: late" in Path("grades.results/Ida_7.html").read_text("utf-8")
 
 
 def test_a_total_settles_what_needs_a_look():

@@ -123,10 +123,11 @@ def test_a_helper_is_found_by_the_name_under_which_it_is_imported(path, found):
     assert (files["tools.py"], "random.py" in files) == (b"x", False)
 
 
-def test_a_helper_and_a_test_are_no_rivals_of_the_work(found):
+def test_a_helper_is_no_rival_of_the_work_and_a_test_has_less_claim(found):
     members = {"base.py": OTHER, "test_exercise1.py": "import mine\nclass Mock(Device): ..."}
     entry = found({"mine.py": f"import base\n{WORK}", **members})
-    assert (entry.file, entry.rivals) == ("mine.py", ())
+    assert [version.file for version in (entry, *entry.rivals)] == ["mine.py", "test_exercise1.py"]
+    assert entry.claim < entry.rivals[0].claim
 
 
 def test_the_solutions_of_a_whole_project_are_not_the_students_work(found):
