@@ -82,6 +82,7 @@ FORMER = {
 """By former name: the modules that have its contents now."""
 MOVED = {
     "check.property": "check.method_calls",
+    "cli.grade": "cli.grade_class cli.grade_mutants",
     "course.property_registry": "check.factories",
     "grading.batch.submitted_files": "grading.downloads.paths",
     "page.export_formats": "page.html_page page.notebook_cell page.repeated_run page.text_formats",

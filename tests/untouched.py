@@ -1,12 +1,13 @@
 """Which exercise files are as they were published: what a student has changed is no test of ours.
 
 `python3 -m tests.untouched` writes the digests anew, after a change of the published files; also
-those by which a run tells given functions from a student's own.
+the copy of them by which given code is told from a student's own.
 """
 
 from __future__ import annotations
 
 import hashlib
+import json
 import os
 import sys
 from functools import cache
@@ -59,18 +60,21 @@ def skip_changed() -> None:
         sys.addaudithook(leave_out)
 
 
-def list_functions(course: Path) -> bool:
-    """Write down the functions that the templates of a course give; return whether they differ."""
-    from emulators.course.given_code import LIST, list_of
+def list_templates(course: Path) -> bool:
+    """Write down the templates of a course; return whether any of them has changed."""
+    from emulators.course.given_files import Given, digest, encode, given_file
+    from emulators.course.given_templates import LIST
 
-    file, text = course / LIST, list_of(sorted((course / "exercises").glob("*.py")))
-    differ = not file.is_file() or file.read_text(encoding="utf-8") != text
-    file.parent.mkdir(exist_ok=True)
-    file.write_text(text, encoding="utf-8", newline="\n")
-    return differ
+    texts = {f"exercises/{file.name}": file.read_bytes() for file in course.glob("exercises/*.py")}
+    known = json.loads((course / LIST).read_bytes())["files"] if (course / LIST).is_file() else {}
+    if {name: known[name]["digest"] for name in known} == {n: digest(texts[n]) for n in texts}:
+        return False
+    (course / LIST).parent.mkdir(exist_ok=True)
+    (course / LIST).write_bytes(encode(Given({n: given_file(n, texts[n]) for n in texts}, "")))
+    return True
 
 
 if __name__ == "__main__":
     text = "".join(f"{digest}  {name}\n" for name, digest in digests().items())
     DIGESTS.write_text(text, encoding="utf-8", newline="\n")
-    list_functions(EXERCISES.parent)
+    list_templates(EXERCISES.parent)

@@ -17,7 +17,7 @@ COMMANDS = {
     "grade": Command(
         "grade",
         "test a solution and give points; also for a whole class",
-        ("{lecture}", "{lecture} --submissions handed-in --gradebook grades.csv"),
+        ("{lecture}", "{lecture} --submissions download.zip --fill worksheet.csv"),
     ),
     "explore": Command(
         "explore",

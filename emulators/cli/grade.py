@@ -9,8 +9,6 @@ import sys
 from pathlib import Path
 
 from emulators.cli.closed_pipe import outlive_reader
-from emulators.cli.grade_class import grade_many, install_for, warn_of_weak_sandbox
-from emulators.cli.grade_mutants import table, write_seeds
 from emulators.cli.option_types import number_of_seeds, path, positive_number, whole_number
 from emulators.cli.parser import (
     Parser,
@@ -27,11 +25,9 @@ from emulators.course.catalog import LECTURES, current_course, default_exercises
 from emulators.course.earlier_templates import ORIGINAL, OURS, TEMPLATES
 from emulators.course.template_choice import has_original
 from emulators.errors import UsageError
+from emulators.former_names import moved_names
 from emulators.grading.batch.isolated_process import Job, judge
 from emulators.grading.batch.sandbox import Limits
-from emulators.grading.batch.submitted_files import Entry
-from emulators.grading.downloads.paths import read
-from emulators.grading.gradebook.rows import note
 from emulators.grading.grader import Judging, Report, prepare_data
 from emulators.grading.reports import text_and_json as terminal
 from emulators.grading.reports.course_platforms import FOR_OTHERS, FORMS, write
@@ -43,6 +39,8 @@ from emulators.start.course_folders import brings_lectures
 from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS
 from emulators.usage_error import missing_folder, warn
 
+__getattr__ = moved_names(__name__)
+
 
 def main(arguments: list[str]) -> int:
     """Run the command `grade`; return 1 if a case failed or could not run."""
@@ -51,6 +49,8 @@ def main(arguments: list[str]) -> int:
     if options.lecture is None:
         raise UsageError(f"--lecture is missing; there are suites for {known_suites()}")
     if options.mutants or options.mutant_seeds:
+        from emulators.cli.grade_mutants import table, write_seeds
+
         used = {"lecture", "mutants", "seeds"} if options.mutants else {"lecture", "mutant_seeds"}
         warn_of_ignored(options, [one for one in options.typed if one not in used], "for mutants")
         return (
@@ -60,6 +60,8 @@ def main(arguments: list[str]) -> int:
         )
     _check_options(options)
     if options.submissions is not None:
+        from emulators.cli.grade_class import grade_many
+
         return grade_many(options)
     options.exercises = options.exercises or default_exercises()
     if not options.exercises.exists():
@@ -153,6 +155,10 @@ def asked(options: argparse.Namespace, cases: list[Case], file_has: list[str]) -
 
 def grade_apart(options: argparse.Namespace) -> Report:
     """Grade one submission in an isolated process, and return the report."""
+    from emulators.cli.grade_class import prepare
+    from emulators.grading.downloads.paths import read
+    from emulators.grading.gradebook.rows import note
+
     cases = suite(options.lecture)
     entry = read(options.exercises, current_course().template(options.lecture).name)
     names = asked(options, cases, [])
@@ -175,13 +181,6 @@ def grade_apart(options: argparse.Namespace) -> Report:
     if words := note(record):
         print(f"\n{words}")
     return report
-
-
-def prepare(entries: list[Entry]) -> None:
-    """Make this machine ready to grade submissions in isolation."""
-    for entry in entries:
-        install_for(entry)
-    warn_of_weak_sandbox()
 
 
 def parser() -> Parser:
@@ -251,7 +250,7 @@ def _add_way_back(group: argparse._ArgumentGroup) -> None:
     group.add_argument("--fill", type=path, metavar="FILE", help=sheet)
     group.add_argument("--to", type=path, metavar="FILE", help="its filled copy, to upload")
     for what in ("grade", "comment"):
-        words = f"the header of its column for the {what}, if that is not found"
+        words = f"its column for the {what}, if that is not found"
         group.add_argument(f"--{what}-column", metavar="HEADER", help=words)
     group.add_argument("--scale", action="store_true", help="convert the points to its maximum")
     feedback = "the students' pages as an archive for Moodle or ILIAS"

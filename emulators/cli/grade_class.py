@@ -15,7 +15,7 @@ from typing import TypeVar
 from emulators.cli.parser import confirm
 from emulators.cli.progress_bar import progress_bar
 from emulators.course.catalog import current_course
-from emulators.errors import UsageError, legible
+from emulators.errors import UsageError, legible, listed
 from emulators.grading.batch.isolated_process import Job, cores, end_all
 from emulators.grading.batch.record import Record
 from emulators.grading.batch.sandbox import Limits, strongest, weakness
@@ -30,14 +30,14 @@ from emulators.grading.gradebook.table import is_workbook, write_gradebook
 from emulators.grading.grades import Grade, Status, System
 from emulators.grading.reports.class_page import Overview
 from emulators.grading.reports.html_page import for_student
-from emulators.grading.sheets import check_feedback, read_sheet, write_feedback
+from emulators.grading.sheets import Sheet, check_feedback, read_sheet, write_feedback
 from emulators.grading.suites import suite
 from emulators.start.required_packages import PACKAGES
 from emulators.usage_error import write_text
 
 Value = TypeVar("Value")
 _BAR = "{desc}: {percentage:3.0f}%|{bar}| {n_fmt} of {total_fmt}, {remaining} left"
-_MOST_NAMED = 10
+_IMPORT = re.compile(rb"^[ \t]*(from[ \t]+\w+|import[ \t][\w., \t]+)", re.MULTILINE)
 
 
 def grade_many(options: argparse.Namespace) -> int:
@@ -73,11 +73,7 @@ class _Grading:
         self._asking(self._check_files)
         self._again = self._asking(self._named_again) or set()
         self._decisions = self._asking(self._read_decisions) or Decisions()
-        columns = (options.grade_column or "", options.comment_column or "")
-        title = current_course()[options.lecture].title
-        self._sheet = self._asking(
-            lambda: read_sheet(options.fill, *columns, title) if options.fill else None
-        )
+        self._sheet = self._asking(self._read_sheet) if options.fill else None
         if options.feedback:
             self._asking(lambda: check_feedback(options.feedback, self._download.system))
         if self._questions:
@@ -131,6 +127,13 @@ class _Grading:
             return Decisions()
         return read_decisions(file, lecture, suite(lecture), self._students)
 
+    def _read_sheet(self) -> Sheet:
+        options = self._options
+        columns = (options.grade_column or "", options.comment_column or "")
+        sheet = read_sheet(options.fill, *columns, current_course()[options.lecture].title)
+        sheet.check(self._filled or options.fill, options.scale)
+        return sheet
+
     # -- the grades
 
     def grades(self) -> list[Grade]:
@@ -152,7 +155,7 @@ class _Grading:
             if job.entry.name in self._again or self._class.stored(job) is None:
                 self._class.forget(job)
                 if not self._options.cluster:
-                    install_for(job.entry)
+                    _install_for(job.entry)
                 yield hand_in
 
     def _graded(self, left: Sequence[HandIn]) -> dict[str, Record]:
@@ -168,7 +171,7 @@ class _Grading:
         if not left:
             return {}
         if not options.cluster:
-            warn_of_weak_sandbox()
+            prepare(())
         graded = self._class.graded(map(self._class.job, left), count, options.cluster)
         with contextlib.closing(graded):
             records = self._with_bar("Grading", graded, len(left))
@@ -209,7 +212,7 @@ class _Grading:
                 _say(f"  {grade.student.submission}: {words}")
         left_out = self._download.left_out
         _say(
-            f"Taken for nobody's work: {_named(left_out)}" if left_out else "",
+            f"Taken for nobody's work: {listed(left_out)}" if left_out else "",
             copy,
             f"Grades: {where.gradebook}; a page for each student: {where.results}; "
             f"one for you: {where.overview}",
@@ -249,7 +252,15 @@ class _Grading:
             print(f"Not graded, give the same command again: {', '.join(left)}", file=sys.stderr)
 
 
-def install_for(entry: Entry) -> None:
+def prepare(entries: Iterable[Entry]) -> None:
+    """Make this machine ready to grade in isolation, and say if it cannot isolate."""
+    for entry in entries:
+        _install_for(entry)
+    if weak := weakness(strongest()):
+        print(weak)
+
+
+def _install_for(entry: Entry) -> None:
     """Install the packages that a submission imports, since it cannot do so in isolation."""
     files = (file for version in (entry, *entry.rivals) for file in version.files)
     lines = (line for name, data in files if name.endswith(".py") for line in _IMPORT.findall(data))
@@ -257,15 +268,6 @@ def install_for(entry: Entry) -> None:
         *PACKAGES
     }:
         find_spec(module)  # installs it: emulators/start/bootstrap.py
-
-
-_IMPORT = re.compile(rb"^[ \t]*(from[ \t]+\w+|import[ \t][\w., \t]+)", re.MULTILINE)
-
-
-def warn_of_weak_sandbox() -> None:
-    """Say so if the system cannot isolate a submission."""
-    if weak := weakness(strongest()):
-        print(weak)
 
 
 def _changed(job: Job) -> Record:
@@ -289,19 +291,14 @@ def _summary(grades: Sequence[Grade], system: System) -> str:
     parts = (
         f"{len(graded)} graded",
         empty and f"{len(empty)} {'have' if empty[1:] else 'has'} no program",
-        open_ and f"{len(open_)} {'need' if open_[1:] else 'needs'} a look: {_named(open_)}",
-        left and f"{len(left)} not graded: {_named(left)}",
+        open_ and f"{len(open_)} {'need' if open_[1:] else 'needs'} a look: {listed(open_)}",
+        left and f"{len(left)} not graded: {listed(left)}",
     )
     return f"{len(grades)} handed in ({system}). {'; '.join(part for part in parts if part)}"
 
 
 def _with_status(grades: Sequence[Grade], status: Status) -> list[str]:
     return [grade.student.submission for grade in grades if grade.status is status]
-
-
-def _named(names: Sequence[str]) -> str:
-    more = len(names) - _MOST_NAMED
-    return ", ".join(names[:_MOST_NAMED]) + (f" and {more} more" if more > 0 else "")
 
 
 def _say(*lines: str) -> None:

@@ -31,7 +31,9 @@ def table(lecture: int, seeds: int | None) -> int:
     chosen = _of(lecture)
     for number, case in enumerate(cases, start=1):
         print(f"{number:>4}  {case.name}")
-    print("\n  X failed, - not judged, t not yet implemented, . passed; [X] is meant to catch it\n")
+    print(
+        "\n  X failed, - could not run, t not yet implemented, . passed; [X] is meant to catch it\n"
+    )
     survivors = [one for one in chosen if not _line(one, seeds)]
     print(f"\n{len(chosen)} mutants, {len(survivors)} survive{_named(survivors)}")
     return 1 if survivors else 0

@@ -5,18 +5,11 @@ from __future__ import annotations
 import ast
 import linecache
 import os
-from collections.abc import Iterable, Iterator
-from contextlib import suppress
+from collections.abc import Iterator
 from functools import lru_cache
-from pathlib import Path
 from types import CodeType
 
 from emulators.course.catalog import current_course
-from emulators.start.course_folders import DECLARATIONS
-from emulators.usage_error import UsageError
-
-LIST = f"{DECLARATIONS}/given_functions.txt"
-"""Digests of the functions of each template, for a checkout: there students edit the templates."""
 
 
 class GivenCode:
@@ -47,33 +40,10 @@ class GivenCode:
 
     def _digests(self, name: str, file: str) -> list[str]:
         """Return the digests of the functions of a template, which `file` may have overwritten."""
-        from emulators.course.given_files import RECORD, decode
+        from emulators.course.given_templates import given_text
 
-        with suppress(OSError, ValueError, UsageError):
-            record = Path(self._course.folder, RECORD)
-            kept = decode(record.read_bytes(), record, remedy="").files.get(f"exercises/{name}")
-            if kept is not None and (text := kept.text) is not None:
-                return _digests_in(text)
-        for home in self._course.homes:
-            with suppress(OSError, ValueError):
-                for line in Path(home, LIST).read_text(encoding="utf-8").splitlines():
-                    if line.startswith(f"{name} "):
-                        return line.split()[1:]
-            with suppress(OSError, ValueError):
-                template = Path(home, "exercises", name)
-                if not template.samefile(file):
-                    return _digests_in(template.read_bytes())
-        return []
-
-
-def list_of(templates: Iterable[Path]) -> str:
-    """Return the content of `LIST` for some templates."""
-    rows = ([template.name, *_digests_in(template.read_bytes())] for template in templates)
-    return "".join(f"{' '.join(row)}\n" for row in rows if row[1:])
-
-
-def _digests_in(source: bytes) -> list[str]:
-    return sorted({digest for _, digest in _functions(source)})
+        text = given_text(name, file, self._course.homes)
+        return [digest for _, digest in _functions(text)] if text else []
 
 
 @lru_cache(maxsize=16)

@@ -20,6 +20,7 @@ from emulators.course.catalog import current_course
 from emulators.course.class_source import syntax_tree
 from emulators.course.earlier_templates import ORIGINAL, OURS
 from emulators.course.fingerprints import does_nothing
+from emulators.course.given_templates import given_template
 
 Traits = Mapping[str, set[str]]
 """Hashed traits by the name of their class; those outside of classes are under the empty name."""
@@ -40,7 +41,7 @@ def template_of_file(lecture: int, file: Path) -> str:
     if known is None:
         return OURS
     try:
-        texts = [path.read_bytes() for path in (file, current_course().template(lecture), known)]
+        texts = [path.read_bytes() for path in (file, given_template(lecture, file), known)]
         ours, original = resemblances(*texts)
     except (OSError, SyntaxError, ValueError, RecursionError):
         return OURS

@@ -13,6 +13,7 @@ from typing import Any
 
 from emulators.check.property import PropertyMistake, Violation
 from emulators.course.catalog import current_course
+from emulators.course.given_templates import given_template
 from emulators.course.unfinished import UNTOUCHED, open_parts
 from emulators.errors import Failure, UsageError
 from emulators.explore.answer import HOLDS, Answer, Counterexample, Line
@@ -199,7 +200,7 @@ def _silence(run: GradedRun) -> Violation:
 def template_of(lecture: int, file: Path) -> Path:
     """Return the path of the template from which a student's file was made."""
     course = current_course()
-    return course.template(lecture) if lecture in course else course.exercises / file.name
+    return given_template(lecture, file) if lecture in course else course.exercises / file.name
 
 
 def no_class(file: Path, name: str, others: Sequence[str] = ()) -> str:

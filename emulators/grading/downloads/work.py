@@ -8,10 +8,11 @@ from __future__ import annotations
 
 import contextlib
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import PurePosixPath
 
+from emulators.errors import listed
 from emulators.grading.batch.submitted_files import Entry, Unreadable
 from emulators.grading.downloads.archives import Item
 from emulators.grading.downloads.companions import files_beside, helpers_of
@@ -85,7 +86,7 @@ class _Search:
         found = exact or [p for p in self._programs if str(p.path).endswith(f"/{chosen}")]
         if len(found) == 1:
             return self._entry(found[0], f"{found[0].path} counted")
-        there = _listed(program.path for program in found or self._programs) or "none"
+        there = listed(program.path for program in found or self._programs) or "none"
         return self._undecided(f"the file {chosen} is not one of its programs: {there}")
 
     def best(self) -> Entry:
@@ -94,7 +95,7 @@ class _Search:
         untouched = [p for p in fitting if p.shape == self._template.shape]
         versions = self._versions([program for program in fitting if program not in untouched])
         if len(versions) > MOST_VERSIONS:
-            paths = _listed(program.path for program in versions)
+            paths = listed(program.path for program in versions)
             return self._undecided(f"{len(versions)} files may be the work: {paths}")
         if versions:
             losers = [p for p in fitting if p not in versions and not self._helps(p, versions)]
@@ -170,9 +171,7 @@ class _Search:
     def _untouched(self, template: Program) -> Entry:
         """Return the template, to be graded; the note names it if other files could be the work."""
         paths = [path for path in self._contents.files if self._fits.get(path) is not Fit.NONE]
-        others = _listed(
-            p for p in paths if p != template.path and p.parent == template.path.parent
-        )
+        others = listed(p for p in paths if p != template.path and p.parent == template.path.parent)
         is_alone = not others or template.path.parent.name == "exercises"
         remark = f"{template.path} is the untouched template; beside it: {others}"
         return self._entry(template, "" if is_alone else remark)
@@ -184,9 +183,9 @@ class _Search:
         if len(self._programs) == 1 and self._fits[self._programs[0].path] is Fit.PYTHON:
             return self._entry(self._programs[0])
         if self._programs:
-            paths = _listed(program.path for program in self._programs)
+            paths = listed(program.path for program in self._programs)
             return self._undecided(f"it has no file {file}, nor a class of this lecture: {paths}")
-        files = _listed(self._described(path) for path in self._contents.files)
+        files = listed(self._described(path) for path in self._contents.files)
         return Entry(self._name, problem=f"it has no file {file}: {files or 'it has no files'}")
 
     def _described(self, path: PurePosixPath) -> str:
@@ -199,8 +198,3 @@ class _Search:
                 return f"{path} is empty"
         unknown = "no text, whatever its name says" if is_python(path) else "no Python file"
         return f"{path} is {_KINDS.get(path.suffix.lower(), unknown)}"
-
-
-def _listed(things: Iterable[object], most: int = 5) -> str:
-    texts = list(map(str, things))
-    return ", ".join(texts[:most]) + (", …" if len(texts) > most else "")

@@ -54,7 +54,7 @@ def test_a_function_that_the_student_has_changed_is_the_students(tmp_path):
 def test_a_template_that_is_edited_in_place_is_known_from_the_list(tmp_path):
     assert "given code" not in run(tmp_path, WRONG, in_place=True).err
     run(tmp_path, TEMPLATE, in_place=True)
-    untouched.list_functions(tmp_path)
+    untouched.list_templates(tmp_path)
     assert OWN in run(tmp_path, WRONG, in_place=True).err
 
 
@@ -70,8 +70,8 @@ def test_the_list_is_that_of_the_published_templates(tmp_path):
         pytest.skip("a template has changed")
     shutil.copytree(ROOT / "exercises", tmp_path / "exercises")
     (tmp_path / "lectures").mkdir()
-    shutil.copy(ROOT / "lectures" / "given_functions.txt", tmp_path / "lectures")
-    assert not untouched.list_functions(tmp_path), "run python3 -m tests.untouched"
+    shutil.copy(ROOT / "lectures" / "given_templates.json", tmp_path / "lectures")
+    assert not untouched.list_templates(tmp_path), "run python3 -m tests.untouched"
 
 
 @pytest.mark.slow
@@ -82,3 +82,16 @@ def test_a_handout_knows_what_it_has_given(tmp_path):
     file.write_text(file.read_text(encoding="utf-8") + wrong, encoding="utf-8")
     done = process(str(file.parents[1] / "exercise_runner.py"), "--lecture=6", "--algorithm=Mine")
     assert "in run\n      self.b_multicast(5)\n  in given code" in done.stderr
+
+
+@pytest.mark.slow
+def test_work_in_the_place_of_the_template_gets_the_points_that_it_gets_elsewhere(tmp_path):
+    assert command("handout", tmp_path, "--lectures", 1, "--quiet").status == 0
+    solution = (ROOT / "tests" / "solutions" / "exercise1.py").read_text(encoding="utf-8")
+    file = tmp_path / "exercises" / "exercise1.py"
+    file.write_text(
+        solution.replace("class RingGossip", "class Mine").replace("(RingGossip", "(Mine")
+    )
+    done = process(str(tmp_path / "exercise_runner.py"), "grade", "--lecture=1", "--seeds=1")
+    assert "Mine is judged as RingGossip" in done.stdout
+    assert "11 of 11 points" in done.stdout

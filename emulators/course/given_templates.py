@@ -1,0 +1,68 @@
+"""Templates as they were given, also where a student has worked in the template's own file."""
+
+from __future__ import annotations
+
+import atexit
+from collections.abc import Sequence
+from contextlib import ExitStack, suppress
+from functools import cache, lru_cache
+from pathlib import Path
+
+from emulators.course.catalog import current_course
+from emulators.course.given_files import RECORD, Given, decode, plain
+from emulators.start.course_folders import DECLARATIONS
+from emulators.usage_error import UsageError
+
+LIST = f"{DECLARATIONS}/given_templates.json"
+"""Does for a checkout of the project what the record of given files does for a handout."""
+
+
+def given_text(name: str, file: Path | str, homes: Sequence[str]) -> bytes | None:
+    """Return a template that `file` may have overwritten, or None if it is not known."""
+    if (text := _recorded(Path(homes[0], RECORD), name)) is not None:
+        return text
+    for home in homes:
+        if (text := _recorded(Path(home, LIST), name)) is not None:
+            return text
+        with suppress(OSError, ValueError):
+            template = Path(home, "exercises", name)
+            if not template.samefile(file):
+                return template.read_bytes()
+    return None
+
+
+def given_template(lecture: int, file: Path) -> Path:
+    """Return the path of a lecture's template, or of a copy if `file` has overwritten it."""
+    course = current_course()
+    template = course.template(lecture)
+    with suppress(OSError):
+        if template.samefile(file):
+            text = given_text(template.name, file, course.homes_of(lecture))
+            if text is not None and plain(text) != plain(file.read_bytes()):
+                return _copy(template.name, text)
+    return template
+
+
+def _recorded(record: Path, name: str) -> bytes | None:
+    try:
+        kept = _decoded(record.read_bytes()).files.get(f"exercises/{name}")
+    except (OSError, ValueError, UsageError):
+        return None
+    return None if kept is None else kept.text
+
+
+@lru_cache(maxsize=4)
+def _decoded(content: bytes) -> Given:
+    return decode(content, RECORD, remedy="")
+
+
+@cache
+def _copy(name: str, text: bytes) -> Path:
+    """Write a template into a folder that lasts as long as this process."""
+    from emulators.files import temporary_folder
+
+    folders = ExitStack()
+    atexit.register(folders.close)
+    copy = folders.enter_context(temporary_folder("template-")) / name
+    copy.write_bytes(text)
+    return copy
