@@ -17,6 +17,11 @@ from emulators.start.required_packages import PACKAGES
 _FOR_PEOPLE = re.compile(r"(?i)\.(mp[34]|m4[av]|mov|avi|mkv|webm|wav|gif|pdf|docx?|pptx?|od[tp])")
 """Endings of files that no program of a lecture reads."""
 _INSTALLED = frozenset({*sys.stdlib_module_names, *PACKAGES, "emulators", "lectures", "numpy"})
+_RENAMED_IMPORTS = (
+    (rb"^([ \t]*from[ \t]+)(?:exercises)?\.?(%s)(?=[ \t]+import\b)", rb"\1own_\2"),
+    (rb"^([ \t]*import[ \t]+)(%s)(?=[ \t]+as\b)", rb"\1own_\2"),
+    (rb"^([ \t]*import[ \t]+)(%s)\b", rb"\1own_\2 as \2"),
+)
 
 
 def files_beside(program: Program, contents: Contents) -> dict[str, bytes]:
@@ -37,6 +42,20 @@ def files_beside(program: Program, contents: Contents) -> dict[str, bytes]:
                 files[path.relative_to(home).as_posix()] = contents.read(path)
                 room -= size
     return files
+
+
+def in_place_of(file: str, program: Program, files: dict[str, bytes]) -> dict[str, bytes]:
+    """Return files among which a program is the exercise file.
+
+    If it imports the file whose place it takes, that one gets another name.
+    """
+    module, source = file.removesuffix(".py").encode(), program.source
+    if program.path.name != file and file in files:
+        for statement, renamed in _RENAMED_IMPORTS:
+            source = re.sub(statement % re.escape(module), renamed, source, flags=re.MULTILINE)
+    if source != program.source:
+        return {**files, file: source, f"own_{file}": files[file]}
+    return {**files, file: source}
 
 
 def helpers_of(program: Program, others: Sequence[Program]) -> Iterator[tuple[str, Program]]:

@@ -15,7 +15,7 @@ from pathlib import PurePosixPath
 from emulators.errors import listed
 from emulators.grading.batch.submitted_files import Entry, Unreadable
 from emulators.grading.downloads.archives import Item
-from emulators.grading.downloads.companions import files_beside, helpers_of
+from emulators.grading.downloads.companions import files_beside, helpers_of, in_place_of
 from emulators.grading.downloads.contents import Contents
 from emulators.grading.downloads.hand_in import HandIn
 from emulators.grading.downloads.programs import (
@@ -143,12 +143,11 @@ class _Search:
         for name, helper in helpers_of(program, self._programs):
             files[name] = helper.source
             remarks += [f"{helper.path} was taken for {name}"] * (helper.path != home / name)
-        files[file] = program.source
         if program.path.suffix == ".py":
             files[program.path.name] = program.source
         return Entry(
             self._name,
-            tuple(sorted(files.items())),
+            tuple(sorted(in_place_of(file, program, files).items())),
             remark="; ".join(filter(None, remarks)),
             file=str(program.path),
             taken_for="" if program.path.name == file else file,

@@ -5,6 +5,7 @@ import shutil
 import pytest
 
 from tests import untouched
+from tests.exercises.pasting import pasted
 from tests.framework.commands import ROOT, command, process
 
 TEMPLATE = '''
@@ -87,7 +88,7 @@ def test_a_handout_knows_what_it_has_given(tmp_path):
 @pytest.mark.slow
 def test_work_in_the_place_of_the_template_gets_the_points_that_it_gets_elsewhere(tmp_path):
     assert command("handout", tmp_path, "--lectures", 1, "--quiet").status == 0
-    solution = (ROOT / "tests" / "solutions" / "exercise1.py").read_text(encoding="utf-8")
+    solution = pasted("exercise1")
     file = tmp_path / "exercises" / "exercise1.py"
     file.write_text(
         solution.replace("class RingGossip", "class Mine").replace("(RingGossip", "(Mine")

@@ -130,6 +130,13 @@ def test_a_helper_is_no_rival_of_the_work_and_a_test_has_less_claim(found):
     assert entry.claim < entry.rivals[0].claim
 
 
+@pytest.mark.parametrize("line", ["from exercise1 import GossipMessage", "import exercise1"])
+def test_work_that_imports_the_template_beside_it_does_not_import_itself(line, found):
+    files = dict(found({FILE: TEMPLATE, "mine.py": f"{line}\n{WORK}"}).files)
+    assert files[FILE].split()[1] == b"own_exercise1"
+    assert files["own_exercise1.py"] == TEMPLATE.encode()
+
+
 def test_the_solutions_of_a_whole_project_are_not_the_students_work(found):
     members = {"exercise_runner.py": "1", f"tests/solutions/{FILE}": WORK}
     assert work(found({**members, f"exercises/{FILE}": TEMPLATE})) == TEMPLATE
