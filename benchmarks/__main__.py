@@ -25,6 +25,7 @@ NAMES = (
     "linearizable",
     "monitor",
     "grading",
+    "large_class",
     "transports",
     "explore",
     "explore_planted",

@@ -10,6 +10,7 @@ from emulators.grading.batch.record import Record
 from emulators.grading.gradebook.decisions import Decision
 from emulators.grading.grader import Report
 from emulators.grading.grades import Grade, Status, Student
+from emulators.grading.reports.own_project import OwnProject
 from emulators.grading.reports.text_and_json import summary
 from emulators.grading.verdict import Outcome
 
@@ -72,7 +73,8 @@ def _cause(record: Record) -> str:
     """Return the error that kept all cases from running, or an empty text."""
     ends = {(verdict["outcome"], verdict["happened"]) for verdict in record.verdicts}
     outcome, happened = ends.pop() if len(ends) == 1 else ("", "")
-    return str(happened) if outcome == str(Outcome.COULD_NOT_RUN) else ""
+    is_cause = outcome == str(Outcome.COULD_NOT_RUN)
+    return OwnProject(record.lecture, record.file).text(str(happened)) if is_cause else ""
 
 
 def _comment(record: Record, report: Report) -> str:
