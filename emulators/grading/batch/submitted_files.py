@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import errno
 import hashlib
+import re
+import sys
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -14,6 +16,7 @@ __getattr__ = moved_names(__name__)
 
 MOST_BYTES = 50_000_000
 MOST_FILES = 2_000
+_IMPORT = re.compile(rb"^[ \t]*(from[ \t]+\w+|import[ \t][\w., \t]+)", re.MULTILINE)
 _OF_NAMES = frozenset(
     {
         *(errno.ENAMETOOLONG, errno.EINVAL, errno.EILSEQ, errno.ENOENT),
@@ -59,6 +62,16 @@ class Entry:
             digest.update(data)
         digest.update("".join(rival.digest for rival in self.rivals).encode())
         return digest.hexdigest()[:16]
+
+    @property
+    def imports(self) -> set[str]:
+        """The names in the imports of all its Python files, except those of Python's library."""
+        files = (file for version in (self, *self.rivals) for file in version.files)
+        lines = (
+            line for name, data in files if name[-3:] == ".py" for line in _IMPORT.findall(data)
+        )
+        names = {name.decode() for line in lines for name in re.findall(rb"[ \t,](\w+)", line)}
+        return names - sys.stdlib_module_names
 
     def version(self, file: str) -> Entry:
         """Return the rival that has this `file`, or else the submission itself."""

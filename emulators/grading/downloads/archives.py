@@ -28,6 +28,8 @@ MOST_PACKED = 2_000_000_000
 _TAR = (".tar", ".tar.gz", ".tgz", ".tar.bz2", ".tar.xz")
 _UNKNOWN = (".7z", ".rar", ".gz", ".bz2", ".xz", ".zst")
 _LITTER = frozenset({"__MACOSX", "Thumbs.db", "desktop.ini"})
+_HIDDEN = re.compile(r"\.(?! )|~\$")
+"""A dot and a blank are no such beginning: people with one name have a dot for the other."""
 _DEEPEST = 40
 _ENCRYPTED, _IN_UTF8 = 0x1, 0x800
 
@@ -83,7 +85,7 @@ def _listed(folder: Path, follows_links: bool) -> list[Item]:
 
 def _sorted(items: Iterable[Item]) -> list[Item]:
     """Sort files and folders by name, and leave out what systems and editors have added."""
-    kept = (item for item in items if not item.name.startswith((".", "~$")))
+    kept = (item for item in items if not _HIDDEN.match(item.name))
     return sorted((item for item in kept if item.name not in _LITTER), key=lambda item: item.name)
 
 

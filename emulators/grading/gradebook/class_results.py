@@ -5,9 +5,11 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import sys
+import sysconfig
 from collections.abc import Callable, Generator, Iterable, Mapping
 from dataclasses import asdict, dataclass, field, replace
 from functools import cached_property
+from importlib.machinery import PathFinder
 from pathlib import Path
 
 from emulators.course.catalog import current_course
@@ -68,6 +70,7 @@ class Class:
             asdict(self.limits),
             self.rests_on,
             sys.version_info[:2],
+            sorted(filter(_is_installed, job.entry.imports)),
         )
         return hashlib.sha256(repr(parts).encode()).hexdigest()[:16]
 
@@ -172,3 +175,8 @@ class Class:
             if not record.trouble:
                 text = page.text(self.report(record, cases))
                 write_text(self.page(record.name), text)
+
+
+def _is_installed(module: str) -> bool:
+    """Return whether this Python has a package, wherever the command was typed."""
+    return PathFinder.find_spec(module, [sysconfig.get_path("purelib")]) is not None

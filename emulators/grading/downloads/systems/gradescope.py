@@ -19,8 +19,8 @@ def uploads(items: Sequence[Item]) -> Iterator[Upload]:
     """Return an upload for each submitter of each submission. Raises `UsageError`."""
     files = [item for item in items if isinstance(item, File) and item.name == METADATA]
     known = _metadata(files[0]) if files else {}
-    for item in items:
-        told = known.get(item.name)
+    folders = {item.name: named(item, "") for item in items}
+    for folder, told in known.items():
         submitters = told.get(":submitters") if isinstance(told, dict) else None
         if not isinstance(told, dict) or not isinstance(submitters, list):
             continue
@@ -28,16 +28,16 @@ def uploads(items: Sequence[Item]) -> Iterator[Upload]:
         for person in (person for person in submitters if isinstance(person, dict)):
             name, number, email = (str(person.get(key, "")) for key in (":name", ":sid", ":email"))
             student = Student(
-                f"{name}_{number or email or item.name}",
+                f"{name}_{number or email or folder}",
                 System.GRADESCOPE,
                 name,
                 number,
                 email=email,
-                group=item.name if len(submitters) > 1 else "",
+                group=folder if len(submitters) > 1 else "",
                 attempt=str(earlier + 1) if earlier else "",
                 time=time[:19],
             )
-            yield Upload(item.name, student, named(item, ""), time or item.name)
+            yield Upload(folder, student, folders.get(folder, []), time or folder)
 
 
 def _metadata(file: File) -> dict[str, Any]:

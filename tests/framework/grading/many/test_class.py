@@ -4,6 +4,7 @@ A submission here says in its last line which cases pass, so that no process has
 """
 
 import csv
+import importlib
 import io
 import re
 import shutil
@@ -98,6 +99,15 @@ def test_somebody_who_was_added_to_a_download_has_a_row(around):
     assert list(rows()) == ["Ida_7", "by mail"]
     assert "Taken for nobody's work: notes.md\n" in out
     assert "2 handed in (Moodle). 2 graded\n" in out
+
+
+@pytest.mark.parametrize("name", ["2026_12_1_{}.py", "sheet_1_2026{}_work.py"])
+def test_files_with_numbers_in_their_names_are_not_one_student_of_canvas(name):
+    assert len(totals({name.format(number): ALL for number in range(4)})) == 4
+
+
+def test_a_student_whose_first_name_is_a_dot_is_no_hidden_file():
+    assert [*totals({". Ida_7_assignsubmission_file/a.py": ALL}).values()] == ["13"]
 
 
 def test_the_folder_around_a_plain_class_is_no_student():
@@ -220,6 +230,16 @@ def test_a_changed_template_makes_kept_results_old(runs):
             template.write(addition)
         assert grade("--course", course, lecture=42).status == 0
     assert runs == ["anna", "anna"]
+
+
+def test_who_missed_a_package_is_graded_again_when_it_is_there(runs, monkeypatch, tmp_path):
+    monkeypatch.setattr("sysconfig.get_path", lambda name: str(tmp_path / "packages"))
+    hand_in({"anna.py": f"import plots\n{ALL}", "ben.py": ALL})
+    grade()
+    (tmp_path / "packages" / "plots").mkdir(parents=True)
+    importlib.invalidate_caches()
+    grade()
+    assert sorted(runs) == ["anna", "anna", "ben"]
 
 
 @pytest.mark.parametrize("has_lecture", [True, False])

@@ -1,0 +1,91 @@
+"""Input of `grade --submissions`: read before anything is graded, and asked about at once."""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+from collections.abc import Callable
+from importlib.util import find_spec
+from pathlib import Path
+from typing import TypeVar
+
+from emulators.course.catalog import current_course
+from emulators.errors import UsageError
+from emulators.grading.downloads.download import read_download
+from emulators.grading.gradebook.decisions import Decisions, called, not_one, read_decisions
+from emulators.grading.gradebook.places import places
+from emulators.grading.gradebook.table import is_workbook
+from emulators.grading.sheets import Sheet, check_feedback, read_sheet
+from emulators.grading.suites import suite
+
+Value = TypeVar("Value")
+
+
+class ClassInput:
+    """The download, the decisions and the sheet that the options name, and where the output goes.
+
+    Making it raises one `UsageError` for all mistakes. The files of the download can be read until
+    `opened` is closed. `cases` have their weights; `again` are submissions; `own_files` are those
+    of the instructor.
+    """
+
+    def __init__(self, options: argparse.Namespace, opened: contextlib.ExitStack) -> None:
+        self._options = options
+        self._questions: list[str] = []
+        self._suite = suite(options.lecture)
+        self.places = places(options.lecture, self._suite, options.gradebook, options.results)
+        self.decisions_file: Path = options.decisions or self.places.decisions
+        self.filled: Path | None = options.fill and (options.to or _filled_name(options.fill))
+        named = filter(None, (options.fill, self.filled, options.feedback, options.decisions))
+        self.own_files: tuple[Path, ...] = (*vars(self.places).values(), *named)
+        self.download = read_download(options.submissions, opened, self.own_files)
+        self._students = [hand_in.student for hand_in in self.download.hand_ins]
+        self._asking(self._check_files)
+        self.again = self._asking(self._named_again) or set()
+        self.decisions = self._asking(self._read_decisions) or Decisions()
+        self.cases = self.decisions.weighted(self._suite)
+        self.sheet = self._asking(self._read_sheet) if options.fill else None
+        if options.feedback:
+            self._asking(lambda: check_feedback(options.feedback, self.download.system))
+        if self._questions:
+            raise UsageError(". Also, ".join(self._questions))
+
+    def _asking(self, read: Callable[[], Value]) -> Value | None:
+        try:
+            return read()
+        except UsageError as error:
+            self._questions.append(str(error))
+            return None
+
+    def _check_files(self) -> None:
+        named = {name: getattr(self._options, name) for name in ("submissions", "fill", "feedback")}
+        named |= {"to": self.filled, "gradebook": self.places.gradebook}
+        seen: dict[Path, str] = {}
+        for option, path in named.items():
+            if path and (other := seen.setdefault(path.resolve(), option)) != option:
+                raise UsageError(f"--{other} and --{option} are both {path}: name another")
+        if is_workbook(self.places.gradebook):
+            find_spec("openpyxl")  # installs it now, and not after an hour of grading
+
+    def _named_again(self) -> set[str]:
+        found = {name: called(name, self._students) for name in self._options.again or ()}
+        if unknown := [not_one(name, [], self._students) for name in found if not found[name]]:
+            raise UsageError(f"--again: {'; '.join(unknown)}")
+        return {student.submission for students in found.values() for student in students}
+
+    def _read_decisions(self) -> Decisions:
+        file, lecture = self.decisions_file, self._options.lecture
+        if not (self._options.decisions or file.exists()):
+            return Decisions()
+        return read_decisions(file, lecture, self._suite, self._students)
+
+    def _read_sheet(self) -> Sheet:
+        options = self._options
+        columns = (options.grade_column or "", options.comment_column or "")
+        sheet = read_sheet(options.fill, *columns, current_course()[options.lecture].title)
+        sheet.check(self.filled or options.fill, options.scale)
+        return sheet
+
+
+def _filled_name(sheet: Path) -> Path:
+    return sheet.with_name(f"{sheet.stem}-filled{sheet.suffix}")
