@@ -12,11 +12,18 @@ from typing import TypeVar
 from emulators.course.catalog import current_course
 from emulators.errors import UsageError
 from emulators.grading.downloads.download import read_download
-from emulators.grading.gradebook.decisions import Decisions, called, not_one, read_decisions
+from emulators.grading.gradebook.decisions import (
+    Decisions,
+    called,
+    decisions_beside,
+    not_one,
+    read_decisions,
+)
 from emulators.grading.gradebook.places import places
 from emulators.grading.gradebook.table import is_workbook
 from emulators.grading.sheets import Sheet, check_feedback, read_sheet
 from emulators.grading.suites import suite
+from emulators.usage_error import warn
 
 Value = TypeVar("Value")
 
@@ -58,12 +65,20 @@ class ClassInput:
             return None
 
     def _check_files(self) -> None:
-        named = {name: getattr(self._options, name) for name in ("submissions", "fill", "feedback")}
-        named |= {"to": self.filled, "gradebook": self.places.gradebook}
+        options, places = self._options, self.places
+        read = {"--submissions": options.submissions, "--fill": options.fill}
+        written = {
+            "--feedback": options.feedback,
+            "--to": self.filled,
+            "--gradebook": places.gradebook,
+            "the page of the class": places.overview,
+        }
         seen: dict[Path, str] = {}
-        for option, path in named.items():
-            if path and (other := seen.setdefault(path.resolve(), option)) != option:
-                raise UsageError(f"--{other} and --{option} are both {path}: name another")
+        for what, path in {**read, "the decisions": self.decisions_file, **written}.items():
+            if path and (other := seen.setdefault(path.resolve(), what)) != what:
+                raise UsageError(f"{other} and {what} are both {path}: name another")
+            if path and what in written and path.is_dir():
+                raise UsageError(f"{what}: {path} is a folder")
         if is_workbook(self.places.gradebook):
             find_spec("openpyxl")  # installs it now, and not after an hour of grading
 
@@ -76,6 +91,8 @@ class ClassInput:
     def _read_decisions(self) -> Decisions:
         file, lecture = self.decisions_file, self._options.lecture
         if not (self._options.decisions or file.exists()):
+            for other in decisions_beside(file, lecture):
+                warn(f"the decisions in {other} are not used; if they shall: --decisions {other}")
             return Decisions()
         return read_decisions(file, lecture, self._suite, self._students)
 

@@ -64,7 +64,8 @@ class Grade:
 
     `points` and `bonus` are what the cases gave, and `most` is the maximum without bonus. `total`
     is what counts: their sum, or what a person made of it, as `decision` says with the reason. It
-    is None where there is no grade. `note` is for the instructor, `comment` for the student.
+    is None where there is no grade. `deducted` is what that person took off.
+    `note` is for the instructor, `comment` for the student.
     """
 
     student: Student
@@ -76,5 +77,6 @@ class Grade:
     note: str = ""
     comment: str = ""
     decision: str = ""
+    deducted: float = 0
     counts: Mapping[Outcome, int] = field(default_factory=dict)
     by_case: Mapping[str, float] = field(default_factory=dict)

@@ -27,9 +27,7 @@ MOST_PACKED = 2_000_000_000
 """Bytes of an archive inside another one, and of what a tar archive holds."""
 _TAR = (".tar", ".tar.gz", ".tgz", ".tar.bz2", ".tar.xz")
 _UNKNOWN = (".7z", ".rar", ".gz", ".bz2", ".xz", ".zst")
-_LITTER = frozenset({"__MACOSX", "Thumbs.db", "desktop.ini"})
-_HIDDEN = re.compile(r"\.(?! )|~\$")
-"""A dot and a blank are no such beginning: people with one name have a dot for the other."""
+_LITTER = frozenset({"__MACOSX", ".DS_Store", "Thumbs.db", "desktop.ini"})
 _DEEPEST = 40
 _ENCRYPTED, _IN_UTF8 = 0x1, 0x800
 
@@ -85,7 +83,7 @@ def _listed(folder: Path, follows_links: bool) -> list[Item]:
 
 def _sorted(items: Iterable[Item]) -> list[Item]:
     """Sort files and folders by name, and leave out what systems and editors have added."""
-    kept = (item for item in items if not _HIDDEN.match(item.name))
+    kept = (item for item in items if not item.name.startswith(("._", "~$")))
     return sorted((item for item in kept if item.name not in _LITTER), key=lambda item: item.name)
 
 
@@ -163,7 +161,7 @@ def _in_zip(archive: zipfile.ZipFile) -> Iterator[_Member]:
 
 def _zipped(archive: zipfile.ZipFile, member: zipfile.ZipInfo) -> IO[bytes]:
     if member.flag_bits & _ENCRYPTED:
-        raise Unreadable("is locked with a password")
+        raise Unreadable("is in an archive with a password")
     return archive.open(member)
 
 

@@ -18,9 +18,9 @@ _FOR_PEOPLE = re.compile(r"(?i)\.(mp[34]|m4[av]|mov|avi|mkv|webm|wav|gif|pdf|doc
 """Endings of files that no program of a lecture reads."""
 _INSTALLED = frozenset({*sys.stdlib_module_names, *PACKAGES, "emulators", "lectures", "numpy"})
 _RENAMED_IMPORTS = (
-    (rb"^([ \t]*from[ \t]+)(?:exercises)?\.?(%s)(?=[ \t]+import\b)", rb"\1own_\2"),
-    (rb"^([ \t]*import[ \t]+)(%s)(?=[ \t]+as\b)", rb"\1own_\2"),
-    (rb"^([ \t]*import[ \t]+)(%s)\b", rb"\1own_\2 as \2"),
+    (r"from[ \t]+{package}\.?{module}(?=[ \t]+import\b)", "from own_{module}"),
+    (r"import[ \t]+{package}\.?{module}(?=[ \t]+as\b)", "import own_{module}"),
+    (r"import[ \t]+{module}\b", "import own_{module} as {module}"),
 )
 
 
@@ -44,15 +44,19 @@ def files_beside(program: Program, contents: Contents) -> dict[str, bytes]:
     return files
 
 
-def in_place_of(file: str, program: Program, files: dict[str, bytes]) -> dict[str, bytes]:
+def in_place_of(template: Program, program: Program, files: dict[str, bytes]) -> dict[str, bytes]:
     """Return files among which a program is the exercise file.
 
-    If it imports the file whose place it takes, that one gets another name.
+    If it imports the file whose place it takes, that one gets another name. The untouched template
+    needs none where it is imported from ``exercises``, since the course has it there.
     """
-    module, source = file.removesuffix(".py").encode(), program.source
+    file, module, source = template.path.name, template.path.stem, program.source
     if program.path.name != file and file in files:
+        is_untouched = Program(template.path, files[file]).shape == template.shape
+        names = {"module": module, "package": "" if is_untouched else "(?:exercises)?"}
         for statement, renamed in _RENAMED_IMPORTS:
-            source = re.sub(statement % re.escape(module), renamed, source, flags=re.MULTILINE)
+            pattern = rf"(?m)^([ \t]*){statement.format(**names)}"
+            source = re.sub(pattern.encode(), rf"\1{renamed.format(**names)}".encode(), source)
     if source != program.source:
         return {**files, file: source, f"own_{file}": files[file]}
     return {**files, file: source}

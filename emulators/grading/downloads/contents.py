@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections import deque
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import PurePosixPath
 
 from emulators.grading.batch.submitted_files import Unreadable
@@ -13,8 +14,23 @@ from emulators.start.file_locations import SCRIPT
 
 MOST_LISTED = 20_000
 MOST_ARCHIVES = 20
-_NOT_THEIRS = frozenset({"__pycache__", "venv", "node_modules", "site-packages", "emulators"})
+_NOT_THEIRS = frozenset({"__pycache__", "venv", "node_modules", "site-packages"})
 _OF_ENVIRONMENTS = frozenset({"pyvenv.cfg", "conda-meta"})
+_IN_ENVIRONMENTS = frozenset(
+    {
+        "bin",
+        "scripts",
+        "lib",
+        "lib64",
+        "libs",
+        "library",
+        "dlls",
+        "include",
+        "share",
+        "etc",
+        "tools",
+    }
+)
 _OF_PROJECT = frozenset({"tests", "lectures", "docs", "benchmarks", "site", "player", "grading"})
 """Folders that came with the project, or that its commands write: they may have solutions."""
 
@@ -57,6 +73,8 @@ class Contents:
         """Return what a folder or archive has; take any other file."""
         if isinstance(item, Folder):
             return item.items()
+        if _is_nameless_zip(item):
+            item = replace(item, name=f"{item.name}.zip")
         if not _is_packed(item):
             self.files[path] = item
             return []
@@ -76,11 +94,19 @@ def _is_packed(item: Item) -> bool:
     return isinstance(item, File) and is_archive(item.name) and item.size > 0
 
 
+def _is_nameless_zip(file: File) -> bool:
+    return "." not in file.name and replace(file, size=4).read() == b"PK\3\4"
+
+
 def _own(items: list[Item]) -> list[Item]:
-    """Return what a folder has, without environments of Python and what came with the project."""
+    """Return what a folder has, without hidden files, environments and the project's own."""
     names = {item.name for item in items}
+    if {"Device.py", "Medium.py"} <= names:  # the framework
+        items = [item for item in items if item.name.lower().startswith("exercise")]
     if names & _OF_ENVIRONMENTS:  # somebody may have made one in the folder of the work
-        items = [item for item in items if item.name.endswith((".py", ".ipynb", "exercises"))]
+        added = _OF_ENVIRONMENTS | _IN_ENVIRONMENTS
+        items = [item for item in items if item.name.lower() not in added]
     is_project = SCRIPT in names or {"emulators", "exercises"} <= names
     others = _NOT_THEIRS | _OF_PROJECT if is_project else _NOT_THEIRS
+    items = [item for item in items if not item.name.startswith(".")]
     return [item for item in items if isinstance(item, File) or item.name not in others]

@@ -7,11 +7,12 @@ import os
 import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 
 from emulators.errors import UsageError
 from emulators.grading.batch.submitted_files import Unreadable
 from emulators.grading.downloads.archives import File, Folder, Item, is_archive, on_disk, unpacked
+from emulators.grading.downloads.extraction import is_python
 from emulators.grading.downloads.hand_in import HandIn, Upload, hand_ins, items_of
 from emulators.grading.downloads.systems import (
     blackboard,
@@ -28,6 +29,8 @@ _SYSTEMS = (gradescope, moodle, blackboard, brightspace, canvas, ilias)
 """The most distinctive names first: a name of Moodle could be taken for one of Canvas."""
 _LEVELS = 3
 """Folders around the students that are looked through."""
+_FEW = 3
+_OF_ONE_STUDENT = re.compile(r"(?i)exercises|src|exercise(_runner|[ _-]?\d+)\.(py|ipynb)")
 _OF_SYSTEMS = frozenset({gradescope.METADATA, "index.html", "scores.csv"})
 _NO_FILE_NAME = re.compile(r'[\x00-\x1f/\\:*?"<>|]' if os.name == "nt" else r"[\x00-\x1f/]|^\.")
 _LONGEST_NAME = 200
@@ -50,14 +53,17 @@ def read_download(path: Path, opened: contextlib.ExitStack, own: Collection[Path
     """
     names = {file.name for file in own if file.resolve().parent == path.resolve()}
     items = [item for item in _top(path, opened) if item.name not in names]
-    items, uploads = _of_a_system(items, opened) or (items if path.is_dir() else _inner(items), [])
+    items = _of_a_system(items, opened, _LEVELS) or _of_a_class(items, path.is_dir()) or items
+    uploads = _uploads(items)
     system = uploads[0].student.system if uploads else System.FOLDERS
     taken = {upload.source for upload in uploads}
-    others = list(folders.uploads([item for item in items if item.name not in taken]))
+    added = [item for item in items if item.name not in taken and (_is_work(item) or not uploads)]
+    others = list(folders.uploads(added))
     found = [*hand_ins(uploads), *hand_ins(others)]
     if not found:
         raise UsageError(f"{path} has no submissions: a folder or a zip archive for each student")
     taken |= {upload.source for upload in others} | _OF_SYSTEMS
+    taken |= {item.name for item in items if item.name.startswith(".")}
     found.sort(key=lambda hand_in: hand_in.student.submission)
     return Download(
         system, [*_unique(found)], [item.name for item in items if item.name not in taken]
@@ -77,28 +83,51 @@ def _top(path: Path, opened: contextlib.ExitStack) -> list[Item]:
         raise UsageError(f"{path} {error}{advice}") from None
 
 
-def _of_a_system(
-    items: list[Item], opened: contextlib.ExitStack, level: int = 0
-) -> tuple[list[Item], list[Upload]] | None:
-    """Return the level of a download that has the students of a system, and their uploads."""
-    people = {upload.source for upload in folders.uploads(items)}
-    if len(people) == 1 and level < _LEVELS:
-        (only,) = (item for item in items if item.name in people)
-        below = _of_a_system(_inside(only, opened), opened, level + 1)
-        if below and (len(below[1]) > 1 or not _uploads(items, people)):
-            return below
-    uploads = _uploads(items, people)
-    return (items, uploads) if uploads else None
+def _of_a_system(items: list[Item], opened: contextlib.ExitStack, levels: int) -> list[Item]:
+    """Return the items of a system's students, out of the folders around them; or nothing.
+
+    There may be several such folders, one for each section. A folder with one student in it is
+    rather that student's own.
+    """
+    uploads, people = _uploads(items), [*filter(folders.is_handed_in, items)]
+    if levels and _count(uploads) < 2 and not any(upload.student.group for upload in uploads):
+        are_few = len(people) <= _FEW  # or else each archive of a class would be opened
+        inner = {
+            item.name: _of_a_system(
+                _inside(item, opened) if are_few else items_of(item), opened, are_few * (levels - 1)
+            )
+            for item in people
+        }
+        most = max((_count(_uploads(below)) for below in inner.values()), default=0)
+        if most > 1 or (most and len(people) == 1 and not uploads):
+            return [part for item in items for part in inner.get(item.name) or [item]]
+    return items if uploads else []
 
 
-def _uploads(items: list[Item], people: set[str]) -> list[Upload]:
-    """Return the uploads of the first system whose names at least half of the items have."""
+def _count(uploads: list[Upload]) -> int:
+    return len({upload.student.submission for upload in uploads})
+
+
+def _uploads(items: list[Item]) -> list[Upload]:
+    """Return the uploads of the first system whose names at least half of the work has."""
+    work = {item.name for item in items if _is_work(item)}
     for system in _SYSTEMS:
         uploads = list(system.uploads(items))
         taken = {upload.source for upload in uploads}
-        if taken and len(taken) >= len(people - taken):
+        if taken and len(taken) >= len(work - taken):
             return uploads
     return []
+
+
+def _is_work(item: Item) -> bool:
+    """Return whether an item may hold a program."""
+    return folders.is_handed_in(item) and (
+        _holds_files(item) or is_python(PurePosixPath(item.name))
+    )
+
+
+def _holds_files(item: Item) -> bool:
+    return isinstance(item, Folder) or is_archive(item.name)
 
 
 def _inside(item: Item, opened: contextlib.ExitStack) -> list[Item]:
@@ -108,13 +137,21 @@ def _inside(item: Item, opened: contextlib.ExitStack) -> list[Item]:
     return items_of(item)
 
 
-def _inner(items: list[Item]) -> list[Item]:
-    """Return what is in the folder that was packed, unless that folder is one student's."""
-    inner = items_of(items[0]) if len(items) == 1 else []
+def _of_a_class(items: list[Item], is_unpacked: bool, levels: int = _LEVELS) -> list[Item]:
+    """Return what is in the one folder around a class; nothing if that may be one student's.
+
+    Archives mostly have such a folder. In a folder that was named, it takes more to believe it.
+    """
+    work = [*filter(_is_work, items)]
+    inner = items_of(work[0]) if len(work) == 1 and levels else []
     names = [item.name for item in inner]
-    programs = sum(name.endswith((".py", ".ipynb")) for name in names)
-    is_students = "exercises" in names or programs == len(names) == 1
-    return items if is_students or not inner else inner
+    if not inner or any(map(_OF_ONE_STUDENT.fullmatch, names)):
+        return []
+    count, holders = sum(map(_is_work, inner)), sum(_is_work(i) and _holds_files(i) for i in inner)
+    if count == 1:
+        return _of_a_class(inner, is_unpacked, levels - 1)
+    is_class = holders == count >= _FEW if is_unpacked else count >= (2 if holders else _FEW)
+    return inner if is_class else []
 
 
 def _unique(found: Iterable[HandIn]) -> Iterator[HandIn]:

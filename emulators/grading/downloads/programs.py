@@ -1,30 +1,23 @@
-"""The programs among a student's files, and how well each fits the lecture that is graded."""
+"""A program among a student's files, and how well it fits the lecture that is graded."""
 
 from __future__ import annotations
 
+import contextlib
 import re
-from collections.abc import Iterator
 from dataclasses import dataclass
 from enum import IntEnum
 from functools import cached_property, lru_cache
 from pathlib import Path, PurePosixPath
 
 from emulators.course.catalog import current_course
+from emulators.course.device_classes import find_algorithms, find_bases
 from emulators.course.fingerprints import fingerprint
-from emulators.grading.batch.submitted_files import Unreadable
 from emulators.grading.downloads import sources
-from emulators.grading.downloads.contents import Contents
-from emulators.input_limits import TEXT_BYTES
 
-PYTHON = (".py", ".pyw", ".py.txt", ".ipynb")
-PAGES = (".html", ".htm")
-_MAYBE_PYTHON = ("", ".txt", *PAGES)
-_MOST_PROGRAMS = 300
-_MOST_NOTEBOOK = 50_000_000
-"""Bytes; most of them are pictures."""
 _CLASS = re.compile(r"^[ \t]*class[ \t]+(\w+)[ \t]*(?:\(([^()]{0,300})\))?", re.MULTILINE)
 _IMPORT = re.compile(r"^[ \t]*(?:from[ \t]+([\w.]+)[ \t]+)?import[ \t]+([\w., ]*)", re.MULTILINE)
-_NUMBER = re.compile(r"(?i)exercise[\s_-]*0*(\d{1,4})(?!\d)")
+_DEFINED = re.compile(r"^(?:(?:class|def) +(\w+)|([A-Z_]+) *[:=])", re.MULTILINE)
+NUMBERED = re.compile(r"(?i)exercise[\s_-]*0*(\d{1,4})(?!\d)")
 
 
 class Fit(IntEnum):
@@ -52,28 +45,20 @@ class Program:
     is_old: bool = False
 
     @cached_property
-    def _text(self) -> str:
+    def text(self) -> str:
+        """Its source as a text, to look for lines in: it may not parse."""
         return self.source.decode("utf-8-sig", "replace").replace("\r", "\n")
-
-    @cached_property
-    def devices(self) -> frozenset[str]:
-        """The names of its device classes, as far as the lines tell: it may not parse."""
-        found: set[str] = set()
-        for name, bases in _CLASS.findall(self._text):
-            if any(base.endswith("Device") or base in found for base in re.findall(r"\w+", bases)):
-                found.add(name)
-        return frozenset(found)
 
     @cached_property
     def classes(self) -> frozenset[str]:
         """The names of all its classes."""
-        return frozenset(name for name, _ in _CLASS.findall(self._text))
+        return frozenset(name for name, _ in _CLASS.findall(self.text))
 
     @cached_property
     def imports(self) -> frozenset[str]:
         """The names of the modules that it imports, as files beside it would be called."""
         names: set[str] = set()
-        for package, modules in _IMPORT.findall(self._text):
+        for package, modules in _IMPORT.findall(self.text):
             for module in modules.split(",") if package in ("", ".", "exercises") else [package]:
                 names.update(re.findall(r"^\w+", module.strip(" .").removeprefix("exercises.")))
         return frozenset(names)
@@ -87,90 +72,62 @@ class Program:
         except RecursionError:
             return self.source
 
-    def fit(self, template: Program) -> Fit:
-        """Return how well it fits the lecture that has this template."""
-        name, stem = self.path.name, template.path.stem
-        if name == template.path.name:
+
+@dataclass(frozen=True)
+class Template(Program):
+    """An exercise file of the course. Its device classes are `algorithms`, which extend `bases`."""
+
+    algorithms: frozenset[str] = frozenset()
+    bases: frozenset[str] = frozenset()
+
+    @cached_property
+    def names(self) -> frozenset[str]:
+        """The names of its classes, functions and constants."""
+        return frozenset(map("".join, _DEFINED.findall(self.text)))
+
+    def devices_in(self, text: str) -> set[str]:
+        """Return the names of the classes in a text that are algorithms, or extend a device."""
+        found: set[str] = set()
+        for name, bases in _CLASS.findall(text):
+            words = {*re.findall(r"\w+", bases)}
+            is_known = words & found or words & self.bases or {name, *words} & self.algorithms
+            if is_known or any(word.endswith("Device") for word in words):
+                found.add(name)
+        return found
+
+    def fit(self, program: Program) -> Fit:
+        """Return how well a program fits the lecture of this template."""
+        name, stem = program.path.name, self.path.stem
+        if name == self.path.name:
             return Fit.NAME
-        numbered = _NUMBER.search(name)
+        numbered, devices = NUMBERED.search(name), self.devices_in(program.text)
         is_like = f"exercise{numbered[1]}" == stem if numbered else stem in name.lower()
-        other = None if is_like else f"exercise{numbered[1]}.py" if numbered else name
-        given = _given(other) if other else None
-        own = self.classes - given.classes if given else self.classes
-        if own & template.devices:
+        other = None if is_like else _given(f"exercise{numbered[1]}.py" if numbered else name)
+        if (program.classes - other.classes if other else program.classes) & self.algorithms:
             return Fit.CLASSES
-        if is_like and self.devices:
+        if is_like and devices:
             return Fit.LIKE
-        if given or (numbered and not is_like):
+        if other or (numbered and not is_like):
             return Fit.NONE
-        return Fit.PERHAPS if self.devices or is_like else Fit.PYTHON
+        return Fit.PERHAPS if devices or is_like else Fit.PYTHON
 
 
-def template_named(file: str) -> Program:
+def template_named(file: str) -> Template:
     """Return the course's exercise file of this name; an empty one if it has none."""
-    return _given(file) or Program(PurePosixPath(file), b"")
+    return _given(file) or Template(PurePosixPath(file), b"")
 
 
-def _given(name: str) -> Program | None:
+def _given(name: str) -> Template | None:
     for home in current_course().homes:
-        try:
-            return _template(name, Path(home, "exercises", name).read_bytes())
-        except (OSError, ValueError):
-            continue
+        with contextlib.suppress(OSError, ValueError, SyntaxError):
+            path = Path(home, "exercises", name)
+            return _template(path, path.read_bytes())
     return None
 
 
 @lru_cache(maxsize=64)
-def _template(name: str, source: bytes) -> Program:
-    return Program(PurePosixPath(name), source)
-
-
-def programs_in(contents: Contents) -> Iterator[Program]:
-    """Return the files that are Python, or have a device class; note what cannot be read."""
-    paths = [path for path in contents.files if is_python(path)]
-    if len(paths) > _MOST_PROGRAMS:
-        paths.sort(key=lambda path: not _NUMBER.search(path.name))
-        contents.obstacles.append(f"only {_MOST_PROGRAMS} of its Python files were looked at")
-    texts = [
-        path
-        for path, file in contents.files.items()
-        if path.suffix.lower() in _MAYBE_PYTHON and not is_python(path) and file.size < 200_000
-    ]
-    for path in (*paths[:_MOST_PROGRAMS], *texts[:_MOST_PROGRAMS]):
-        try:
-            program = Program(path, _source(contents, path), contents.files[path].is_old)
-        except Unreadable as error:
-            contents.obstacles.append(f"{path} {error}")
-            continue
-        if program.source.strip(b"\xef\xbb\xbf \t\r\n") and _is_program(program, contents):
-            yield program
-
-
-def is_python(path: PurePosixPath) -> bool:
-    """Return whether a file has the name of a Python file or a notebook."""
-    return path.name.lower().endswith(PYTHON)
-
-
-def _source(contents: Contents, path: PurePosixPath) -> bytes:
-    ending = path.suffix.lower()
-    most = _MOST_NOTEBOOK if ending == ".ipynb" else TEXT_BYTES
-    if contents.files[path].size > most:
-        raise Unreadable(f"has more than {most // 1_000_000} MB")
-    content = contents.read(path)
-    try:
-        source = sources.in_utf8(content)
-    except Unreadable:
-        return b""
-    if ending == ".ipynb" and source.strip():
-        return sources.of_notebook(source)
-    return sources.of_page(source) if ending in PAGES else source
-
-
-def _is_program(program: Program, contents: Contents) -> bool:
-    """Return whether a file is meant as a program. A text that only quotes one is an obstacle."""
-    if is_python(program.path):
-        return True
-    if program.devices and not sources.parsed(program.source):
-        contents.obstacles.append(f"{program.path} has Python in it, but is no program as a whole")
-        return False
-    return bool(program.devices)
+def _template(path: Path, source: bytes) -> Template:
+    algorithms, bases = find_algorithms(path), find_bases(path)
+    extended = (base.rpartition(".")[2] for name in algorithms for base in bases.get(name, ()))
+    name = PurePosixPath(path.name)
+    return Template(name, source, algorithms=frozenset(algorithms), bases=frozenset(extended))

@@ -7,7 +7,7 @@ batch/versions.py decides by their verdicts.
 from __future__ import annotations
 
 import contextlib
-import re
+import textwrap
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import PurePosixPath
@@ -17,15 +17,18 @@ from emulators.grading.batch.submitted_files import Entry, Unreadable
 from emulators.grading.downloads.archives import Item
 from emulators.grading.downloads.companions import files_beside, helpers_of, in_place_of
 from emulators.grading.downloads.contents import Contents
-from emulators.grading.downloads.hand_in import HandIn
-from emulators.grading.downloads.programs import (
+from emulators.grading.downloads.extraction import (
     PAGES,
-    Fit,
-    Program,
+    SHORT,
+    is_blank,
     is_python,
+    link_in,
     programs_in,
-    template_named,
+    quoting_files,
 )
+from emulators.grading.downloads.hand_in import HandIn
+from emulators.grading.downloads.programs import Fit, Program, Template, template_named
+from emulators.grading.downloads.sources import of_page
 
 MOST_VERSIONS = 4
 _KINDS = {
@@ -33,11 +36,10 @@ _KINDS = {
     **dict.fromkeys((".odt", ".pages", ".rtf"), "a document of a word processor"),
     **dict.fromkeys((".png", ".jpg", ".jpeg", ".heic"), "a picture"),
     **dict.fromkeys((".mp4", ".mov", ".mkv", ".webm"), "a video"),
-    **dict.fromkeys(PAGES, "typed text without a program"),
+    **dict.fromkeys(PAGES, "a web page"),
     ".pdf": "a PDF document",
     ".pyc": "compiled, and no source",
 }
-_LINK = re.compile(rb"(?i)https?://(?!www\.w3\.org)[\w./~%?=&#+-]+")
 
 
 def work_of(hand_in: HandIn, file: str, chosen: str = "") -> Entry:
@@ -69,10 +71,10 @@ def _work_in(name: str, items: Sequence[Item], file: str, chosen: str) -> Entry:
 class _Search:
     """Search for the work among the files of one attempt."""
 
-    def __init__(self, name: str, contents: Contents, template: Program) -> None:
+    def __init__(self, name: str, contents: Contents, template: Template) -> None:
         self._name, self._contents, self._template = name, contents, template
-        self._programs = list(programs_in(contents))
-        self._fits = {program.path: program.fit(template) for program in self._programs}
+        self._programs = list(programs_in(contents, template))
+        self._fits = {program.path: template.fit(program) for program in self._programs}
         self._programs.sort(key=self._rank)
 
     def _rank(self, program: Program) -> tuple[int, ...]:
@@ -94,6 +96,9 @@ class _Search:
         fitting = [p for p in self._programs if self._fits[p.path] <= Fit.PERHAPS]
         untouched = [p for p in fitting if p.shape == self._template.shape]
         versions = self._versions([program for program in fitting if program not in untouched])
+        if untouched and not versions:  # any other class may be what was written
+            others = [p for p in self._programs if self._fits[p.path] is Fit.PYTHON and p.classes]
+            versions = self._versions(others)
         if len(versions) > MOST_VERSIONS:
             paths = listed(program.path for program in versions)
             return self._undecided(f"{len(versions)} files may be the work: {paths}")
@@ -104,7 +109,10 @@ class _Search:
             return replace(first, rivals=tuple(rivals), passed_over=tuple(left[:5]))
         if self._contents.obstacles:
             return self._undecided("; ".join(self._contents.obstacles[:3]))
-        if link := self._link():
+        for path in quoting_files(self._contents, self._template):
+            has = "the untouched template" if untouched else f"no file {self._template.path.name}"
+            return self._undecided(f"it has {has}, but {_kind_of(path)} has Python in it")
+        if link := link_in(self._contents):
             return self._undecided(f"it has no program, but a link: {link}")
         return self._untouched(untouched[0]) if untouched else self._without_work()
 
@@ -147,7 +155,7 @@ class _Search:
             files[program.path.name] = program.source
         return Entry(
             self._name,
-            tuple(sorted(in_place_of(file, program, files).items())),
+            tuple(sorted(in_place_of(self._template, program, files).items())),
             remark="; ".join(filter(None, remarks)),
             file=str(program.path),
             taken_for="" if program.path.name == file else file,
@@ -157,15 +165,6 @@ class _Search:
 
     def _undecided(self, problem: str) -> Entry:
         return Entry(self._name, problem=problem, undecided=True)
-
-    def _link(self) -> str:
-        """Return an address that was typed into a form, or handed in as a link."""
-        for path, file in self._contents.files.items():
-            is_typed = len(path.parts) == 1 and path.suffix.lower() in (*PAGES, ".url", ".webloc")
-            with contextlib.suppress(Unreadable):
-                if is_typed and file.size < 20_000 and (found := _LINK.search(file.read())):
-                    return found[0].decode()[:200]
-        return ""
 
     def _untouched(self, template: Program) -> Entry:
         """Return the template, to be graded; the note names it if other files could be the work."""
@@ -189,11 +188,18 @@ class _Search:
 
     def _described(self, path: PurePosixPath) -> str:
         """Return in words why a file is no program."""
-        size = self._contents.files[path].size
         with contextlib.suppress(Unreadable):
-            if not size or (
-                size < 1000 and not self._contents.read(path).strip(b"\xef\xbb\xbf \t\r\n")
-            ):
+            is_short = self._contents.files[path].size < SHORT
+            content = self._contents.read(path) if is_short else b"long"
+            if is_blank(content):
                 return f"{path} is empty"
+            if is_short and path.suffix.lower() in PAGES:
+                words = textwrap.shorten(of_page(content).decode(), 100, placeholder=" …")
+                return f"{path} is typed text without a program: “{words}”"
         unknown = "no text, whatever its name says" if is_python(path) else "no Python file"
         return f"{path} is {_KINDS.get(path.suffix.lower(), unknown)}"
+
+
+def _kind_of(path: PurePosixPath) -> str:
+    kind = _KINDS.get(path.suffix.lower())
+    return f"{path}, {kind}," if kind else str(path)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import math
 import unicodedata
 from collections.abc import Iterator, Mapping, Sequence
@@ -31,7 +32,7 @@ class Decision(NamedTuple):
     def __str__(self) -> str:
         points = f"{abs(self.add):g} point{'s' * (abs(self.add) != 1)}"
         parts = (
-            f"{self.file} counts" if self.file else "",
+            "file chosen" if self.file else "",
             "" if self.total is None else f"total set to {self.total:g}",
             f"{points} {'more' if self.add > 0 else 'less'}" if self.add else "",
         )
@@ -58,7 +59,7 @@ def read_decisions(
     weights, decided = values.get("weights", {}), values.get("students", {})
     if "lecture" not in values:
         raise UsageError(f"{file} has to begin with the line lecture = {lecture}")
-    if values["lecture"] != lecture:
+    if str(values["lecture"]) != str(lecture):
         raise UsageError(f"{file} is for lecture {values['lecture']!r}, not for {lecture}")
     if not isinstance(weights, dict) or not isinstance(decided, dict):
         raise UsageError(f'{file}: [weights] and [students."NAME"] are tables')
@@ -81,6 +82,17 @@ def read_decisions(
     return Decisions(
         weights, {whose[name][0].submission: Decision(**decided[name]) for name in decided}
     )
+
+
+def decisions_beside(file: Path, lecture: int) -> list[Path]:
+    """Return the other files in a file's folder that have decisions about this lecture."""
+    found = []
+    for other in sorted(file.parent.glob("*.toml")):
+        with contextlib.suppress(UsageError):
+            values = read_toml(other, "decisions")
+            if values.get("lecture") == lecture and values.keys() & {"weights", "students"}:
+                found.append(other)
+    return found
 
 
 def _unknown(table: Mapping[str, Any], known: Sequence[str], what: str) -> Iterator[str]:

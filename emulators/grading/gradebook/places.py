@@ -6,6 +6,7 @@ import contextlib
 import hashlib
 import itertools
 import json
+import re
 import shutil
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
@@ -33,10 +34,11 @@ class Places:
     def keep_copy(self, submissions: Collection[str]) -> str:
         """Copy a gradebook that has what the next one would lack; return a sentence about it."""
         rows = read_gradebook(self.gradebook)
-        names = (row.get("submission", "") for row in rows)
-        gone = [name for name in names if submissions and {name, name[1:]}.isdisjoint(submissions)]
+        there = {name.strip().lstrip("'") for name in submissions}  # a quote keeps off formulas
+        gone = [row for row in rows if row["submission"].lstrip("'") not in there]
         known = self._written()
-        if not gone and not (rows and known and _digest(self.gradebook) not in known):
+        is_foreign = not rows and self.gradebook.is_file() and self.gradebook.stat().st_size > 0
+        if not (gone or is_foreign or (rows and known and _digest(self.gradebook) not in known)):
             return ""
         copies = (_renamed(self.gradebook, f"before{number}") for number in itertools.count(1))
         copy = next(path for path in copies if not path.exists())
@@ -44,6 +46,8 @@ class Places:
             shutil.copyfile(self.gradebook, copy)
         except OSError as error:
             raise UsageError(f"cannot write {copy}: {error.strerror}") from None
+        if is_foreign:
+            return f"{self.gradebook} was another file than a gradebook: kept as {copy}"
         if gone:
             return f"{self.gradebook} had {len(gone)} who are not in this download: kept as {copy}"
         return f"{self.gradebook} was edited: kept as {copy}; write decisions in {self.decisions}"
@@ -79,11 +83,19 @@ def places(
             raise UsageError(f"{path} has the grades of {whose}: name another, as in {advice}")
         return path
 
+    if gradebook is not None and gradebook.is_dir():
+        raise UsageError(f"--gradebook: {gradebook} is a folder")
     in_book = partial(_other_in_book, lecture, cases)
     book = free(gradebook, Path("grades.csv"), in_book, "--gradebook")
     in_folder = partial(_other_in_results, lecture)
     folder = free(results, book.with_suffix(".results"), in_folder, "--results")
-    stem = book if results and book.suffix else folder.with_name(f"{folder.stem}.results")
+    stem = (
+        book
+        if results and book.suffix
+        else folder.resolve()
+        if folder.name in ("", "..")
+        else folder
+    )
     return Places(book, folder, stem.with_suffix(".html"), stem.with_suffix(".toml"))
 
 
@@ -94,10 +106,11 @@ def _renamed(path: Path, addition: str) -> Path:
 def _other_in_book(lecture: int, cases: Sequence[Case], path: Path) -> str:
     """Return in words which other lecture a gradebook is for, or an empty text."""
     rows = read_gradebook(path)
-    if told := next((row["lecture"] for row in rows if row.get("lecture")), ""):
-        return "" if told == str(lecture) else f"lecture {told}"
+    numbers = (re.match(r"\d+", row.get("lecture", "")) for row in rows)
+    if told := next(filter(None, numbers), None):
+        return "" if told[0] == str(lecture) else f"lecture {told[0]}"
     columns = set(rows[0]).difference(BEFORE_CASES) if rows else set()
-    shared = columns.intersection(case.name for case in cases)
+    shared = columns.intersection(case.name.lower() for case in cases)
     return "another lecture" if 2 * len(shared) < min(len(columns), len(cases)) else ""
 
 

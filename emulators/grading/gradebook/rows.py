@@ -10,8 +10,9 @@ from emulators.grading.batch.record import Record
 from emulators.grading.gradebook.decisions import Decision
 from emulators.grading.grader import Report
 from emulators.grading.grades import Grade, Status, Student
+from emulators.grading.reports.causes import causes
 from emulators.grading.reports.own_project import OwnProject
-from emulators.grading.reports.text_and_json import summary
+from emulators.grading.reports.text_and_json import total
 from emulators.grading.verdict import Outcome
 
 _LONGEST_COMMENT = 900
@@ -37,10 +38,14 @@ def grade_of(
     if decision is None:
         return grade
     if decision.total is not None:
-        grade = replace(grade, status=Status.GRADED, comment="")
-    comment = f"Decided by the instructor: {str(decision).rstrip('.')}. {grade.comment}".strip()
+        words = grade.note.removeprefix(f"{grade.status}: ")
+        grade = replace(grade, status=Status.GRADED, note=words, comment="")
     return replace(
-        grade, total=decision.applied_to(grade.total), decision=str(decision), comment=comment
+        grade,
+        total=decision.applied_to(grade.total),
+        comment=f"Decided by your instructor: {str(decision).rstrip('.')}. {grade.comment}".strip(),
+        decision=str(decision),
+        deducted=max(0, -decision.add),
     )
 
 
@@ -79,9 +84,15 @@ def _cause(record: Record) -> str:
 
 def _comment(record: Record, report: Report) -> str:
     """Return a few sentences for the student: the points, and why some are missing."""
-    sentences = [f"{summary(report)}."]
-    if cause := record.problem or _cause(record):
-        sentences.append(f"Cause: {cause.rstrip('.')}.")
-    failed = (verdict for verdict in report.verdicts if verdict.outcome is Outcome.FAILED)
-    sentences += (f"Failed: {verdict.case.sentence}" for verdict in failed)
+    own = OwnProject(record.lecture, record.file)
+    found = (cause.verdict for cause in causes(report.verdicts))
+    reasons = (f"{verdict.outcome}: {own.text(verdict.happened)}" for verdict in found)
+    lines = [record.problem] if not record.verdicts else [line.split("\n")[0] for line in reasons]
+    sentences = (f"{line.rstrip('.')}." for line in [total(report), *map(_as_sentence, lines)])
     return textwrap.shorten(" ".join(sentences), _LONGEST_COMMENT, placeholder=" …")
+
+
+def _as_sentence(line: str) -> str:
+    """Return a line with a capital letter, unless it begins with the name of a file."""
+    first, blank, rest = line.partition(" ")
+    return f"{first.capitalize()}{blank}{rest}" if "." not in first else line

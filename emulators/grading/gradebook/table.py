@@ -12,6 +12,7 @@ from emulators.grading.batch.record import Record
 from emulators.grading.gradebook.rows import grade_of
 from emulators.grading.grader import Report
 from emulators.grading.grades import Grade, Student
+from emulators.grading.named_rows import named_rows, named_rows_of_csv
 from emulators.grading.sheets import read_workbook, write_workbook
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Outcome
@@ -86,17 +87,11 @@ def _harmless(cell: Cell) -> str:
 def read_gradebook(path: Path) -> list[dict[str, str]]:
     """Return the rows of a gradebook, also as a spreadsheet has saved it; none for another file."""
     try:
-        if not path.is_file():
-            return []
-        rows = read_workbook(path) if is_workbook(path) else _from_csv(path.read_bytes())
-    except (OSError, csv.Error, UsageError):
+        if path.is_file() and is_workbook(path):
+            return named_rows(read_workbook(path), "submission")
+        content = path.read_bytes() if path.is_file() else b""
+    except (OSError, UsageError):
         return []
-    first = next((at for at, row in enumerate(rows) if "submission" in row), len(rows))
-    return [dict(zip(rows[first], row, strict=False)) for row in rows[first + 1 :] if any(row)]
-
-
-def _from_csv(content: bytes) -> list[list[str]]:
     is_wide = content.startswith((b"\xff\xfe", b"\xfe\xff"))
     text = content.decode("utf-16" if is_wide else "utf-8-sig", "replace")
-    head = next((line for line in text.splitlines() if "submission" in line), "")
-    return list(csv.reader(io.StringIO(text, newline=""), delimiter=max(",;\t", key=head.count)))
+    return named_rows_of_csv(text, "submission")

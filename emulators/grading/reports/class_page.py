@@ -67,7 +67,8 @@ class Overview:
         if grade.total is not None:
             self._totals.append(grade.total)
         if grade.status is not Status.GRADED:
-            self._notes[grade.status].append((member, grade.note))
+            self._notes[grade.status].append((member, grade.note.removeprefix(f"{grade.status}: ")))
+        if grade.status is not Status.GRADED or grade.points is None:
             return
         for verdict in report.verdicts:
             self._outcomes[verdict.case.name][verdict.outcome] += 1
@@ -109,9 +110,10 @@ class Overview:
         step = _step(highest - lowest)
         counts = Counter(total // step for total in totals)
         yield '<h2>Points</h2><div class="card">'
-        yield f"<p><strong>Median {median:g} of {most:g}</strong>, mean "
+        yield f"<p><strong>Median {median:g}</strong>, mean "
         yield f"{statistics.fmean(totals):.1f}, from {min(totals):g} to {max(totals):g}; "
-        yield f"{counted(len(totals), 'student')}, with bonus points and decisions.</p>"
+        yield f"{counted(len(totals), 'student')}, with bonus points and decisions. "
+        yield f"Full marks are {most:g}.</p>"
         yield '<ol class="histogram">'
         for place in range(int(lowest // step), int(highest // step) + 1):
             count, start = counts[place], place * step
@@ -136,7 +138,8 @@ class Overview:
         yield f'<h2>The cases that most fail</h2><table class="card"><tr><th>case</th>{heads}</tr>'
         for case in sorted(cases, key=counts, reverse=True):
             outcomes = self._outcomes[case.name]
-            marks = " (bonus)" * case.bonus + " (hidden)" * case.hidden
+            marks = f" {escaped(case.name)}, {counted(case.points, 'point')}"
+            marks += " (bonus)" * case.bonus + " (hidden)" * case.hidden
             if unasked := outcomes[Outcome.NOT_ASKED]:
                 marks += f" ({unasked} {Outcome.NOT_ASKED})"
             shares = bar({outcome: outcomes[outcome] for outcome in (*_COLUMNS, Outcome.NOT_ASKED)})

@@ -47,6 +47,9 @@ def for_student(
         graded.append("<p>Lines are counted in its code cells, put together as one file.</p>")
     if grade.total is None:
         return page(lecture, name, [*_no_grade(report, grade.status), *graded], ())
+    if grade.points is None:  # no case was judged
+        points = f"<p><strong>{grade.total:g} of {grade.most:g} points</strong></p>"
+        return page(lecture, name, [points, _decided(grade.decision)], ())
     header = [*_points(report, grade.total, grade.decision), *graded, *_remarks(report)]
     return page(lecture, name, header, _cases(report, project.preparation))
 
@@ -64,14 +67,16 @@ def _no_grade(report: Report, status: Status) -> Iterator[str]:
 
 
 def _points(report: Report, points: float, decision: str) -> Iterator[str]:
-    words = f"{points:g} of {report.most:g} points"
-    bonus = sum(verdict.points for verdict in report.verdicts if verdict.case.bonus)
-    if decision:
-        yield from _sum(report, words)
-        yield f'<p class="decision">Decided by your instructor: {escaped(decision)}</p>'
-        yield f"<p>The cases alone give {total(report)}.</p>"
-    else:
-        yield from _sum(report, f"{words}, {bonus:g} of them bonus" if bonus else words)
+    if not decision:
+        yield from _sum(report, total(report))
+        return
+    yield from _sum(report, f"Total: {counted(points, 'point')}")
+    yield _decided(decision)
+    yield f"<p>The cases alone give {total(report)}.</p>"
+
+
+def _decided(decision: str) -> str:
+    return f'<p class="decision">Decided by your instructor: {escaped(decision)}</p>'
 
 
 def _sum(report: Report, points: str) -> Iterator[str]:

@@ -128,20 +128,34 @@ class Filled:
         if join.doubt:
             self._unfilled[join.doubt].append(_called(grade.student))
             return
-        if self._scale and self._maximum is not None and grade.most > 0:
-            total = round(total * self._maximum / grade.most, 2)
+        total = self._converted(grade, total)
         for row in join.rows:
             if obstacle := self._obstacle(row, self._capped(total)):
                 self._unfilled[obstacle].append(self._label(row))
                 continue
             self._count += 1
             self._put_grade(row, total)
-            self._put_comment(row, grade.comment)
+            self._put_comment(row, self._comment(grade, self._capped(total)))
             if join.is_by_name:
                 self._warnings["Found by the name alone"].append(self._label(row))
             if join.is_perhaps_group:
                 warning = "Perhaps groups, of which the download names one member; fill in the rest"
                 self._warnings[warning].append(f"{grade.student.name} ({self._label(row)})")
+
+    def _converted(self, grade: Grade, total: float) -> float:
+        """Return a total in the sheet's points. What was deducted is felt in spite of a bonus."""
+        if self._maximum is None:
+            return total
+        factor = self._maximum / grade.most if self._scale and grade.most > 0 else 1
+        total = round(total * factor, 2) if self._scale else total
+        most = round(max(0, self._maximum - grade.deducted * factor), 2)
+        return min(total, most) if grade.deducted else total
+
+    def _comment(self, grade: Grade, points: float) -> str:
+        """Return the comment, and what became of the total if the sheet has another number."""
+        if not grade.comment or points == grade.total or self._maximum is None:
+            return grade.comment
+        return f"{grade.comment} Here that is {points:g} of {self._maximum:g}."
 
     def _capped(self, total: float) -> float:
         points = max(0.0, round(total, 5))
@@ -163,7 +177,7 @@ class Filled:
         if points != round(total, 5):
             limit = "Raised to" if points > total else "Cut to the sheet's maximum of"
             self._warnings[f"{limit} {number_text(points)}"].append(
-                f"{self._label(row)} ({number_text(total)})"
+                f"{self._label(row)} from {number_text(total)}"
             )
         old = column.cells[row.place]
         number = number_in(old)
@@ -210,6 +224,8 @@ class Filled:
         yield f"{line}."
         if not taken and (missing or sheet.layout.system is System.MOODLE) and grades:
             yield f"Nobody of the download is in {sheet.path}: is it of another assignment?"
+        if taken and (lost := [grade for grade in missing if grade.total is not None]):
+            yield f"Enter by hand: {', '.join(map(_with_total, lost))}."
         for reason, people in self._unfilled.items():
             yield f"Not filled, because {reason}: {named(people)}."
         for warning, people in self._warnings.items():
@@ -240,6 +256,10 @@ def _called(student: Student) -> str:
     """Return a student's name, with what tells them from a namesake."""
     detail = student.login or student.number or student.email
     return f"{student.name} ({detail})" if student.name and detail else student.submission
+
+
+def _with_total(grade: Grade) -> str:
+    return f"{grade.total:g} for {_called(grade.student)}"
 
 
 def _as_text(comment: str, is_html: bool, encoding: str) -> str:

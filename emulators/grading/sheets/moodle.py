@@ -20,6 +20,7 @@ from emulators.grading.sheets.table import number_in
 
 _IDENTIFIER = re.compile(r"(\D{2,})(\d+)")
 _YEAR, _TIME = re.compile(r"\d{4}|\d+[./-]\d+[./-]\d+"), re.compile(r"\d[:.h]\d\d")
+_GRADED_AT = ("last modified (grade)", "zuletzt geändert (bewertung)")
 _YES = {"yes", "ja", "oui", "sí", "sì", "si", "sim", "kyllä", "tak", "ano", "да", "evet", "是"}
 _NO = {"no", "nein", "nej", "nei", "nee", "non", "não", "ei", "nie", "ne", "nem", "nu", "нет"}
 _NO |= {"ні", "όχι", "hayır", "否", "いいえ", "아니오", "아니요", "لا", "לא"}
@@ -33,7 +34,8 @@ def moodle_layout(columns: Sequence[Column]) -> Layout | None:
     people = [place for place, cell in identifier.cells.items() if _IDENTIFIER.fullmatch(cell)]
     columns = [column.only(people) for column in columns]
     limits = headed(columns, "maximum grade", "scale", "bestwertung", "skala") or _limits(columns)
-    if not limits and len([column for column in columns if _has_dates(column)]) < 2:
+    is_known = bool(limits or headed(columns, *_GRADED_AT))
+    if not is_known and len([column for column in columns if _has_dates(column)]) < 2:
         return None
     limit = limits[-1] if limits else None
     maximum = number_in(limit.usual) if limit else None
@@ -87,7 +89,7 @@ def _comments(columns: Sequence[Column], dates: Sequence[Column]) -> tuple[list[
     """Return the columns that may hold comments, and whether that is sure."""
     if known := headed(columns, "feedback comments", "feedback als kommentar"):
         return known, len(known) == 1
-    graded = headed(columns, "last modified (grade)", "zuletzt geändert (bewertung)")
+    graded = headed(columns, *_GRADED_AT)
     times = graded or dates
     last = [column for column in columns[times[-1].place + 1 :] if column.header] if times else []
     last = [column for column in last if not headed([column], "outcomes", "lernziele")]

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import csv
-import io
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -11,6 +9,7 @@ from dataclasses import replace
 from emulators.grading.downloads.archives import Folder, Item, stem_of
 from emulators.grading.downloads.hand_in import Upload, named, text_of
 from emulators.grading.grades import Student
+from emulators.grading.named_rows import named_rows_of_csv
 
 _OF_INSTRUCTOR = (".csv", ".tsv", ".xls", ".xlsx", ".toml", ".json", ".yml", ".partial")
 _TEXTS = (".txt", ".md", ".html", ".log")
@@ -33,6 +32,8 @@ def uploads(items: Sequence[Item]) -> Iterator[Upload]:
 def is_handed_in(item: Item) -> bool:
     """Return whether a file or folder may be a student's, and not the instructor's."""
     name = item.name.lower()
+    if name.startswith("."):
+        return False
     if isinstance(item, Folder):
         return not name.startswith("__") and not name.endswith(".results")
     if name.endswith(_TEXTS) or "." not in name:
@@ -43,19 +44,15 @@ def is_handed_in(item: Item) -> bool:
 def _scores(items: Sequence[Item]) -> dict[str, Student]:
     """Return what Classroom 50 tells of the students, by their user names in lower case."""
     text = "".join(text_of(item) for item in items if item.name == _SCORES)
-    separator = max(",;\t", key=text.partition("\n")[0].count)
     attempts: dict[str, list[dict[str, str]]] = {}
-    try:
-        for row in csv.DictReader(io.StringIO(text, newline=""), restval="", delimiter=separator):
-            attempts.setdefault(row.get("username", "").lower(), []).append(row)
-    except csv.Error:
-        return {}
-    return {login: _student(rows) for login, rows in attempts.items() if login}
+    for row in named_rows_of_csv(text, "username"):
+        attempts.setdefault(row["username"].lower(), []).append(row)
+    return {login: _student(rows) for login, rows in attempts.items()}
 
 
 def _student(attempts: list[dict[str, str]]) -> Student:
     row = attempts[0]
-    names = (row[title] for title in row if title and "name" in title and title != "username")
+    names = (row[title] for title in sorted(row) if "name" in title and title != "username")
     late = {"true": "yes", "yes": "yes", "1": "yes", "false": "no", "no": "no", "0": "no"}
     return Student(
         "",

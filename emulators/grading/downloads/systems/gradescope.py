@@ -26,7 +26,9 @@ def uploads(items: Sequence[Item]) -> Iterator[Upload]:
             continue
         time, earlier = str(told.get(":created_at", "")), len(told.get(":history") or ())
         for person in (person for person in submitters if isinstance(person, dict)):
-            name, number, email = (str(person.get(key, "")) for key in (":name", ":sid", ":email"))
+            name, number, email = (
+                _text(person.get(key, "")) for key in (":name", ":sid", ":email")
+            )
             student = Student(
                 f"{name}_{number or email or folder}",
                 System.GRADESCOPE,
@@ -38,6 +40,10 @@ def uploads(items: Sequence[Item]) -> Iterator[Upload]:
                 time=time[:19],
             )
             yield Upload(folder, student, folders.get(folder, []), time or folder)
+
+
+def _text(value: object) -> str:
+    return "" if value in ("null", "~") else str(value)
 
 
 def _metadata(file: File) -> dict[str, Any]:

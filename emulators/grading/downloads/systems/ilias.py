@@ -10,8 +10,11 @@ from emulators.grading.downloads.archives import Folder, Item
 from emulators.grading.downloads.hand_in import Upload, items_of
 from emulators.grading.grades import Student, System
 
-_NAME = re.compile(r"(?P<names>[^_]+_.*?_.+)_(?P<number>\d+)")
-_TEAM = re.compile(r"\D+[ _]\d+")
+_NAME = re.compile(r"(?P<names>[^_]*_.*?_.+)_(?P<number>\d+)")
+_TEAM = re.compile(r"(?i)(team|(e|é|_)quip[eoa]|squadra|hold|lag|tiimi|csapat)[ _]\d+")
+_PERHAPS_TEAM = re.compile(r"\D+[ _]\d+")
+"""In another language; but the exercise and sections of a class may be called so, too."""
+_LARGEST_TEAM = 5
 _LATE = re.compile(r"(?i)(late\b|versp(ä|ae|a|_)t|(en )?retard|(for )?sen\b|forsink|te laat).*? - ")
 """The translated words before the name of a file that came late."""
 
@@ -19,7 +22,9 @@ _LATE = re.compile(r"(?i)(late\b|versp(ä|ae|a|_)t|(en )?retard|(for )?sen\b|for
 def uploads(items: Sequence[Item]) -> Iterator[Upload]:
     """Return the uploads that are named as ILIAS does it; each member has all files of a team."""
     for item in items:
-        team = items_of(item) if _TEAM.fullmatch(item.name) else []
+        team = items_of(item) if _PERHAPS_TEAM.fullmatch(item.name) else []
+        if not _TEAM.fullmatch(item.name) and (len(team) > _LARGEST_TEAM or len(items) < 3):
+            team = []
         if members := [member for member in team if _is_of_student(member)]:
             files = [
                 file for part in team for file in (items_of(part) if part in members else [part])
@@ -38,7 +43,9 @@ def _upload(source: Item, folder: Item, files: list[Item], team: str) -> Upload:
     last, first, *rest = names.split("_")
     name = f"{first} {last}" if len(rest) == 1 else " ".join([last, first, *rest[:-1]])
     late = _lateness([file.name for file in files])
-    student = Student(folder.name, System.ILIAS, name, number, rest[-1], group=team, late=late)
+    student = Student(
+        folder.name, System.ILIAS, name.strip(), number, rest[-1], group=team, late=late
+    )
     return Upload(source.name, student, [replace(file, name=_own(file.name)) for file in files])
 
 

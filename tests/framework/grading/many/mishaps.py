@@ -177,8 +177,9 @@ def _with_ballast(programs, keeps_folders, big_video):
 
 
 def _without_program(programs):
-    text = f"<document><body><p>{html.escape(programs.right)}</p></body></document>"
-    document = zipped({"[Content_Types].xml": "<Types/>", "word/document.xml": text})
+    document = zipped(
+        {"[Content_Types].xml": "<Types/>", "word/document.xml": "<w:t>A report</w:t>"}
+    )
     yield Work("a Word file", NO_PROGRAM, {f"{programs.stem}.docx": document}, (".docx",))
     yield Work("a PDF", NO_PROGRAM, {f"{programs.stem}.pdf": PDF}, ("pdf",))
     yield Work("an empty file", NO_PROGRAM, {programs.file_name: ""}, ("empty",))

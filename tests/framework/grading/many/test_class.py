@@ -101,13 +101,34 @@ def test_somebody_who_was_added_to_a_download_has_a_row(around):
     assert "2 handed in (Moodle). 2 graded\n" in out
 
 
-@pytest.mark.parametrize("name", ["2026_12_1_{}.py", "sheet_1_2026{}_work.py"])
-def test_files_with_numbers_in_their_names_are_not_one_student_of_canvas(name):
-    assert len(totals({name.format(number): ALL for number in range(4)})) == 4
+def moodle(name):
+    return f"{name}_assignsubmission_file/a.py"
 
 
-def test_a_student_whose_first_name_is_a_dot_is_no_hidden_file():
-    assert [*totals({". Ida_7_assignsubmission_file/a.py": ALL}).values()] == ["13"]
+@pytest.mark.parametrize(
+    ("files", "submissions"),
+    [
+        (["2026_12_1_anna.py", "2026_12_1_ben.py"], "2026_12_1_anna 2026_12_1_ben"),
+        (["ex_1_2026123_anna.py", "Ex_1_2026124_ben.py"], "Ex_1_2026124_ben ex_1_2026123_anna"),
+        ([f"ida_4021_9{number}_a{number}.py" for number in range(4)], "ida_4021"),
+        (["1_4023_991_a.py", "1_4023_992_b.pdf", "team_1_4022_990_a.py"], "1_4023 team_1_4022"),
+        (["शर्माराम_4026_99315_a.py"], "शर्माराम_4026"),
+        ([moodle(".NET_58"), moodle("Red_59"), ".git/HEAD"], "Red_59 _NET_58"),
+        ([moodle("dl/Ida_7"), moodle("dl/Jo_8"), "sheet.pdf"], "Ida_7 Jo_8"),
+        ([moodle("A/Ida_7"), moodle("A/Jo_8"), moodle("B/Al_9")], "Al_9 Ida_7 Jo_8"),
+        (["Abgaben/__wang_6024/a.py"], "__wang_6024"),
+        (["dl/class/anna/a.py", "dl/class/ben/a.py", "README.txt"], "anna ben"),
+        (["anna/exercise1.py", "anna/report.pdf"], "anna"),
+    ],
+)
+def test_the_names_in_a_download_tell_who_has_handed_in(files, submissions):
+    assert sorted(totals(dict.fromkeys(files, ALL))) == submissions.split()
+
+
+@pytest.mark.parametrize(("folder", "total"), [("Abgaben/Team 12", "13"), ("Exercise 1", "0")])
+def test_only_a_team_shares_its_files(folder, total):
+    files = {f"{folder}/Holm_Ida_ih_1/a.py": ALL, f"{folder}/Berg_Jo_jb_2/": ""}
+    assert totals(files) == {"Berg_Jo_jb_2": total, "Holm_Ida_ih_1": "13"}
 
 
 def test_the_folder_around_a_plain_class_is_no_student():
@@ -193,6 +214,22 @@ def test_a_total_settles_what_needs_a_look():
     assert [row["total"] for row in rows().values()] == ["9", ""]
 
 
+@pytest.mark.parametrize(("options", "written"), [((), ("9", "2")), (("--scale",), ("18", "4"))])
+def test_a_deduction_is_felt_in_spite_of_a_bonus(options, written, graded):
+    maximum = 22 if options else 11
+    lines = (f"Participant {number},Ida,,{maximum}\n" for number in (7, 8))
+    Path("sheet.csv").write_text(f"Identifier,Full name,Grade,Maximum Grade\n{''.join(lines)}")
+    decide('[students.7]\nadd = -2\nreason = "late"')
+    assert grade("--fill", "sheet.csv", *options).status == 0
+    filled = Path("sheet-filled.csv").read_text().splitlines()[1:]
+    assert tuple(line.split(",")[2] for line in filled) == written
+
+
+def test_decisions_that_another_gradebook_would_miss_are_named(graded):
+    decide("[weights]\nfifty_devices = 0")
+    assert "--decisions grades.toml" in grade("--gradebook", "week1.csv").err
+
+
 def test_all_questions_are_asked_at_once_and_before_any_run(runs):
     hand_in({"Ida_7_assignsubmission_file/a.py": ALL, "Ida_8_assignsubmission_file/a.py": ONE})
     decide("[weights]\nfifty_device = -1\n[students.Ida]\ntotal = nan")
@@ -265,6 +302,25 @@ def test_a_gradebook_that_was_edited_is_kept(graded):
 def test_a_gradebook_with_other_students_is_kept(graded):
     assert totals({"late/exercise1.py": ALL}) == {"late": "13"}
     assert list(rows("grades-before1.csv")) == ["Ida_7", "Ida_8"]
+
+
+def test_another_file_in_the_place_of_the_gradebook_is_kept():
+    Path("grades.csv").write_text("Student,Midterm\nIda,88\n")
+    assert totals({"anna.py": ALL}) == {"anna": "13"}
+    assert Path("grades-before1.csv").read_text() == "Student,Midterm\nIda,88\n"
+
+
+def test_a_worksheet_with_only_the_columns_that_moodle_needs_is_filled(graded):
+    head = "Identifier,Grade,Last modified (grade)"
+    Path("sheet.csv").write_text(f"{head}\nParticipant 7,,-\nParticipant 8,,-\n")
+    assert grade("--fill", "sheet.csv").status == 0
+    assert "Participant 8,2,-" in Path("sheet-filled.csv").read_text()
+
+
+@pytest.mark.parametrize("target", [("--gradebook", "."), ("--gradebook", "a.html")])
+def test_a_target_that_cannot_be_is_refused_before_any_run(target, runs):
+    hand_in({"anna.py": ALL})
+    assert (grade(*target).status, runs) == (2, [])
 
 
 def test_the_sheet_is_never_written_over(graded):

@@ -44,7 +44,7 @@ def report_of(*verdicts):
 
 def grade_of(report, name="Ida", status=Status.GRADED, **more):
     student = Student(f"{name}_1", name=name)
-    return Grade(student, status, report.most, **{"total": report.points, **more})
+    return Grade(student, status, report.most, report.points, **{"total": report.points, **more})
 
 
 def page_of(report, file="exercise1.py", **more):
@@ -98,7 +98,7 @@ def test_what_needs_a_look_has_the_reason_and_no_points():
 
 def test_the_header_has_what_a_person_decided_and_the_file_but_not_the_note():
     page = page_of(report_of(), "a.zip/<b>.py", total=1.5, decision="late <i>", note="ask her")
-    assert re.search(r"1\.5 of 4 points.*late <i>.*counted: a\.zip/<b>\.py", read(page))
+    assert re.search(r"Total: 1\.5 points.*late <i>.*counted: a\.zip/<b>\.py", read(page))
     assert "ask her" not in page
 
 
@@ -189,8 +189,8 @@ def test_who_needs_a_look_is_named_and_is_in_no_figure():
     unsure = grade_of(report, "<Ben>", Status.NEEDS_A_LOOK, total=None, note="two versions")
     overview.add(unsure, report, b"", "")
     text = read(overview.text())
-    assert re.search("2 graded · 1 needs a look.*<Ben> two versions.*Median 3.5 of 4", text)
-    assert "The third holds. 1 1 The first holds. 2 The second" in text
+    assert re.search("2 graded · 1 needs a look.*<Ben> two versions.*Median 3.5", text)
+    assert re.search(r"The third holds\. third, .* 1 1 The first holds.* 2 The second", text)
 
 
 def test_only_the_largest_groups_keep_a_run():

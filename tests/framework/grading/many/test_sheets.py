@@ -195,7 +195,7 @@ def test_a_group_of_canvas_is_told(fill):
 def test_a_grade_stays_within_what_the_system_takes(fill, total, cell, said):
     filled = fill(MOODLE, moodle(total=total))
     assert filled.cells == {(1, 5): cell}
-    assert f"{said}: Ida Holm ({total})" in filled.said
+    assert f"{said}: Ida Holm from {total}" in filled.said
 
 
 def test_another_maximum_is_converted_only_if_asked(fill):

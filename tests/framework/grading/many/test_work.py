@@ -102,9 +102,38 @@ def test_a_notebook_gives_its_classes_with_what_they_need_and_not_its_trials(fou
         "class Gossip(Device):\n    def run(self):\n        result = random.choice(SIZES)",
         "result = run(Gossip)\nplots.show(result)",
         "help?",
+        "class Try:\n  a = 1\n b = 2",
+        "import unknown\nclass Test(unknown.Case): ...",
     )
     lines = work(found({"a.ipynb": notebook(*cells)})).split("\n\n")
     assert lines == ["import random", "SIZES = [2]", "SIZES.append(3)", f"{cells[2]}\n"]
+
+
+def test_a_cell_that_writes_a_file_gives_a_helper(found):
+    cells = ("%%writefile tools.py\nx = 1", "from tools import x", f"{WORK}    y = x")
+    assert dict(found({"a.ipynb": notebook(*cells)}).files)["tools.py"] == b"x = 1"
+
+
+@pytest.mark.parametrize(
+    "members",
+    [
+        {"pyvenv.cfg": "", f"src/{FILE}": WORK},
+        {f"emulators/{FILE}": WORK},
+        {"mine": packed({FILE: WORK})},
+    ],
+)
+def test_work_in_an_odd_place_is_found(members, found):
+    assert work(found(members)) == WORK
+
+
+@pytest.mark.parametrize(
+    "template", sorted(EXERCISES.glob("exercise*.py")), ids=lambda path: path.stem
+)
+@pytest.mark.parametrize("name", ["mine.py", "mine.txt"])
+def test_the_template_of_no_lecture_wins(template, name, tmp_path):
+    given = template.read_bytes()
+    (tmp_path / "a.zip").write_bytes(packed({template.name: given, name: given + b"\nx = 1\n"}))
+    assert read(tmp_path / "a.zip", template.name).file == name
 
 
 def test_typed_text_keeps_its_lines_and_their_indentation(found):
@@ -156,6 +185,14 @@ def test_what_is_too_much_is_left_out_and_the_work_is_not(found, monkeypatch):
     [
         ({}, False, "it has no files"),
         ({"a.docx": "PK"}, False, "a.docx is a Word document"),
+        (
+            {"a.docx": packed({"word/document.xml": f"<w:t>{WORK}</w:t>"})},
+            True,
+            "a Word document, has",
+        ),
+        ({"a.html": "<p>I was ill.</p>"}, False, "without a program: “I was ill.”"),
+        ({"a.md": f"Here:\n```\n{WORK}```"}, True, "a.md has Python in it"),
+        ({"a.txt": "https://git.example.org/a"}, True, "a link: https://git.example.org/a"),
         ({FILE: "\ufeff\n"}, False, "exercise1.py is empty"),
         ({FILE: b"PK\3\4\0\0"}, False, "exercise1.py is no text"),
         ({"Exercise 2.py": "class Router(Device): ..."}, True, "nor a class of this lecture"),
