@@ -23,7 +23,8 @@ def version_that_counts(versions: Sequence[Entry], records: Sequence[Record]) ->
     begun = [(version, record) for version, record in pairs if _is_begun(record)]
     (best, record), *others = begun or pairs[:1]
     if best.is_guess and not begun:
-        return _undecided(record, f"{best.file} has no class that does a task of this lecture")
+        problem = f"{best.file} has no class that does a task of this lecture"
+        return _undecided(record, "; ".join(filter(None, [problem, best.remark])))
     earned = _earned(record)
     if not all(
         _earned(other) == earned or (best.claim < rival.claim and _earned(other) <= earned)

@@ -10,6 +10,7 @@ from pathlib import PurePosixPath
 
 from emulators.grading.batch.submitted_files import Unreadable
 from emulators.grading.downloads.archives import File, Folder, Item, is_archive, unpacked
+from emulators.grading.downloads.programs import NUMBERED
 from emulators.start.file_locations import SCRIPT
 
 MOST_LISTED = 20_000
@@ -72,7 +73,8 @@ class Contents:
     def _inside(self, path: PurePosixPath, item: Item) -> list[Item]:
         """Return what a folder or archive has; take any other file."""
         if isinstance(item, Folder):
-            return item.items()
+            is_framework = item.name == "emulators"
+            return [part for part in item.items() if not is_framework or NUMBERED.match(part.name)]
         if _is_nameless_zip(item):
             item = replace(item, name=f"{item.name}.zip")
         if not _is_packed(item):
@@ -101,8 +103,6 @@ def _is_nameless_zip(file: File) -> bool:
 def _own(items: list[Item]) -> list[Item]:
     """Return what a folder has, without hidden files, environments and the project's own."""
     names = {item.name for item in items}
-    if {"Device.py", "Medium.py"} <= names:  # the framework
-        items = [item for item in items if item.name.lower().startswith("exercise")]
     if names & _OF_ENVIRONMENTS:  # somebody may have made one in the folder of the work
         added = _OF_ENVIRONMENTS | _IN_ENVIRONMENTS
         items = [item for item in items if item.name.lower() not in added]

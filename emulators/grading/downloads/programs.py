@@ -33,7 +33,7 @@ class Fit(IntEnum):
     """It has only one of these two."""
     PYTHON = 4
     NONE = 5
-    """It belongs to another lecture."""
+    """It belongs to another lecture, or to the project."""
 
 
 @dataclass(frozen=True)
@@ -107,7 +107,7 @@ class Template(Program):
             return Fit.CLASSES
         if is_like and devices:
             return Fit.LIKE
-        if other or (numbered and not is_like):
+        if other or (numbered and not is_like) or name.startswith("exercise_runner"):
             return Fit.NONE
         return Fit.PERHAPS if devices or is_like else Fit.PYTHON
 

@@ -98,6 +98,8 @@ class Filled:
     def __init__(self, sheet: Sheet, grades: Sequence[Grade], scale: bool) -> None:
         self._sheet, self._scale = sheet, scale
         self._maximum, self._steps = _maximum(sheet.assignment), _steps(sheet.assignment)
+        if self._maximum is None and sheet.layout.system is System.MOODLE:  # it drops what is more
+            self._maximum = max((grade.most for grade in grades), default=None)
         self._cells: dict[tuple[int, int], str | float] = {}
         self._count = 0
         self._unfilled: dict[str, list[str]] = defaultdict(list)
@@ -238,7 +240,7 @@ class Filled:
             yield f"Save the workbook as CSV before you upload it to {sheet.layout.system}."
 
     def _on_maxima(self, maxima: set[float]) -> Iterable[str]:
-        if self._maximum is None:
+        if self._maximum is None or _maximum(self._sheet.assignment) is None:
             if self._sheet.layout.system:
                 yield "The sheet tells no maximum: see to it that no grade is above the real one."
         elif others := sorted(maxima - {self._maximum}):

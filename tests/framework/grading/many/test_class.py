@@ -314,7 +314,7 @@ def test_a_worksheet_with_only_the_columns_that_moodle_needs_is_filled(graded):
     head = "Identifier,Grade,Last modified (grade)"
     Path("sheet.csv").write_text(f"{head}\nParticipant 7,,-\nParticipant 8,,-\n")
     assert grade("--fill", "sheet.csv").status == 0
-    assert "Participant 8,2,-" in Path("sheet-filled.csv").read_text()
+    assert "Participant 7,11,-\nParticipant 8,2,-" in Path("sheet-filled.csv").read_text()
 
 
 @pytest.mark.parametrize("target", [("--gradebook", "."), ("--gradebook", "a.html")])

@@ -102,9 +102,10 @@ def test_the_filled_sheet_differs_in_the_filled_cells_only(system, resaved, tmp_
         rows_of(path, ";" if resaved else ",") for path in (sheet, tmp_path / "filled.csv")
     )
     totals = {key: TOTALS[row.expected] for row in made.rows for key in row.sheet_ids}
+    most = 13 if system == "brightspace" else 11  # its sheet tells no maximum
     for before, after in zip(given, filled, strict=True):
         if total := totals.get(before[made.id_column]):
-            assert float(after[made.grade_column].replace(",", ".")) == min(int(total), 11)
+            assert float(after[made.grade_column].replace(",", ".")) == min(int(total), most)
             assert made.comment_column is None or "of 11 points" in after[made.comment_column]
             cells = filter(None, (made.grade_column, made.comment_column))
             after |= {column: before[column] for column in cells}
