@@ -38,7 +38,8 @@ class Entry:
     the instructor. `file` is the student's path of the work, which is `taken_for` the exercise file
     if that has another name. `rivals` are other files that may be the work, and `passed_over` those
     that are not, with the reasons. A lower `claim` is a better one. `is_guess`: neither its name
-    nor its classes tell that the file is for this lecture.
+    nor its classes tell that the file is for this lecture. `is_extract`: it was taken out of a
+    notebook or a page, which may have gone wrong.
     """
 
     name: str
@@ -52,6 +53,7 @@ class Entry:
     passed_over: tuple[str, ...] = ()
     claim: tuple[int, ...] = ()
     is_guess: bool = False
+    is_extract: bool = False
 
     @property
     def digest(self) -> str:

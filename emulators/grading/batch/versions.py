@@ -25,6 +25,9 @@ def version_that_counts(versions: Sequence[Entry], records: Sequence[Record]) ->
     if best.is_guess and not begun:
         problem = f"{best.file} has no class that does a task of this lecture"
         return _undecided(record, "; ".join(filter(None, [problem, best.remark])))
+    ends = {(verdict["outcome"], verdict["happened"]) for verdict in record.verdicts}
+    if best.is_extract and not others and [end[0] for end in ends] == [str(Outcome.COULD_NOT_RUN)]:
+        return _undecided(record, f"the program in {best.file} does not load: {ends.pop()[1]}")
     earned = _earned(record)
     if not all(
         _earned(other) == earned or (best.claim < rival.claim and _earned(other) <= earned)

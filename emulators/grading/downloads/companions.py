@@ -16,50 +16,57 @@ from emulators.start.required_packages import PACKAGES
 
 _FOR_PEOPLE = re.compile(r"(?i)\.(mp[34]|m4[av]|mov|avi|mkv|webm|wav|gif|pdf|docx?|pptx?|od[tp])")
 """Endings of files that no program of a lecture reads."""
-_INSTALLED = frozenset({*sys.stdlib_module_names, *PACKAGES, "emulators", "lectures", "numpy"})
+_INSTALLED = frozenset(
+    {*sys.stdlib_module_names, *PACKAGES, "emulators", "exercises", "lectures", "numpy"}
+)
 _RENAMED_IMPORTS = (
-    (r"from[ \t]+{package}\.?{module}(?=[ \t]+import\b)", "from own_{module}"),
-    (r"import[ \t]+{package}\.?{module}(?=[ \t]+as\b)", "import own_{module}"),
-    (r"import[ \t]+{module}\b", "import own_{module} as {module}"),
+    (r"from[ \t]+(?:exercises)?\.?{old}(?=[ \t]+import\b)", "from {new}"),
+    (r"import[ \t]+(?:exercises\.)?{old}(?=[ \t]+as\b)", "import {new}"),
+    (r"import[ \t]+{old}\b", "import {new} as {old}"),
 )
 
 
 def files_beside(program: Program, contents: Contents) -> dict[str, bytes]:
-    """Return the files in the folder of a program and below: Python first, as many as may be."""
+    """Return the files in a program's folder, and in the packages above that it imports.
+
+    Python comes first, and as many follow as may be.
+    """
     home = program.path.parent
-    paths = [path for path in contents.files if home in path.parents]
-    paths.sort(key=lambda path: (path.suffix != ".py", len(path.parts), contents.files[path].size))
+    names = {path: path.relative_to(home) for path in contents.files if home in path.parents}
+    for above in home.parents:
+        packages = {above / module for module in program.imports - _INSTALLED} - {home}
+        inside = (path for path in contents.files if not packages.isdisjoint(path.parents))
+        names = {path: path.relative_to(above) for path in inside} | names
+    sizes = {path: contents.files[path].size for path in names}
     files: dict[str, bytes] = {}
     room = limits.MOST_BYTES
-    for path in paths:
-        size = contents.files[path].size
-        if (
-            size <= room
-            and len(files) < limits.MOST_FILES
-            and not _FOR_PEOPLE.fullmatch(path.suffix)
-        ):
+    for path in sorted(
+        names, key=lambda path: (path.suffix != ".py", len(path.parts), sizes[path])
+    ):
+        fits = sizes[path] <= room and len(files) < limits.MOST_FILES
+        if fits and not _FOR_PEOPLE.fullmatch(path.suffix):
             with contextlib.suppress(Unreadable):  # an obstacle, if it is Python
-                files[path.relative_to(home).as_posix()] = contents.read(path)
-                room -= size
+                files[names[path].as_posix()] = contents.read(path)
+                room -= sizes[path]
     return files
 
 
 def in_place_of(template: Program, program: Program, files: dict[str, bytes]) -> dict[str, bytes]:
     """Return files among which a program is the exercise file.
 
-    If it imports the file whose place it takes, that one gets another name. The untouched template
-    needs none where it is imported from ``exercises``, since the course has it there.
+    If it imports the file whose place it takes, it gets that under another name; or the course's
+    template, if that is the same.
     """
-    file, module, source = template.path.name, template.path.stem, program.source
-    if program.path.name != file and file in files:
-        is_untouched = Program(template.path, files[file]).shape == template.shape
-        names = {"module": module, "package": "" if is_untouched else "(?:exercises)?"}
-        for statement, renamed in _RENAMED_IMPORTS:
-            pattern = rf"(?m)^([ \t]*){statement.format(**names)}"
-            source = re.sub(pattern.encode(), rf"\1{renamed.format(**names)}".encode(), source)
-    if source != program.source:
-        return {**files, file: source, f"own_{file}": files[file]}
-    return {**files, file: source}
+    file, old, source = template.path.name, template.path.stem, program.source
+    if program.path.name == file or file not in files:
+        return {**files, file: source}
+    is_untouched = Program(template.path, files[file]).shape == template.shape
+    new = f"exercises.{old}" if is_untouched else f"own_{old}"
+    for statement, renamed in _RENAMED_IMPORTS:
+        pattern = rf"(?m)^([ \t]*){statement.format(old=old)}"
+        source = re.sub(pattern.encode(), rf"\1{renamed.format(old=old, new=new)}".encode(), source)
+    is_needed = source != program.source and not is_untouched
+    return {**files, file: source, **({f"{new}.py": files[file]} if is_needed else {})}
 
 
 def helpers_of(program: Program, others: Sequence[Program]) -> Iterator[tuple[str, Program]]:

@@ -11,7 +11,9 @@ from emulators.grading.batch.submitted_files import Unreadable
 from emulators.grading.downloads.programs import Template
 from emulators.grading.downloads.sources import parsed
 
-_MAGIC = re.compile(r"^([ \t]*)(?:\w+ *= *(?=[%!]))?(?:%[a-z]\w*(?=\s|$)|!(?!=)).*", re.MULTILINE)
+_MAGIC = re.compile(
+    r"^([ \t]*)(?:\w+ *= *(?=[%!]))?(?:%[a-z]\w*(?=\s|$)|!(?!=)|pip install ).*", re.MULTILINE
+)
 _WRITES = re.compile(r"\s*%%(?:write)?file +(?:-a +)?(?:\S*/)?(\w[\w-]*\.py) *\n")
 _OF_PYTHON = ("%%time", "%%capture")
 """Magic commands whose cell is Python all the same."""

@@ -160,6 +160,7 @@ class _Search:
             file=str(program.path),
             taken_for="" if program.path.name == file else file,
             claim=self._rank(program),
+            is_extract=program.path.suffix.lower() in (".ipynb", *PAGES),
             is_guess=self._fits[program.path] >= Fit.PERHAPS and not remark,
         )
 

@@ -135,7 +135,7 @@ class _Finder:
         if any(name.removeprefix(prefix) in self._unnamed for prefix in prefixes):
             return True
         # A single word may be a group's name as well as a part of a person's.
-        return not row.names or any(
+        return not (row.names or row.groups) or any(
             agree(name, full) and len(words(name)) >= min(2, len(words(full))) > 0
             for full in row.names
         )

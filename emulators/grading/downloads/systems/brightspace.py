@@ -19,7 +19,7 @@ _MONTHS = (
     *("jul|juil", "aug|aoû|ago", "sep|set", "oct|okt|out", "nov", "dec|dez|déc|dic|des"),
 )
 """How the names of the months begin, in the languages of western Europe."""
-_CLOCK = re.compile(r"[ ,]+(\d\d?)[_:.h]?(\d\d)(?:[_:.]?(\d\d))? ?(?:([ap])\.?m\.?)?$")
+_CLOCK = re.compile(r"[\s,]+(\d\d?)[_:.h]?(\d\d)(?:[_:.]?(\d\d))?\s?(?:([ap])\.?m\.?)?$")
 
 
 def uploads(items: Sequence[Item]) -> Iterator[Upload]:

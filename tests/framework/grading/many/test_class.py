@@ -141,6 +141,7 @@ def test_the_folder_around_a_plain_class_is_no_student():
         ("Dec 1, 2026 1205 AM", "Dec 1, 2026 905 AM"),
         ("Dec 1, 2026 1205 PM", "Dec 1, 2026 105 PM"),
         ("Nov 30, 2026 1159 PM", "Dec 2, 2026 100 AM"),
+        ("Dec 1, 2026 905\u202fAM", "Dec 1, 2026 905\u202fPM"),
         ("9 okt. 2026 2359", "10 dec. 2026 0800"),
     ],
 )

@@ -3,6 +3,7 @@
 import csv
 import errno
 import io
+import json
 import os
 import shlex
 import signal
@@ -128,6 +129,15 @@ def handed_in(tmp_path):
         return Class(1, tmp_path / "in", tmp_path / "out", seeds=1)
 
     return made
+
+
+def test_a_notebook_that_does_not_load_needs_a_look(tmp_path):
+    cells = [{"cell_type": "code", "source": "class Gossip(Device):\n  a = 1\n b = 2"}]
+    (tmp_path / "in").mkdir()
+    (tmp_path / "in" / "anna.ipynb").write_text(json.dumps({"cells": cells}))
+    assert command(*grade_options(tmp_path / "in", tmp_path)).status == 1
+    row = rows((tmp_path / "grades.csv").read_text("utf-8-sig"))["anna"]
+    assert (row["total"], "anna.ipynb does not load" in row["note"]) == ("", True)
 
 
 def test_what_is_kept_is_not_graded_again(handed_in, monkeypatch):

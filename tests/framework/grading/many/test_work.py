@@ -159,11 +159,23 @@ def test_a_helper_is_no_rival_of_the_work_and_a_test_has_less_claim(found):
     assert entry.claim < entry.rivals[0].claim
 
 
-@pytest.mark.parametrize("line", ["from exercise1 import GossipMessage", "import exercise1"])
-def test_work_that_imports_the_template_beside_it_does_not_import_itself(line, found):
-    files = dict(found({FILE: TEMPLATE, "mine.py": f"{line}\n{WORK}"}).files)
-    assert files[FILE].split()[1] == b"own_exercise1"
-    assert files["own_exercise1.py"] == TEMPLATE.encode()
+@pytest.mark.parametrize("line", ["from exercise1 import Gossip", "import exercise1"])
+@pytest.mark.parametrize(
+    ("beside", "module"),
+    [(TEMPLATE, "exercises.exercise1"), (OTHER, "own_exercise1")],
+    ids=["template", "own"],
+)
+def test_work_that_imports_the_exercise_file_does_not_import_itself(line, beside, module, found):
+    entry = found({FILE: beside, "mine.py": f"{line}\n{WORK}"}).version("mine.py")
+    assert work(entry).split()[1] == module
+    assert ("own_exercise1.py" in dict(entry.files)) == (beside == OTHER)
+
+
+def test_a_package_above_the_work_goes_with_it(found):
+    entry = found(
+        {f"p/exercises/{FILE}": f"from tools.a import x\n{WORK}", "p/tools/a.py": "x = 1"}
+    )
+    assert [name for name, _ in entry.files] == [FILE, "tools/a.py"]
 
 
 def test_the_solutions_of_a_whole_project_are_not_the_students_work(found):
