@@ -28,10 +28,15 @@ from typing import Any
 from emulators.course.catalog import LECTURES, Course, current_course
 from emulators.course.mistakes import mistake_in_course
 from emulators.errors import describe, legible
-from emulators.files import temporary_folder
 from emulators.grading.batch.cluster import on_cluster
 from emulators.grading.batch.record import Record
-from emulators.grading.batch.sandbox import Limits, behind, package_folders, strongest
+from emulators.grading.batch.sandbox import (
+    Limits,
+    behind,
+    package_folders,
+    scratch_folder,
+    strongest,
+)
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.batch.versions import version_that_counts
 from emulators.grading.batch.worker import STUCK
@@ -101,7 +106,7 @@ def _judged_once(job: Job) -> Record:
         record.problem = job.entry.problem
         return record
     try:
-        with _noted(), temporary_folder("grading-") as own:
+        with _noted(), scratch_folder() as own:
             course = _course_of(job)
             _write_files(own, job, course)
             secret = secrets.token_hex(16)

@@ -6,8 +6,11 @@ system builds walls where it can (system_walls.py).
 
 from __future__ import annotations
 
+from contextlib import AbstractContextManager
 from dataclasses import dataclass
+from pathlib import Path
 
+from emulators.files import temporary_folder
 from emulators.grading.batch.access_rules import SILENT, Confinement, Forbidden, close
 from emulators.grading.batch.system_walls import (
     BUBBLEWRAP,
@@ -33,10 +36,16 @@ __all__ = [
     "behind",
     "close",
     "package_folders",
+    "scratch_folder",
     "strongest",
     "walls",
     "weakness",
 ]
+
+
+def scratch_folder() -> AbstractContextManager[Path]:
+    """Return a context manager for the temporary folder in which one submission is graded."""
+    return temporary_folder("grading-")
 
 
 @dataclass(frozen=True)

@@ -96,8 +96,9 @@ class _Search:
         fitting = [p for p in self._programs if self._fits[p.path] <= Fit.PERHAPS]
         untouched = [p for p in fitting if p.shape == self._template.shape]
         versions = self._versions([program for program in fitting if program not in untouched])
-        if untouched and not versions:  # any other class may be what was written
-            others = [p for p in self._programs if self._fits[p.path] is Fit.PYTHON and p.classes]
+        if untouched and not versions:  # any other class near it may be what was written
+            near = (p for p in self._programs if p.path.parent in untouched[0].path.parents)
+            others = [p for p in near if self._fits[p.path] is Fit.PYTHON and p.classes]
             versions = self._versions(others)
         if len(versions) > MOST_VERSIONS:
             paths = listed(program.path for program in versions)

@@ -179,7 +179,11 @@ def test_a_package_above_the_work_goes_with_it(found):
 
 
 def test_the_solutions_of_a_whole_project_are_not_the_students_work(found):
-    members = {"exercise_runner.py": "1", f"tests/solutions/{FILE}": WORK}
+    members = {
+        "exercise_runner.py": "1",
+        f"tests/solutions/{FILE}": WORK,
+        "data/a.py": "class A: ...",
+    }
     assert work(found({**members, f"exercises/{FILE}": TEMPLATE})) == TEMPLATE
 
 
