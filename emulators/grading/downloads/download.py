@@ -92,16 +92,23 @@ def _of_a_system(items: list[Item], opened: contextlib.ExitStack, levels: int) -
     uploads, people = _uploads(items), [*filter(folders.is_handed_in, items)]
     if levels and _count(uploads) < 2 and not any(upload.student.group for upload in uploads):
         are_few = len(people) <= _FEW  # or else each archive of a class would be opened
+        inside = {
+            item.name: _inside(item, opened) if are_few else items_of(item) for item in people
+        }
         inner = {
-            item.name: _of_a_system(
-                _inside(item, opened) if are_few else items_of(item), opened, are_few * (levels - 1)
-            )
-            for item in people
+            name: _of_a_system(below, opened, levels - 1 if are_few else 0)
+            for name, below in inside.items()
+            if not _are_of_one_student(below)
         }
         most = max((_count(_uploads(below)) for below in inner.values()), default=0)
-        if most > 1 or (most and len(people) == 1 and not uploads):
-            return [part for item in items for part in inner.get(item.name) or [item]]
+        joined = [part for item in items for part in inner.get(item.name) or [item]]
+        if (most > 1 or (most and len(people) == 1 and not uploads)) and _uploads(joined):
+            return joined
     return items if uploads else []
+
+
+def _are_of_one_student(items: list[Item]) -> bool:
+    return any(_OF_ONE_STUDENT.fullmatch(item.name) for item in items)
 
 
 def _count(uploads: list[Upload]) -> int:
@@ -144,14 +151,16 @@ def _of_a_class(items: list[Item], is_unpacked: bool, levels: int = _LEVELS) -> 
     """
     work = [*filter(_is_work, items)]
     inner = items_of(work[0]) if len(work) == 1 and levels else []
-    names = [item.name for item in inner]
-    if not inner or any(map(_OF_ONE_STUDENT.fullmatch, names)):
+    if not inner or _are_of_one_student(inner):
         return []
-    count, holders = sum(map(_is_work, inner)), sum(_is_work(i) and _holds_files(i) for i in inner)
-    if count == 1:
-        return _of_a_class(inner, is_unpacked, levels - 1)
-    is_class = holders == count >= _FEW if is_unpacked else count >= (2 if holders else _FEW)
-    return inner if is_class else []
+    pieces = [*filter(_is_work, inner)]
+    holders = sum(map(_holds_files, pieces))
+    least = 2 if holders and not is_unpacked else _FEW
+    if len(pieces) == 1:
+        inner = _of_a_class(inner, is_unpacked, levels - 1)
+    elif len(pieces) < least or (is_unpacked and holders < len(pieces)):
+        return []
+    return inner and [*inner, *(item for item in items if item is not work[0])]
 
 
 def _unique(found: Iterable[HandIn]) -> Iterator[HandIn]:

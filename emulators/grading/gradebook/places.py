@@ -89,13 +89,7 @@ def places(
     book = free(gradebook, Path("grades.csv"), in_book, "--gradebook")
     in_folder = partial(_other_in_results, lecture)
     folder = free(results, book.with_suffix(".results"), in_folder, "--results")
-    stem = (
-        book
-        if results and book.suffix
-        else folder.resolve()
-        if folder.name in ("", "..")
-        else folder
-    )
+    stem = book if results and (book.suffix or not folder.stem) else folder
     return Places(book, folder, stem.with_suffix(".html"), stem.with_suffix(".toml"))
 
 

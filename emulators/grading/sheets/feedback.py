@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 import zipfile
 from collections.abc import Iterable
-from itertools import chain
 from pathlib import Path, PurePosixPath
 
 from emulators.errors import UsageError, legible
@@ -27,11 +26,11 @@ def write_feedback(path: Path, pages: Iterable[tuple[Student, Path]]) -> list[st
 
     If `path` is the archive of empty folders that ILIAS gave out, these are filled.
     """
-    rest = iter(pages)
-    first = next(rest, None)
-    if first is None:
-        return [f"Nobody has a page, so {path} is not written."]
-    system = first[0].system
+    everybody = list(pages)
+    known = (student.system for student, _ in everybody if student.system is not System.FOLDERS)
+    system = next(known, None)  # others were added to the download by hand
+    if system is None:
+        return [f"Nobody of the download has a page, so {path} is not written."]
     given = _given_folders(path, system)
     by_user = _by_user(given)
     written: set[str] = set()
@@ -42,7 +41,7 @@ def write_feedback(path: Path, pages: Iterable[tuple[Student, Path]]) -> list[st
     ):
         for folder in given:
             archive.writestr(folder, b"")
-        for student, page in chain([first], rest):
+        for student, page in everybody:
             if system is System.MOODLE:
                 folder, lack = _moodle_folder(student), "the download has no number for them"
             elif given:

@@ -117,7 +117,9 @@ def moodle(name):
         ([moodle("dl/Ida_7"), moodle("dl/Jo_8"), "sheet.pdf"], "Ida_7 Jo_8"),
         ([moodle("A/Ida_7"), moodle("A/Jo_8"), moodle("B/Al_9")], "Al_9 Ida_7 Jo_8"),
         (["Abgaben/__wang_6024/a.py"], "__wang_6024"),
-        (["dl/class/anna/a.py", "dl/class/ben/a.py", "README.txt"], "anna ben"),
+        (["dl/class/anna/a.py", "dl/class/ben/a.py", "README.md"], "anna ben"),
+        (["anna/exercise1.py", "anna/a_100_1_b.csv", "anna/a_101_2_b.csv", "ben.py"], "anna ben"),
+        (["all/anna/a.py", "all/ben/a.py", "cy.docx"], "anna ben cy"),
         (["anna/exercise1.py", "anna/report.pdf"], "anna"),
     ],
 )
@@ -129,6 +131,12 @@ def test_the_names_in_a_download_tell_who_has_handed_in(files, submissions):
 def test_only_a_team_shares_its_files(folder, total):
     files = {f"{folder}/Holm_Ida_ih_1/a.py": ALL, f"{folder}/Berg_Jo_jb_2/": ""}
     assert totals(files) == {"Berg_Jo_jb_2": total, "Holm_Ida_ih_1": "13"}
+
+
+def test_somebody_who_was_added_keeps_nobody_from_feedback():
+    hand_in({"Anna.py": ALL, "Ida_7_assignsubmission_file/a.py": ALL})
+    out = grade("--feedback", "feedback.zip").out
+    assert ("Feedback for 1 is in" in out, "no number for them: Anna" in out) == (True, True)
 
 
 def test_the_folder_around_a_plain_class_is_no_student():
