@@ -1,4 +1,4 @@
-"""Input of `grade --submissions`: read before anything is graded, and asked about at once."""
+"""Input of `grade --submissions`: the download, the decisions and the sheet, read and checked."""
 
 from __future__ import annotations
 

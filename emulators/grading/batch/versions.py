@@ -1,7 +1,7 @@
-"""Decides by their verdicts which of the files that may be a student's work counts.
+"""The choice between versions of a student's work, made by their verdicts.
 
-A file in which nothing was begun never does, whichever template it is. Of the others, the one with
-the best claim counts, unless that would cost the student a case or was a toss of a coin.
+A file in which nothing was begun never counts, whichever template it is. Of the others, the one
+with the best claim counts, unless that would cost the student a case or was a toss of a coin.
 """
 
 from __future__ import annotations

@@ -85,7 +85,9 @@ class _Search:
     def named(self, chosen: str) -> Entry:
         """Return the program that a person has named, by its path or the end of that."""
         exact = [program for program in self._programs if str(program.path) == chosen]
-        found = exact or [p for p in self._programs if str(p.path).endswith(f"/{chosen}")]
+        found = exact or [
+            program for program in self._programs if str(program.path).endswith(f"/{chosen}")
+        ]
         if len(found) == 1:
             return self._entry(found[0], f"{found[0].path} counted")
         there = listed(program.path for program in found or self._programs) or "none"
@@ -93,19 +95,31 @@ class _Search:
 
     def best(self) -> Entry:
         """Return the program that fits best, with its rivals; or else why there is none."""
-        fitting = [p for p in self._programs if self._fits[p.path] <= Fit.PERHAPS]
-        untouched = [p for p in fitting if p.shape == self._template.shape]
+        fitting = [program for program in self._programs if self._fits[program.path] <= Fit.PERHAPS]
+        untouched = [program for program in fitting if program.shape == self._template.shape]
         versions = self._versions([program for program in fitting if program not in untouched])
         if untouched and not versions:  # any other class near it may be what was written
-            near = (p for p in self._programs if p.path.parent in untouched[0].path.parents)
-            others = [p for p in near if self._fits[p.path] is Fit.PYTHON and p.classes]
+            near = (
+                program
+                for program in self._programs
+                if program.path.parent in untouched[0].path.parents
+            )
+            others = [
+                program
+                for program in near
+                if self._fits[program.path] is Fit.PYTHON and program.classes
+            ]
             versions = self._versions(others)
         if len(versions) > MOST_VERSIONS:
             paths = listed(program.path for program in versions)
             return self._undecided(f"{len(versions)} files may be the work: {paths}")
         if versions:
-            losers = [p for p in fitting if p not in versions and not self._helps(p, versions)]
-            left = [f"{p.path} ({self._why_not(p, versions)})" for p in losers]
+            losers = [
+                program
+                for program in fitting
+                if program not in versions and not self._helps(program, versions)
+            ]
+            left = [f"{program.path} ({self._why_not(program, versions)})" for program in losers]
             first, *rivals = (self._entry(program) for program in versions)
             return replace(first, rivals=tuple(rivals), passed_over=tuple(left[:5]))
         if self._contents.obstacles:
@@ -121,7 +135,9 @@ class _Search:
         """Return the programs of which each may be the work, the best claim first."""
         programs = [program for program in programs if not program.is_old] or programs
         if len(programs) > MOST_VERSIONS:
-            programs = [p for p in programs if self._fits[p.path] <= Fit.LIKE] or programs
+            programs = [
+                program for program in programs if self._fits[program.path] <= Fit.LIKE
+            ] or programs
         mains = [program for program in programs if not self._helps(program, programs)]
         different: dict[object, Program] = {}
         for program in mains or programs:
@@ -171,7 +187,9 @@ class _Search:
     def _untouched(self, template: Program) -> Entry:
         """Return the template, to be graded; the note names it if other files could be the work."""
         paths = [path for path in self._contents.files if self._fits.get(path) is not Fit.NONE]
-        others = listed(p for p in paths if p != template.path and p.parent == template.path.parent)
+        others = listed(
+            path for path in paths if path != template.path and path.parent == template.path.parent
+        )
         is_alone = not others or template.path.parent.name == "exercises"
         remark = f"{template.path} is the untouched template; beside it: {others}"
         return self._entry(template, "" if is_alone else remark)

@@ -1,4 +1,4 @@
-"""Where the files of a gradebook are, so that none takes the place of grades that still count."""
+"""The paths of a gradebook and its files, chosen so that no other grades are overwritten."""
 
 from __future__ import annotations
 

@@ -173,11 +173,16 @@ class Overview:
         yield "<p>A list to look at, and no verdict: a short task has few solutions. Layout, order,"
         yield "texts and the template do not count. Files that add little to the template, and"
         yield "those of one group, are not listed."
+        yield f"Compared: {counted(self._equal.compared, 'file')}."
         if left:
             yield f"Not compared: {counted(left, 'file')} with a syntax error or of unusual size."
         yield '</p><ul class="card">'
         yield from (f"<li>{self._names(members)}</li>" for members in found)
-        yield "</ul>" if found else "<li>There are none.</li></ul>"
+        yield (
+            "</ul>"
+            if found
+            else "<li>None were found among the files that were compared.</li></ul>"
+        )
 
     def _group(self, group: Group, is_open: bool = False) -> Iterator[str]:
         size = counted(len(group.members), "student")

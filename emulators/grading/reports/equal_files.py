@@ -52,6 +52,11 @@ class EqualFiles(Generic[Author]):
         except (SyntaxError, ValueError, RecursionError, MemoryError):
             self.not_compared += 1
 
+    @property
+    def compared(self) -> int:
+        """The number of files that have enough of their own to be compared."""
+        return sum(map(len, self._authors.values()))
+
     def largest_first(self) -> list[list[Author]]:
         """Return the authors of each program that was handed in more than once."""
         found = [

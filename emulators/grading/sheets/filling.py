@@ -177,7 +177,8 @@ class Filled:
     def _put_grade(self, row: Row, total: float) -> None:
         column, points = self._sheet.assignment.column, self._capped(total)
         if points != round(total, 5):
-            limit = "Raised to" if points > total else "Cut to the sheet's maximum of"
+            whose = "lecture" if _maximum(self._sheet.assignment) is None else "sheet"
+            limit = "Raised to" if points > total else f"Cut to the {whose}'s maximum of"
             self._warnings[f"{limit} {number_text(points)}"].append(
                 f"{self._label(row)} from {number_text(total)}"
             )

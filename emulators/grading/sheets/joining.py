@@ -75,6 +75,11 @@ def _key(text: str) -> str:
     return number[1] if (number := _WHOLE_NUMBER.fullmatch(key)) else key
 
 
+def _endings(login: str) -> list[str]:
+    """Return what follows each underscore in a user name."""
+    return [login[found.end() :] for found in re.finditer("_", login)]
+
+
 def _only(rows: Sequence[Row], is_by_name: bool = False) -> Join:
     return Join(rows, _SEVERAL_ROWS if len(rows) > 1 else "", is_by_name)
 
@@ -91,6 +96,7 @@ class _Finder:
         self._layout, rows = layout, layout.rows
         self._by_own_id = _Index(rows, lambda row: [_key(row.own_id)])
         self._by_key = _Index(rows, lambda row: map(_key, row.keys))
+        self._by_ending = _Index(rows, lambda row: _endings(_key(row.own_id)))
         self._by_name = _Index(rows, lambda row: set().union(*map(spellings, row.names)))
         names = [as_in_file_name(student.name or student.group) for student in students]
         self._unnamed = {"", "participant", as_in_file_name(layout.unnamed)}
@@ -110,9 +116,7 @@ class _Finder:
             if student.system is System.CANVAS:
                 return self._in_canvas(student)
             if student.system is System.BLACKBOARD and student.login:
-                return _only(
-                    self._by_own_id[_key(student.login)] or self._by_key[_key(student.login)]
-                )
+                return self._in_blackboard(student)
         return self._anywhere(student)
 
     def _in_moodle(self, student: Student) -> Join:
@@ -139,6 +143,12 @@ class _Finder:
             agree(name, full) and len(words(name)) >= min(2, len(words(full))) > 0
             for full in row.names
         )
+
+    def _in_blackboard(self, student: Student) -> Join:
+        """Join by the user name. Without a receipt, its beginning may have passed for the title."""
+        login = _key(student.login)
+        rows = self._by_own_id[login] or self._by_key[login]
+        return _only([*rows, *self._by_ending[login]] if rows and not student.name else rows)
 
     def _in_canvas(self, student: Student) -> Join:
         """Join by the user's id. A group has its own name, and the id of one member."""

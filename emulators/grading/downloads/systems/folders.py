@@ -1,4 +1,4 @@
-"""Classes of no system: a folder, a repository or a file for each student."""
+"""Submissions from no course system: a folder, a repository or a file for each student."""
 
 from __future__ import annotations
 

@@ -322,7 +322,8 @@ def test_another_file_in_the_place_of_the_gradebook_is_kept():
 def test_a_worksheet_with_only_the_columns_that_moodle_needs_is_filled(graded):
     head = "Identifier,Grade,Last modified (grade)"
     Path("sheet.csv").write_text(f"{head}\nParticipant 7,,-\nParticipant 8,,-\n")
-    assert grade("--fill", "sheet.csv").status == 0
+    status, out, _ = grade("--fill", "sheet.csv")
+    assert (status, "Cut to the lecture's maximum of 11" in out) == (0, True)
     assert "Participant 7,11,-\nParticipant 8,2,-" in Path("sheet-filled.csv").read_text()
 
 
@@ -330,6 +331,15 @@ def test_a_worksheet_with_only_the_columns_that_moodle_needs_is_filled(graded):
 def test_a_target_that_cannot_be_is_refused_before_any_run(target, runs):
     hand_in({"anna.py": ALL})
     assert (grade(*target).status, runs) == (2, [])
+
+
+def test_a_user_name_that_may_have_lost_its_beginning_fills_no_row():
+    hand_in({f"T_s_{name}_attempt_2026-12-01-10-00-00_a.py": ALL for name in ("anna", "ben")})
+    sheet = "Username,T [Total Pts: 11 Score] |4711\nanna,\ns_anna,\ns_ben,\n"
+    Path("sheet.csv").write_text(sheet)
+    status, out, _ = grade("--fill", "sheet.csv")
+    assert (status, Path("sheet-filled.csv").read_text()) == (1, sheet)
+    assert "several rows fit: anna" in out
 
 
 def test_the_sheet_is_never_written_over(graded):
