@@ -32,7 +32,7 @@ from emulators.course.catalog import current_course
 from emulators.errors import UsageError
 from emulators.files import write_whole
 from emulators.grading.grader import prepare_data
-from emulators.grading.suites import lectures, suite
+from emulators.grading.suites import Case, lectures, suite
 from emulators.grading.verdict import Outcome
 from emulators.input_limits import read_text, read_toml
 
@@ -71,9 +71,7 @@ class Reference:
 
     def __init__(self, lecture: int) -> None:
         self.lecture = lecture
-        cases = suite(lecture)
-        needed = {name for case in cases if not case.anyway for name in case.needs}
-        self._cases = [case for case in cases if case.points or case.name in needed]
+        self._cases = worth_points(suite(lecture))
         self._source = read_text(current_course().solution(lecture), "solution")
         self._dependents = dependents(self._source, {case.algorithm for case in self._cases})
         self._experience = Experience(lecture)
@@ -104,6 +102,15 @@ class Reference:
         if trial.case:
             raise UsageError(f"the reference of lecture {self.lecture} does not pass {trial.case}")
         return trial
+
+
+def worth_points(cases: Sequence[Case]) -> list[Case]:
+    """Return the cases that have points, and those that must pass before them."""
+    names = {case.name for case in cases if case.points}
+    for case in reversed(cases):  # what a case needs stands above it
+        if case.name in names and not case.anyway:
+            names.update(case.needs)
+    return [case for case in cases if case.name in names]
 
 
 def labels(lecture: int) -> dict[str, bool]:

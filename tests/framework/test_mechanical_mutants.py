@@ -1,6 +1,8 @@
 """Mechanical mutants: what is changed, how a change is named, and whom it can affect."""
 
+from benchmarks.mechanical_mutants import worth_points
 from benchmarks.mutation import changes, dependents, sample
+from emulators.grading.suites import Case
 
 SOURCE = '''
 LIMIT = 3
@@ -57,3 +59,9 @@ def test_only_algorithms_that_use_a_class_depend_on_it():
     assert found["Node"] == {"Network"}
     assert found["LIMIT"] == {"Network", "Imported"}
     assert found["Wrong"] == found["UNUSED"] == set()
+
+
+def test_a_case_without_points_counts_only_if_points_depend_on_it():
+    rows = [("a", 0, ""), ("b", 0, "a"), ("c", 1, "b"), ("d", 0, ""), ("e", 0, "d")]
+    cases = [Case(name, "", id, "Node", points, needs=tuple(needs)) for name, points, needs in rows]
+    assert [case.name for case in worth_points(cases)] == ["a", "b", "c"]
