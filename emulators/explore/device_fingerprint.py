@@ -13,7 +13,10 @@ import enum
 import inspect
 import os
 from collections.abc import Callable, Iterable, Iterator
+from datetime import timedelta, timezone
+from decimal import Decimal
 from functools import partial
+from random import Random
 from types import (
     BuiltinMethodType,
     CodeType,
@@ -207,6 +210,11 @@ def _put_deque(encoder: Encoder, value: Any) -> None:
     _put_items(encoder, value)
 
 
+def _put_text(encoder: Encoder, value: Any) -> None:
+    """Encode an immutable value whose ``repr`` says all about it."""
+    encoder.tokens += (type(value), repr(value))
+
+
 def _put_address(encoder: Encoder, value: Any) -> None:
     """Encode a module or built-in function by its address: it remains for the whole search."""
     encoder.tokens += ("at", id(value))
@@ -357,6 +365,8 @@ _BUILT_IN: dict[Any, Writer] = {
     type({}.items()): _put_items,
     range: lambda encoder, value: encoder.put_all(range, (value.start, value.stop, value.step)),
     bytearray: lambda encoder, value: encoder.put(bytes(value)),
+    Random: lambda encoder, value: encoder.tokens.append(value.getstate()),
+    **dict.fromkeys((timedelta, timezone, Decimal), _put_text),
     type: _put_class,
     ModuleType: _put_address,
     FunctionType: _put_function,

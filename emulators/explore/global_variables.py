@@ -2,8 +2,9 @@
 communicate without messages.
 
 In a run all devices see the same module. A device that runs alone has to find there what the others
-have left. So variables with plain values are saved and restored as a part of the state. A list, a
-dictionary or an object that devices change cannot be restored; it is reported.
+have left. So variables with plain values are saved and restored as a part of the state, and those
+that still hold what the file gave them. A list, a dictionary or an object that devices change
+cannot be restored; it is reported.
 """
 
 from __future__ import annotations
@@ -14,8 +15,9 @@ import enum
 import functools
 import logging
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Hashable, Iterable, Iterator
 from operator import is_
+from random import Random
 from types import BuiltinFunctionType, CodeType, FunctionType, ModuleType
 from typing import Any
 
@@ -66,6 +68,7 @@ class SharedVariables:
             names = ", ".join(self.not_comparable)
             raise UnsupportedSharing(f"{names}, which cannot be looked into")
         self._sizes = [len(vars(holder)) for holder in self._holders]
+        self._initial = [vars(holder)[name] for holder, name in self._variables]
         self._numbers: dict[tuple[Any, ...], int] = {}
         self._contents: list[tuple[Any, ...]] = []
         self.number = 0
@@ -77,13 +80,16 @@ class SharedVariables:
             return
         if name in assigned:
             self._variables.append((holder, name))
+        if isinstance(value, ModuleType) and isinstance(vars(value).get("_inst"), Random):
+            value = value._inst  # the generator behind ``random``, which has a state after `seed`
         if type(value) in IMMUTABLE or isinstance(value, _HARMLESS):
             return
         where = f"{holder.__name__}.{name}"
         try:
             self._objects.append((where, value, fingerprint(value, ())))
         except NotComparable:
-            if not hasattr(type(value), "__get__") and not _is_typing(value):
+            is_empty = type(value).__basicsize__ == object.__basicsize__  # as a sentinel is
+            if not (is_empty or hasattr(type(value), "__get__") or _is_typing(value)):
                 self.not_comparable.append(where)
 
     def current(self) -> int:
@@ -102,16 +108,9 @@ class SharedVariables:
         return self._number_of(content)
 
     def _number_of(self, content: tuple[Any, ...]) -> int:
-        key = tuple((type(value), value) for value in content)
-        try:
-            number = self._numbers.get(key)
-        except TypeError:
-            number = None
-        if number is None:
-            for (holder, name), value in zip(self._variables, content, strict=True):
-                if not _can_be_kept(value):
-                    raise UnsupportedSharing(f"{holder.__name__}.{name}, which holds {value!r:.60}")
-            number = self._numbers[key] = len(self._contents)
+        key = tuple(map(_key, self._variables, content, self._initial))
+        number = self._numbers.setdefault(key, len(self._contents))
+        if number == len(self._contents):
             self._contents.append(content)
         self.number = number
         return number
@@ -121,11 +120,25 @@ class SharedVariables:
         if number != self.number:
             self.number = number
             for (holder, name), value in zip(self._variables, self._contents[number], strict=True):
-                setattr(holder, name, value)
+                if vars(holder)[name] is not value:
+                    setattr(holder, name, value)
 
     def variable_names(self) -> set[str]:
         """Return the names of the variables that devices may assign to."""
         return {name for _, name in self._variables}
+
+
+def _key(variable: tuple[Any, str], value: Any, initial: Any) -> Hashable:
+    """Return what stands for the value of a variable in a state. Raises `UnsupportedSharing`.
+
+    The initial value may be anything, because a change inside it is noticed.
+    """
+    if _can_be_kept(value):
+        return type(value), value
+    if value is initial:
+        return None
+    holder, name = variable
+    raise UnsupportedSharing(f"{holder.__name__}.{name}, which holds {value!r:.60}")
 
 
 def _can_be_kept(value: Any) -> bool:

@@ -190,6 +190,7 @@ class IsolatedDevice(EmulatorStub):
         self.liar = None if lies is None else lies.liar(index, program.devices, choices)
         self._response: Any = None
         self.requests: dict[Task, Request] = {}
+        self._durations: dict[object, int] = {}
         self.scheduler.callback_owner = self
         self.main = self.scheduler.spawn(self._run_device, f"device {index}", self)
         self.scheduler.ready.clear()
@@ -301,6 +302,16 @@ class IsolatedDevice(EmulatorStub):
         self.scheduler.suspend()
         return self._response
 
+    def query_for(self, duration: int, request: Request) -> Any:
+        """Return the response to a request that lasts `duration` ticks, unless a message comes."""
+        task = self.scheduler.current
+        self._durations[task] = duration
+        response = self.query(request)
+        del self._durations[task]
+        if not isinstance(response, tuple):
+            self.scheduler.time += duration
+        return response
+
     def _task_ended(self, task: Task, error: BaseException | None) -> None:
         self.requests.pop(task, None)
         if self.dead:
@@ -399,10 +410,9 @@ class IsolatedDevice(EmulatorStub):
         """Wait for a message and return it; return None only after a timeout."""
         if self.program.synchronous and timeout is not None:
             return self._await_rounds(ceil(timeout))
-        response = self.query(LISTEN if timeout is None else LISTEN_FOR_A_TIME)
-        if timeout is not None and not isinstance(response, tuple):
-            self.scheduler.time += ticks(timeout)
-        return self._opened(response)
+        if timeout is None:
+            return self._opened(self.query(LISTEN))
+        return self._opened(self.query_for(ticks(timeout), LISTEN_FOR_A_TIME))
 
     def _await_rounds(self, rounds: int) -> MessageStub | None:
         """Wait up to a number of rounds for a message; return it, or None."""
@@ -509,11 +519,13 @@ class IsolatedDevice(EmulatorStub):
         """Return a value that is equal for equal states of the device. Raises `NotComparable`."""
         if self.request is OVER:
             return (*OVER, *(fingerprint(self.device, ()) if self.program.watched else ()))
+        is_timed = self.program.abstraction.reads_clock or self.scheduler.alarms
         extras = (
             *self.request,
             self.done_work,
             self.sent if self.program.numbered else 0,
             self.scheduler.time if self.program.abstraction.reads_clock else 0,
+            tuple(map(self._durations.get, self.requests)) if is_timed else None,
             self.in_critical_section,
             self.rounds_left,
             self.liar,
@@ -607,8 +619,7 @@ class IsolatedScheduler(Scheduler):
 
     def pause(self, duration: int) -> None:
         """Suspend the task for some time; the search decides when it continues."""
-        self._isolated.query(WAIT)
-        self.time += duration
+        self._isolated.query_for(duration, WAIT)
 
     def call_at(self, time: int, function: Callable[[], Any]) -> Timer:
         """Set a timer that calls a function at a time."""

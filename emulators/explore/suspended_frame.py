@@ -43,9 +43,14 @@ _HANDLING = frozenset({"SETUP_FINALLY", "SETUP_WITH", "SETUP_ASYNC_WITH"})
 _DELEGATES = frozenset({"SEND", "YIELD_FROM"})
 """Instructions of ``yield from``."""
 _READS_ALL = frozenset({"locals", "eval", "exec", "vars", "dir"})
-_CALLS = frozenset({"CALL", "CALL_KW", "CALL_FUNCTION", "CALL_METHOD", "CALL_FUNCTION_KW"})
-_NARROW = frozenset({"CALL_FUNCTION", "CALL_FUNCTION_KW"})
+_NARROW = frozenset(
+    {"CALL_FUNCTION", "CALL_FUNCTION_KW", *["CALL_FUNCTION_EX"] * (sys.version_info < (3, 11))}
+)
 """Calls that have no place for ``self`` on the stack, only the function and its arguments."""
+_CALLS = _NARROW | {"CALL", "CALL_KW", "CALL_METHOD", "CALL_FUNCTION_EX"}
+_NO_RESULT = frozenset({"POP_TOP", "POP_ITER", "NOP", "NOT_TAKEN", "EXTENDED_ARG", "PRECALL", "PUSH_NULL"})
+"""Instructions beside jumps that put no value on the stack."""
+_UNNAMED = "an expression"
 _CALL_BACK = frozenset(
     name for home in (builtins, list, dict, set, str, bytes, tuple, int) for name in vars(home)
 ) | {"reduce", "partial", "sub", "subn", "heapify", "heappush", "heappop"}
@@ -109,6 +114,14 @@ class CodeAnalysis:
             if one.opcode in _JUMPS:
                 after.append(self.at(one.argval))
             found.append([place for place in after if place < len(self.instructions)])
+        return found
+
+    @cached_property
+    def _previous(self) -> list[list[int]]:
+        found: list[list[int]] = [[] for _ in self.instructions]
+        for number, following in enumerate(self._next):
+            for place in following:
+                found[place].append(number)
         return found
 
     # -- live locals
@@ -252,21 +265,31 @@ class CodeAnalysis:
         if one.opname not in _CALLS:
             raise NotComparable(f"a function called by {one.opname}")
         base = depth + dis.stack_effect(one.opcode, one.arg, jump=False) - 1
-        return self._name_of_call(number, base, 1 if one.opname in _NARROW else 2), base
+        return self._name_of_call(number, base + (1 if one.opname in _NARROW else 2)), base
 
-    def _name_of_call(self, number: int, base: int, width: int) -> str:
-        """Return the name of the function that a call instruction calls."""
-        start = number
-        while start and (self._depths[start] or 0) > base:
-            start -= 1
-        name = last = ""
-        for place in range(start, number):
-            argument = self.instructions[place].argval
-            last = argument if isinstance(argument, str) else last
-            made = self.instructions[place].opname != "PRECALL"  # of 3.11: it counts as the call
-            if made and self._depths[place + 1] == base + width:  # before any argument
-                name = last
-        return name
+    def _name_of_call(self, number: int, below_arguments: int) -> str:
+        """Return the name of the function that a call instruction calls.
+
+        All ways through its arguments lead back to the instruction that has loaded the function.
+        """
+        names, todo = set(), [number]
+        for later in todo:
+            depth = self._depths[later]
+            for place in self._previous[later] if depth is not None else ():
+                earlier = self.instructions[place]
+                has_result = earlier.opcode not in _JUMPS and earlier.opname not in _NO_RESULT
+                if has_result and (depth or 0) <= below_arguments:
+                    names.add(_loaded_name(earlier))
+                elif place not in todo:
+                    todo.append(place)
+        return names.pop() if len(names) == 1 else _UNNAMED
+
+
+def _loaded_name(instruction: dis.Instruction) -> str:
+    """Return the name of the variable or attribute that an instruction leaves on the stack."""
+    names = instruction.argval
+    name = names[-1] if isinstance(names, tuple) and names else names
+    return name if "LOAD_" in instruction.opname and isinstance(name, str) else _UNNAMED
 
 
 _Accesses = tuple[frozenset[str], frozenset[str]]
