@@ -120,6 +120,13 @@ def _add_search(made: Options) -> None:
             f"--{name}", dest=dest, type=natural_number, default=0, metavar="N", help=what
         )
     made.add_argument(
+        "--victims",
+        type=_devices,
+        default=(),
+        metavar="DEVICES",
+        help="devices that may crash or restart, as in 0,1 (all)",
+    )
+    made.add_argument(
         "--byzantine",
         type=_devices,
         default=(),
@@ -152,6 +159,7 @@ _FAULTS = {
     "losses": "messages that may be lost",
     "duplicates": "messages that may come twice",
     "crashes": "devices that may crash, at any moment",
+    "restarts": "times that a device may crash and begin anew, with what is stable",
 }
 
 
@@ -185,10 +193,10 @@ def _explore(arguments: list[str], options: argparse.Namespace, kept: bool = Tru
     with budget.limited(options.budget if options.schedule is None else None):
         question = _search_options(options)
         _announce(question, options)
-        if question.unasked:
-            question, answer = answer_unasked(question, partial(_answer, options=options))
-        else:
-            answer = _answer(question, options)
+        question, answer = _ask(question, options)
+        if (overdue := answer.overdue) and (in_rounds := question.with_rounds()):
+            question, answer = _ask(in_rounds, options)
+            answer.admit_rounds(overdue)
         answer.unchecked = _unchecked(question)
     if answer.interrupted and not (answer.moves or answer.walks or options.json):
         raise KeyboardInterrupt
@@ -218,6 +226,12 @@ def _explore(arguments: list[str], options: argparse.Namespace, kept: bool = Tru
     return 1 if example is not None and example.unsaved else status(answer)
 
 
+def _ask(question: SearchOptions, options: argparse.Namespace) -> tuple[SearchOptions, Answer]:
+    """Return the question that could be answered, and its answer."""
+    search = partial(_answer, options=options)
+    return answer_unasked(question, search) if question.unasked else (question, search(question))
+
+
 def _unchecked(question: SearchOptions) -> str:
     """Return in words which promises a search was not asked to check, or that there are none."""
     config = question.config
@@ -236,8 +250,6 @@ def _can_be_repeated(example: Counterexample | None) -> bool:
 def _announce(question: SearchOptions, options: argparse.Namespace) -> None:
     """Print what is going to be searched. Raises `UsageError` for what cannot be, before that."""
     config = question.config
-    if options.schedule is not None:
-        parse_schedule(options.schedule)
     if not question.unasked:
         config.chosen_properties(question.run_properties)
     if not (options.json or options.quiet):
@@ -390,10 +402,10 @@ def _search_options(options: argparse.Namespace) -> SearchOptions:
         config.chosen_properties(checks)  # refuses others beside it
     is_unasked = not (checks or options.goal or options.symmetric)  # a promise may name devices
     checks = () if NO_CHECKS in checks else checks
-    with_faults = (
-        options.most_losses or options.most_duplicates or options.most_crashes or options.timeouts
-    )
-    rounds = config.declared.in_rounds and not with_faults
+    faults = Faults(*(getattr(options, f"most_{name}") for name in Faults._fields))
+    rounds = config.declared.in_rounds and not (faults or options.timeouts)
+    if options.schedule is not None:
+        rounds = bool(parse_schedule(options.schedule).rounds)
     usual = "sync" if rounds else "async"
     given: dict[str, Any] = {"type": options.type or usual, "checks": ()}
     config = type(config)(**{**vars(config), **given})
@@ -410,7 +422,7 @@ def _search_options(options: argparse.Namespace) -> SearchOptions:
         states=options.states,
         seconds=options.budget,
         bounds=Bounds(options.entries, options.eager, options.draws),
-        faults=Faults(options.most_losses, options.most_duplicates, options.most_crashes),
+        faults=faults,
         timeouts=options.timeouts,
         jobs=options.jobs,
         save=options.record,
@@ -418,6 +430,8 @@ def _search_options(options: argparse.Namespace) -> SearchOptions:
         prunes=tuple(options.prune),
         stages=tuple(options.stage),
         symmetric=options.symmetric,
+        victims=options.victims,
+        usual_delays=options.type is None and not options.timeouts,
     )
     return with_promises(question) if is_unasked else question
 

@@ -47,7 +47,8 @@ class Counterexample:
     `config` with the schedule `followed`, or with `decisions`, is the run; `lines` are its events,
     `recording` is where it was saved, `unsaved` why it was not. `change` is what would have
     prevented it, in words; `checks` are the names with which a replay shows the violation.
-    `unpromised` says what happens in it that the algorithm is not meant for.
+    `unpromised` says what happens in it that the algorithm is not meant for; `overdue` is the part
+    of that which says that a device takes a slow message for a lost one.
     """
 
     violation: Violation
@@ -61,6 +62,7 @@ class Counterexample:
     unsaved: str = ""
     checks: tuple[str, ...] = ()
     unpromised: str = ""
+    overdue: str = ""
 
     @property
     def schedule(self) -> str:
@@ -79,6 +81,7 @@ class Answer:
     end of a long count. `left_out` is what could happen to the program, but not in this search,
     with a hint or none. `judgements` are those of the properties where none is violated; random
     runs have `judged` some. `unchecked` says in words which promises nobody has looked at.
+    `overdue` is that of a counterexample that was set aside for it.
     """
 
     verdict: str
@@ -102,6 +105,7 @@ class Answer:
     judgements: list[Judgement] = field(default_factory=list)
     judged: set[str] = field(default_factory=set)
     unchecked: str = ""
+    overdue: str = ""
 
     @property
     def not_tried(self) -> list[str]:
@@ -144,6 +148,20 @@ class Answer:
                 else "nothing was searched"
             )
             self.because[0] = f"{what}: there are too many schedules, and time or memory was short"
+
+    def admit_overdue(self) -> None:
+        """Change a violation to `unknown` if its run is slower than the algorithm is meant for."""
+        example = self.counterexample
+        if self.verdict == VIOLATED and example is not None and example.overdue:
+            self.verdict, self.counterexample = UNKNOWN, None
+            self.overdue = f"{example.overdue}; --type async shows that run"
+            self.because = [self.overdue]
+
+    def admit_rounds(self, overdue: str) -> None:
+        """Say why this search had rounds, which nobody has asked for."""
+        if self.counterexample is None:
+            self.verdict = BOUNDED if self.verdict == HOLDS else self.verdict
+            self.because.append(f"searched in rounds, because {overdue}")
 
     def admit_doubts(self, doubts: list[str]) -> None:
         """Change a positive verdict to `unknown` if there are doubts about a property."""

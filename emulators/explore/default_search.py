@@ -174,8 +174,8 @@ class RandomPolicy(Policy):
             self._weights[what, which] = self._slow_weight if slow else 1.0
         return self._weights[what, which]
 
-    def crashes(self, sends: int) -> bool:
-        """Draw whether a device crashes between two messages; return True seldom."""
+    def stops(self, stop: str, sends: int) -> bool:
+        """Draw whether a device crashes or restarts at a send; return True seldom."""
         return self._random.random() < self._fault / 5
 
     def draw(self, count: int) -> int:

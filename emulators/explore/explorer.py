@@ -23,7 +23,7 @@ from emulators.errors import UsageError
 from emulators.explore import budget
 from emulators.explore.answer import BOUNDED, HOLDS, REACHED, UNKNOWN, UNVIOLATED, VIOLATED, Answer
 from emulators.explore.default_search import search_by_default
-from emulators.explore.fault_model import FaultModel, fault_model_of, with_byzantine_devices
+from emulators.explore.fault_model import FaultModel, Faults, fault_model_of, with_byzantine_devices
 from emulators.explore.global_states import RoundBasedSystem, TransitionSystem
 from emulators.explore.global_variables import SharedVariables, UnsupportedSharing
 from emulators.explore.isolated_device import BatchCallMedium, BatchMedium, ProgramModel
@@ -65,7 +65,6 @@ from emulators.runs.config import load, network_of
 from emulators.runs.run import RunConfig, check
 from emulators.runs.stepper import without_output
 from emulators.simulation import watchdog
-from emulators.simulation.untimed import ScheduleOptions
 
 
 def _no_progress(states: int, depth: int, frontier: int) -> None:
@@ -84,7 +83,7 @@ class Explorer:
         self._abstraction = Abstraction()
         self._open_parts: dict[str, None] = {}
         self._idle_checks = 0
-        self.fault_model = FaultModel(options.faults)
+        self.fault_model = FaultModel(options.faults).with_victims(options.victims)
         self.system: TransitionSystem | None = None
 
     def answer(self) -> Answer:
@@ -104,6 +103,8 @@ class Explorer:
             answer.counterexample = shortest(known.violation.property, known, found)
         answer.seconds = time.monotonic() - began
         answer.asked = [*(options.names or options.quiescent_checks), NoFailure.name]
+        if options.usual_delays:
+            answer.admit_overdue()
         answer.admit_what_was_not_searched()
         monitors = self.system and self.system.monitors
         doubts = monitors.doubts() if monitors else []
@@ -153,7 +154,7 @@ class Explorer:
     def _run_config(self) -> RunConfig:
         """Return the configuration of a run with the same network and faults as the search."""
         options, faults = self.options, self.fault_model
-        plan = ScheduleOptions(options.bounds, *faults.faults, where=faults.where)
+        plan = faults.plan(options.bounds)
         return replace(options.config, plan=plan, network=faults.recorded_network(options.config))
 
     def _build(self, options: SearchOptions) -> TransitionSystem:
@@ -172,6 +173,7 @@ class Explorer:
         report_method_calls(loader.modules(), properties)
         shared = SharedVariables(loader.modules())
         faults = fault_model_of(network, options.faults, config.devices, config.seed or 0)
+        faults = faults.with_victims(options.victims)
         self.fault_model = faults = faults.in_rounds() if options.in_rounds else faults
         factory, byzantine = faults.device_factory(kind, config.devices)
 
@@ -189,7 +191,8 @@ class Explorer:
             raise UsageError("--symmetric: not with a property that looks at the devices")
         # Steps are joined only where nothing can come between them, such as a thread or a timeout.
         joins = options.reduced and not (abstraction.shares_variables or abstraction.has_threads)
-        batches = joins and not (options.in_rounds or looks or "receive" in monitors.kinds)
+        one_by_one = looks or "receive" in monitors.kinds or faults.faults.restarts
+        batches = joins and not (options.in_rounds or one_by_one)
         media = (BatchMedium, BatchCallMedium) if batches else (Medium, CallMedium)
         needs_steps = options.strategy in ("random", "pct") or LIVELOCK in options.checks
         program = ProgramModel(
@@ -287,8 +290,8 @@ class Explorer:
             else:
                 is_due = fault in survives and not options.in_rounds
                 yield plural, f"{plural}, which it must survive (--{plural} 1)" * is_due
-        is_due = bool(self.fault_model.faults.crashes) or "restart" in survives
-        yield "restarts", "restarts: no device comes back here; in a run: --crash 0@1s:1s" * is_due
+        if options.victims and len(options.victims) < config.devices:
+            yield "other victims", ""
 
     def _violation(self, search: Search) -> Answer | None:
         """Return the answer for a violation, which an ordinary run has to confirm; or None."""
@@ -349,7 +352,7 @@ class Explorer:
         return (BOUNDED if bounds else HOLDS), [*never, *bounds, *incomparable]
 
 
-_FAULT_WORDS = (("loss", "losses"), ("duplicate", "duplicates"), ("crash", "crashes"))
+_FAULT_WORDS = tuple(zip(("loss", "duplicate", "crash", "restart"), Faults._fields, strict=True))
 NO_CLOCK = "it counts time, and a search has no clock"
 _SHORTER, _MOST_SHORTER = 5.0, 100_000
 """Seconds and states of the search for a shorter counterexample."""

@@ -28,7 +28,7 @@ from emulators.network.topology import Graph
 from emulators.runs.config import RunConfig
 from emulators.runs.run import prepared
 from emulators.runs.stepper import without_output
-from emulators.simulation.untimed import ANYWHERE, Channel, FaultScope
+from emulators.simulation.untimed import ANYWHERE, Bounds, Channel, FaultScope, ScheduleOptions
 from emulators.trace.events import Observer, RawEvent
 from emulators.usage_error import UsageError
 
@@ -37,11 +37,15 @@ _UNDECIDED = 0.5
 
 
 class Faults(NamedTuple):
-    """Numbers of faults that may still happen: lost and duplicated messages, crashed devices."""
+    """Numbers of faults that may still happen: lost and duplicated messages, crashes, restarts.
+
+    A device that restarts crashes, and begins anew with its `stable` attributes.
+    """
 
     losses: int = 0
     duplicates: int = 0
     crashes: int = 0
+    restarts: int = 0
 
     def __bool__(self) -> bool:
         return any(self)
@@ -63,6 +67,15 @@ class FaultModel:
     where: FaultScope = ANYWHERE
     network: Network | None = None
     left_out: tuple[str, ...] = ()
+
+    def plan(self, bounds: Bounds) -> ScheduleOptions:
+        """Return the options of an untimed run in which these faults may happen."""
+        return ScheduleOptions(bounds, where=self.where, **self.faults._asdict())
+
+    def with_victims(self, victims: Collection[int]) -> FaultModel:
+        """Return the fault model in which only these devices crash or restart, if any are named."""
+        where = self.where._replace(crashes=tuple(sorted(victims)))
+        return replace(self, where=where) if victims else self
 
     def ordered(self, config: RunConfig) -> tuple[frozenset[int], ...]:
         """Return for each device the senders whose messages to it keep their order (FIFO)."""
@@ -140,12 +153,13 @@ def fault_model_of(network: Network | None, faults: Faults, devices: int, seed: 
         faults.losses or int(bool(losing)),
         faults.duplicates or int(bool(doubling)),
         faults.crashes or min(len(fixed.crashes), devices),
+        faults.restarts,
     )
     left = without_timing(fixed)
     if left is not None:
         lying = tuple(_undecided(one) for one in left.byzantine)
         left = replace(left, byzantine=lying)
-    return FaultModel(most, where, left, tuple(_not_explored(fixed)))
+    return FaultModel(most, where, left, tuple(_not_explored(fixed, faults)))
 
 
 def _has_fault(network: Network, name: str, source: int, destination: int) -> bool:
@@ -201,7 +215,7 @@ def _undecided(one: Byzantine) -> Byzantine:
     return one if one.probability in (0.0, 1.0) else replace(one, probability=_UNDECIDED)
 
 
-def _not_explored(network: Network) -> Iterator[str]:
+def _not_explored(network: Network, faults: Faults) -> Iterator[str]:
     """Return in words which faults of a scenario the search leaves out."""
     lying = [int(one.device) for one in network.byzantine if one.behaviour == ANYTHING]
     if lying:
@@ -209,8 +223,11 @@ def _not_explored(network: Network) -> Iterator[str]:
             f"of what {in_words(lying)} may say, values that honest devices were seen to send, "
             "and nothing"
         )
-    if any(one.recovery is not None for one in network.crashes):
+    returning = [crash for crash in network.crashes if crash.recovery is not None]
+    if returning and not faults.restarts:
         yield "a device that crashes does not come back here, as the scenario has it"
+    elif any(crash.storage != "stable" or crash.inbox == "lost" for crash in returning):
+        yield "a device that restarts here keeps its stable attributes and its waiting messages"
     if network.corruptions:
         yield "messages that the scenario corrupts on their way are left as they are"
 

@@ -124,7 +124,10 @@ class TransitionSystem:
         """Return the transitions of one device that belong to a kind of entry of the table."""
         states, (left, shared) = self.local_states[device], self.contexts.at[context]
         own = (states.transitions if kind in (OWN, FAULT) else states.timeouts)(local, shared)
-        return own if kind in (OWN, LATE) else [*states.faults(local, left, shared, own)]
+        if kind in (OWN, LATE):
+            return own
+        restarts = states.restarts(local, kind == LATE_FAULT) if left.restarts else ()
+        return [*states.faults(local, left, shared, own), *restarts]
 
     def after(self, state: State, transition: Transition) -> State:
         """Return the state after a transition."""

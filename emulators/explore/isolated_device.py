@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from copy import deepcopy
 from functools import cached_property
 from math import ceil
 from types import CodeType, FrameType
@@ -23,6 +24,7 @@ from emulators.EmulatorStub import EmulatorStub, set_active_emulator
 from emulators.errors import SourceLocation, StudentError, describe
 from emulators.explore.device_fingerprint import Fingerprint, chain, fingerprint, ignore_content_of
 from emulators.explore.fault_model import Faults
+from emulators.explore.next_life import STORED, Life
 from emulators.explore.scene import Reporter, Snapshots
 from emulators.explore.suspended_frame import NotComparable, analysis_of, is_stack_readable
 from emulators.explore.transition import Abstraction, BoundedDecisions, Output, Step
@@ -33,6 +35,7 @@ from emulators.Medium import CallMedium, Medium
 from emulators.MessageStub import MessageStub
 from emulators.network.byzantine import Byzantine
 from emulators.network.topology import Graph
+from emulators.simulation.device_lifecycle import stable_attributes
 from emulators.simulation.port import check_message, run_device
 from emulators.simulation.untimed import (
     OF_LENGTH,
@@ -156,16 +159,28 @@ class ProgramModel(NamedTuple):
     keep_all: bool
     open_parts: dict[str, None]
 
+    def may_restart(self, index: int) -> bool:
+        """Return whether a device may restart in this search."""
+        is_victim = self.where.may_crash(index) and index not in self.liars
+        return bool(self.faults.restarts) and is_victim
+
 
 class IsolatedDevice(EmulatorStub):
     """Emulator of a single device, which is suspended at each request until the search responds.
 
-    With `responses` from the past it runs at once to the state that they lead to.
+    With `responses` from the past it runs at once to the state that they lead to. With a
+    `life` it is a device that restarts.
     """
 
     scheduler: IsolatedScheduler
 
-    def __init__(self, program: ProgramModel, index: int, responses: Sequence[Any] = ()) -> None:
+    def __init__(
+        self,
+        program: ProgramModel,
+        index: int,
+        responses: Sequence[Any] = (),
+        life: Life | None = None,
+    ) -> None:
         self.done_work = 0
         self.sent = 0
         self.in_critical_section = False
@@ -184,6 +199,9 @@ class IsolatedDevice(EmulatorStub):
         self.dead = 0
         self.scheduler = IsolatedScheduler(self)
         self.scheduler.attach()
+        self._may_restart, self._beginning = program.may_restart(index), life
+        if life is not None:
+            _, self.done_work, self.sent, self.scheduler.time = life
         self.scheduler.on_task_end = self._task_ended
         self.medium = program.medium(index, self)
         lies, choices = program.liars.get(index), self.scheduler.choices
@@ -279,6 +297,11 @@ class IsolatedDevice(EmulatorStub):
             )
         self.device.index  # raises where __init__ of Device was not called  # noqa: B018
         self.scheduler.callback_owner = None
+        if self._beginning is not None:
+            for name, value in self._beginning.stable.items():
+                setattr(self.device, name, deepcopy(value))
+            self._beginning = None
+            self.tell("restart")
         self.query(BEGIN)
         run_device(self.device)
 
@@ -367,6 +390,8 @@ class IsolatedDevice(EmulatorStub):
         destination = fields.get("_destination")
         known = isinstance(destination, int) and self._reaches(destination)
         subject = Sent(destination, type(message), fields)
+        if known and (life := self.next_life()):
+            self.outputs.append(Output(STORED, life))
         self.tell("send" if known else "undeliverable", subject)
 
     def _reaches(self, destination: int) -> bool:
@@ -515,6 +540,20 @@ class IsolatedDevice(EmulatorStub):
 
     # -- its state
 
+    def next_life(self) -> Life | None:
+        """Return how the device would begin if it restarted now; None if it cannot restart."""
+        device, program = self.device, self.program
+        if not self._may_restart or device is None or self.request is OVER:
+            return None
+        try:
+            stable = {name: deepcopy(getattr(device, name)) for name in stable_attributes(device)}
+        except Exception:
+            self.unsupported = "has a stable attribute that cannot be kept over a crash"
+            return None
+        sent = self.sent if program.numbered else 0
+        is_timed = program.abstraction.reads_clock
+        return Life(stable, self.done_work, sent, self.scheduler.time if is_timed else 0)
+
     def fingerprint(self) -> Fingerprint:
         """Return a value that is equal for equal states of the device. Raises `NotComparable`."""
         if self.request is OVER:
@@ -529,6 +568,7 @@ class IsolatedDevice(EmulatorStub):
             self.in_critical_section,
             self.rounds_left,
             self.liar,
+            self._beginning,
         )
         frames = self._frames(self.main, IsolatedDevice._run_device.__code__)
         if not self.several:

@@ -27,7 +27,9 @@ from emulators.explore.isolated_device import (
     RECEIVE_FROM,
     WAIT,
 )
+from emulators.explore.next_life import STORED
 from emulators.explore.process_automaton import ABSENT, DeviceState, ProcessAutomaton
+from emulators.explore.property_monitors import OBSERVE, UNOBSERVED
 from emulators.explore.transition import (
     SENDS,
     Numbering,
@@ -36,6 +38,7 @@ from emulators.explore.transition import (
     Transition,
     Unsupported,
 )
+from emulators.simulation.untimed import RESTART_AFTER
 
 Inbox = tuple[Any, ...]
 """The numbers of the messages in transit to a device."""
@@ -56,6 +59,7 @@ _MOST_BATCHES = 4000
 """Orders in which several messages are received at once; with more than about six, some are left
 out.
 """
+_CRASH, _GONE = Output("crash"), Output(OBSERVE, UNOBSERVED)
 
 
 class LocalStates:
@@ -72,6 +76,7 @@ class LocalStates:
         self.direct = cache(self._direct)
         self.transitions = cache(self._transitions)
         self.timeouts = cache(self._timeouts)
+        self.restarts = cache(self._restarts)
         self.to_quiescence = cache(self._to_quiescence)
         self.cut_off: set[int] = set()
         """Local states from which not all internal steps were followed."""
@@ -134,10 +139,22 @@ class LocalStates:
 
     def _direct(self, local: int, shared: int) -> list[Transition]:
         """Return the next transitions of a device, internal ones too."""
+        return self._caused_by(self._steps(local), local, shared)
+
+    def _steps(self, local: int) -> list[tuple[Step, Inbox]]:
+        """Return the steps that a device may take at once, each with the rest of its inbox."""
         state, inbox = self.contents[local]
         late = self.automaton.timeouts(state) if self.program.timeouts else []
         steps = [(step, inbox) for step in (*self.automaton.responses(state), *late)]
-        return self._caused_by([*steps, *self.receives(state, inbox)], local, shared)
+        return [*steps, *self.receives(state, inbox)]
+
+    def _late_steps(self, local: int, shared: int) -> list[tuple[Step, Inbox]]:
+        """Return the ends of timers and timeouts, unless the device can receive a message."""
+        state, inbox = self.contents[local]
+        steps = [(step, inbox) for step in self.automaton.timeouts(state)]
+        if steps and any(self._unread(one) < len(inbox) for one in self.direct(local, shared)):
+            return []
+        return steps
 
     def receives(self, state: int, inbox: Inbox) -> Iterator[tuple[Step, Inbox]]:
         """Return the possible receive steps of a device, each with the rest of its inbox."""
@@ -210,17 +227,16 @@ class LocalStates:
 
         Messages that have arrived are received before, as far as that is internal.
         """
-        reduced = self.program.reduced
-        internal = self._internal_closure(local) if reduced else {local: Transition(local)}
         found: dict[Any, Transition] = {}
-        for place, before in internal.items():
-            state, inbox = self.contents[place]
-            steps = [(step, inbox) for step in self.automaton.timeouts(state)]
-            if steps and all(self._unread(one) >= len(inbox) for one in self.direct(place, shared)):
-                for one in self._caused_by(steps, place, shared):
-                    found.setdefault(one[:4], before.then(one))
+        for place, before in self._unnoticed(local).items():
+            for one in self._caused_by(self._late_steps(place, shared), place, shared):
+                found.setdefault(one[:4], before.then(one))
         follows = local in self.cut_off and self.program.abstraction.follows_counts
         return [*found.values(), *(self._to_end_of_count(local) if follows else ())]
+
+    def _unnoticed(self, local: int) -> dict[int, Transition]:
+        """Return where a device may be by steps that are no transitions, with a path to each."""
+        return self._internal_closure(local) if self.program.reduced else {local: Transition(local)}
 
     def _unread(self, one: Transition) -> int:
         return len(self.contents[one.target][1])
@@ -348,7 +364,8 @@ class LocalStates:
         state, inbox = self.contents[local]
 
         def fault(kind: str, message: int | None, state: int, inbox: Inbox) -> Transition:
-            steps, outputs = [Step(kind, index, 0, message)], [Output(kind, message)]
+            steps = [Step(kind, index, 0, message)]
+            outputs = [_CRASH, _GONE] if kind == "crash" else [Output(kind, message)]
             return self.with_inbox(self.automaton.transition(state, shared, steps, outputs), inbox)
 
         if self.device_state(local).is_over:
@@ -364,17 +381,49 @@ class LocalStates:
             first = self.program.snapshots is None  # what it did before its first send is unseen
             for one in own:
                 sends = [place for place, output in enumerate(one.outputs) if output.kind == "send"]
-                yield from (self._crash_before(one, place, shared) for place in sends[first:])
+                for place in sends[first:]:
+                    yield self.with_inbox(self._stopped(one, place, "crash", shared), ())
 
-    def _crash_before(self, one: Transition, place: int, shared: int) -> Transition:
-        """Return the part of a transition before one of its outputs, followed by a crash."""
-        outputs = (*one.outputs[:place], Output("crash"))
-        sends, last = sum(output.kind in SENDS for output in outputs), 0
+    def _stopped(self, one: Transition, place: int, stop: str, shared: int) -> Transition:
+        """Return a transition up to the send at a `place` of its outputs, followed by a crash."""
+        sends, last = sum(output.kind in SENDS for output in one.outputs[:place]), 0
         while sends >= one.steps[last].sends:
             sends -= one.steps[last].sends
             last += 1
-        steps = (*one.steps[:last], one.steps[last]._replace(sends=sends, crashes=True))
-        return self.with_inbox(self.automaton.transition(ABSENT, shared, steps, outputs), ())
+        steps = (*one.steps[:last], one.steps[last]._replace(sends=sends, stops=stop))
+        done = one.outputs[: place + (stop == RESTART_AFTER)]
+        outputs = (*done, _CRASH, _GONE) if stop == "crash" else (*done, _CRASH)
+        return self.automaton.transition(ABSENT, shared, steps, outputs)
+
+    def _restarts(self, local: int, late: bool) -> list[Transition]:
+        """Return the transitions that end with a restart; if it is `late`, after a timeout too.
+
+        Internal steps matter here: they use up messages, and change what is stored.
+        """
+        found: dict[Any, Transition] = {}
+        for place, before in self._unnoticed(local).items():
+            for crash, life, inbox in self._crashes(place, late):
+                for begun in self.automaton.constructions(0, life):
+                    restart = self.with_inbox(crash.then(begun), inbox)
+                    found.setdefault(restart[:4], before.then(restart))
+        return [*found.values()]
+
+    def _crashes(self, local: int, late: bool) -> Iterator[tuple[Transition, int, Inbox]]:
+        """Return the crashes with which a restart begins: where the device waits, and at each send.
+
+        Each comes with the number of the next life, and the messages that wait for it.
+        """
+        automaton, (state, inbox) = self.automaton, self.contents[local]
+        if not (life := automaton.states[state].life):
+            return
+        yield automaton.transition(ABSENT, 0, [Step("restart", self.index)], [_CRASH]), life, inbox
+        for step, rest in (*self._steps(local), *(self._late_steps(local, 0) if late else ())):
+            for transition in automaton.joined(state, step, 0):
+                for place, (kind, subject) in enumerate(transition.outputs):
+                    if kind == STORED:
+                        life = subject
+                    for stop in ("restart", RESTART_AFTER) if kind == "send" else ():
+                        yield self._stopped(transition, place, stop, 0), life, rest
 
 
 class RoundLocalStates(LocalStates):

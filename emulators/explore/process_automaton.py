@@ -25,7 +25,8 @@ from emulators.explore.isolated_device import (
     ProgramModel,
     Request,
 )
-from emulators.explore.property_monitors import OBSERVE, PropertyMonitors
+from emulators.explore.next_life import STORED, Lives
+from emulators.explore.property_monitors import OBSERVE, UNOBSERVED, PropertyMonitors
 from emulators.explore.scene import LOOK, REST
 from emulators.explore.suspended_frame import NotComparable
 from emulators.explore.transition import (
@@ -47,8 +48,6 @@ _MOST_STEPS = 2000
 """Steps of a transition; with more, the device is taken not to stop by itself."""
 _ALWAYS_CHECKED, _CHECKED_EACH = 300, 16
 """The first repeated histories are compared step by step with the past, then one out of a few."""
-_NOT_OBSERVED = -1
-"""Number for what conditions read of a device before they can read it."""
 _MOST_OUTPUTS = 64
 """Outputs after which a transition may be interrupted by other devices."""
 
@@ -64,16 +63,18 @@ _CONSTRUCT = Step("construct")
 class DeviceState(NamedTuple):
     """State of an automaton: the request of each task, and the stimulus that first led there.
 
-    A `busy` worker has work that is not done; `observed` stands for what conditions read.
+    A `busy` worker has work that is not done; `observed` stands for what conditions read. `life`
+    is the number of that which a restart would begin, 0 if there can be none.
     """
 
     requests: tuple[Request, ...]
     origin: Stimulus
     fingerprint: Fingerprint | None = None
-    observed: int = _NOT_OBSERVED
+    observed: int = UNOBSERVED
     busy: bool = False
     worked: int = 0
     alarm: bool = False
+    life: int = 0
 
     @property
     def is_over(self) -> bool:
@@ -100,6 +101,7 @@ class ProcessAutomaton:
         self.numbers: Numbering[Any] = Numbering()
         self.known: dict[Stimulus, Transition] = {}
         """The transitions of single steps."""
+        self.lives = Lives()
         self.is_worker = False
         self.most_worked = 0
         self.executed = 0
@@ -167,7 +169,7 @@ class ProcessAutomaton:
         self.shared.restore(shared)
         self.shared.at_work = True
         if isolated is None:
-            isolated = IsolatedDevice(self.program, self.index, past)
+            isolated = IsolatedDevice(self.program, self.index, past, self.lives.at[step.task])
         else:
             isolated.advance(step, self._response(step))
         self.shared.at_work = False
@@ -185,8 +187,8 @@ class ProcessAutomaton:
         """Return the transition that a device has just made."""
         before, step, _ = stimulus
         shared = self.shared.current()
-        self._check_assumptions(isolated, shared)
         state, outputs = self._number(isolated, stimulus), self._outputs(isolated, stimulus)
+        self._check_assumptions(isolated, shared)
         if self.states[state].observed != self.states[before].observed:
             outputs.append(Output(OBSERVE, self.states[state].observed))
         steps = [step]
@@ -201,6 +203,8 @@ class ProcessAutomaton:
         """Raise `RestartSearch` or `Unsupported` if a device breaks an assumption of the search."""
         require = self.program.abstraction.require
         if shared:
+            if self.program.faults.restarts:
+                raise Unsupported("devices share variables, and restart")
             require(shares_variables=True)
         if isolated.unsupported:
             raise Unsupported(f"device {self.index} {isolated.unsupported}")
@@ -226,6 +230,9 @@ class ProcessAutomaton:
                 origin = (index, stimulus, len(found))
                 number = self.message_table.number(index, output.subject, origin, serial)
                 found.append(Output(output.kind, number))
+            elif output.kind == STORED:
+                life = self.lives.number(output.subject, (stimulus, len(found)))
+                found.append(Output(STORED, life))
             else:
                 found.append(output)
         return found
@@ -245,8 +252,10 @@ class ProcessAutomaton:
         if number not in self.states:
             busy = bool(getattr(isolated.device, "_has_work", False))
             worked, alarm = isolated.done_work, bool(isolated.scheduler.alarms)
+            next_life = isolated.next_life()
+            life = 0 if next_life is None else self.lives.number(next_life, stimulus)
             self.states[number] = DeviceState(
-                isolated.all_requests, stimulus, fingerprint, observed, busy, worked, alarm
+                isolated.all_requests, stimulus, fingerprint, observed, busy, worked, alarm, life
             )
             self.history_dependent += fingerprint is None
             self.is_worker |= busy
@@ -260,7 +269,7 @@ class ProcessAutomaton:
         """
         observed = self.monitors.observed_states
         if not observed.conditions or isolated.device is None:
-            return _NOT_OBSERVED
+            return UNOBSERVED
         within = {"draw", "next", *(["receive"] if self.program.synchronous else [])}
         if any(request[0] in within for request in isolated.requests.values()):
             return self.states[before].observed
@@ -272,7 +281,8 @@ class ProcessAutomaton:
         """Return the transitions that begin with a step: one for each result of random draws.
 
         The device continues after a wait, if nothing is shared and no monitor sees what follows:
-        another device that could interrupt it there could as well come before or after.
+        another device that could interrupt it there could as well come before or after. One that may
+        restart does not: it may do so at each wait.
         """
         known = self._joined.get((state, step, shared))
         if known is not None:
@@ -294,9 +304,9 @@ class ProcessAutomaton:
         known = self._joined[state, step, shared] = list(ended.values())
         return known
 
-    def constructions(self, shared: int) -> list[Transition]:
+    def constructions(self, shared: int, life: int = 0) -> list[Transition]:
         """Return the transitions that construct the device, up to the beginning of `run`."""
-        return self.joined(ABSENT, _CONSTRUCT, shared)
+        return self.joined(ABSENT, _CONSTRUCT._replace(task=life), shared)
 
     def _continuations(self, one: Transition, is_cycle: bool, is_new: bool) -> list[Transition]:
         """Return the transitions that may follow `one` at once, before any other device acts."""
@@ -306,6 +316,8 @@ class ProcessAutomaton:
         if draws := [step for step in steps if step.kind == "draw"]:
             return [self.after(one.state, step, one.shared) for step in draws]
         if len(state.requests) > 1 or state.alarm or self.program.abstraction.shares_variables:
+            return []
+        if self.program.may_restart(self.index):
             return []
         if is_cycle or (is_new and state.requests == (BEGIN,)):
             return []

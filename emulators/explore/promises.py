@@ -59,6 +59,8 @@ def _promises(options: SearchOptions) -> list[str]:
 def _obstacle(answer: Answer) -> str:
     """Return why a search with fewer promises may say more, or an empty text."""
     example = answer.counterexample
+    if answer.overdue:
+        return ""
     if answer.todos:
         return _UNFINISHED if example and example.violation.property not in _ANYWAY else ""
     is_open = answer.verdict == UNKNOWN and not (answer.interrupted or budget.is_over())

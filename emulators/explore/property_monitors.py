@@ -33,6 +33,8 @@ Predicate = Callable[[list[Any]], Any]
 """Function that receives the devices that have not crashed, and returns whether it holds."""
 OBSERVE = "observe"
 """Kind of an output: conditions read other values of the device than before."""
+UNOBSERVED = -1
+"""Number for what conditions read of a device that is not constructed yet, or is gone for good."""
 _NAMES = ("device", "devices")
 _NAMES_DEVICES = re.compile(r"\bdevices?\b")
 _NAME = re.compile(r"\w+(=\w*)?|[^,]+\.py(:\w*)?", re.IGNORECASE)
@@ -230,8 +232,12 @@ class ConditionMonitor(Property):
         self._states, self._in_rounds = observed_states, in_rounds
 
     def on_observe(self, event: RawEvent) -> None:
-        """Note the new attribute values of a device, and check the conditions."""
-        self.observed[event[2]] = event[3]
+        """Note the new attribute values of a device, or that it is gone; check the conditions."""
+        if event[3] == UNOBSERVED:
+            self.observed.pop(event[2], None)
+            self.crashed.add(event[2])
+        else:
+            self.observed[event[2]] = event[3]
         if not self._in_rounds:
             self._judge_if_complete()
 
@@ -239,12 +245,6 @@ class ConditionMonitor(Property):
         """Check the conditions when a round begins, because then all devices wait."""
         if self._in_rounds:
             self._judge_if_complete()
-
-    def on_crash(self, event: RawEvent) -> None:
-        """Leave a crashed device out of the conditions from now on."""
-        self.observed.pop(event[2], None)
-        self.crashed.add(event[2])
-        self._judge_if_complete()
 
     def _judge_if_complete(self) -> None:
         if len(self.observed) + len(self.crashed) < self.number_of_devices:

@@ -101,6 +101,7 @@ class Scene:
         self._resting: set[int] = set()
         self._over: set[int] = set()
         self._mail: Counter[int] = Counter()
+        self._kept_mail = 0  # of the device that has just crashed: no part of a state
 
     def fork(self) -> Scene:
         """Return an independent copy."""
@@ -145,9 +146,14 @@ class Scene:
             self._resting.discard(device)
         if kind in ("end", "crash"):
             self._over.add(device)
-            self._mail.pop(device, None)
+            self._kept_mail = self._mail.pop(device, 0)
+        elif kind == "restart":
+            self._over.discard(device)
+            self._mail[device] = self._kept_mail
         elif kind in ("send", "duplicate", "receive", "lose") and subject[3] not in self._over:
             self._mail[subject[3]] += 1 if kind in ("send", "duplicate") else -1
+        elif kind == "send" and subject[3] == device:  # by its constructor, in a restart
+            self._kept_mail += 1
 
     def _is_newly_quiet(self) -> bool:
         return (

@@ -8,6 +8,8 @@
     1(1,0)        device 1 goes on; of two draws the alternatives 1 and 0 are taken
     0~            device 0 crashes
     0~2           device 0 goes on, and crashes before it sends its third message
+    0^            device 0 restarts
+    0^2, 0^2+     device 0 goes on, and restarts before it sends its third message; right after
     x1<0, +1<0    the message is lost, comes twice
     0:1           the second task of device 0 goes on
     0*3           three times the same
@@ -27,6 +29,7 @@ from typing import Any, NamedTuple
 from emulators import input_limits
 from emulators.explore.isolated_device import MessageTable
 from emulators.explore.transition import Step, Transition
+from emulators.simulation.untimed import RESTART_AFTER, STOPS
 from emulators.usage_error import UsageError
 
 START = Step("draw")
@@ -86,8 +89,9 @@ def schedule_of(path: Iterable[Transition], table: MessageTable, in_rounds: bool
                 rounds += 1
                 arrived = Counter(table.destinations[one] for one in in_transit)
             elif step.kind == "draw" and not in_rounds:
-                draws, sends = steps[-1].draws + step.draws, steps[-1].sends + step.sends
-                steps[-1] = steps[-1]._replace(draws=draws, sends=sends, crashes=step.crashes)
+                last = steps[-1]._replace(draws=steps[-1].draws + step.draws)
+                sends = last.sends + step.sends
+                steps[-1] = last if last.stops else last._replace(sends=sends, stops=step.stops)
             elif step.kind == "draw" or not in_rounds:
                 steps.append(step)
     return Schedule(steps, rounds)
@@ -100,17 +104,22 @@ def step_text(step: Step, in_rounds: bool = False) -> str:
     text = f"{mark}{step.device}{task}" if step.kind != "draw" else ""
     if position := step.message:
         text += f"<{position.sender}" + (f".{position.before}" if position.before else "")
-    text += {"nothing": "-", "alarm": "@", "crash": "~"}.get(step.kind, "")
+    text += {"nothing": "-", "alarm": "@", **_SIGNS}.get(step.kind, "")
     if any(step.draws) or (step.draws and in_rounds):
         text += f"({','.join(map(str, step.draws))})"
-    return f"{text}~{step.sends}" if step.crashes else text
+    if step.stops:
+        text += f"{_SIGNS[STOPS[step.stops]]}{step.sends}{'+' * (step.stops == RESTART_AFTER)}"
+    return text
 
 
+_SIGNS = {"crash": "~", "restart": "^"}
 _WORD = re.compile(
     r"(?P<mark>[x+]?)(?P<device>\d+)?(:(?P<task>\d+))?(<(?P<sender>\d+)(\.(?P<before>\d+))?)?"
-    r"(?P<what>[-@]?)(\((?P<draws>\d+(,\d+)*)\))?(?P<crash>~(?P<sends>\d+)?)?(\*(?P<times>\d+))?"
+    r"(?P<what>[-@^]?)(\((?P<draws>\d+(,\d+)*)\))?"
+    r"((?P<stop>[~^])((?P<sends>\d+)(?P<after>\+?))?)?(\*(?P<times>\d+))?"
 )
-_MARKS = {"x": "lose", "+": "duplicate", "-": "nothing", "@": "alarm"}
+_MARKS = {"x": "lose", "+": "duplicate", "-": "nothing", "@": "alarm", "^": "restart"}
+_STOPS = {"~": "crash", "^": "restart", "^+": RESTART_AFTER}
 _ROUNDS = re.compile(r"rounds ([1-9]\d{0,8}):")
 
 
@@ -143,8 +152,11 @@ def _parse_step(read: dict[str, Any]) -> Step | None:
     if read["mark"] and read["sender"] is None:
         return None
     kind = _MARKS.get(read["mark"] or read["what"]) or ("message" if read["sender"] else "go")
-    if read["crash"] and read["sends"] is None:
-        kind = "crash"
+    stop = _STOPS.get(f"{read['stop']}{read['after'] or ''}", "")
+    if read["stop"] and not stop:
+        return None
+    if stop and read["sends"] is None:
+        kind, stop = stop, ""
     device, task, sends = (int(read[name] or 0) for name in ("device", "task", "sends"))
     message = Position(int(read["sender"]), int(read["before"] or 0)) if read["sender"] else None
-    return Step(kind, device, task, message, draws, sends, read["sends"] is not None)
+    return Step(kind, device, task, message, draws, sends, stop)

@@ -16,9 +16,11 @@ from emulators.blame import raise_if_ours
 from emulators.check.describe_violations import describe_event
 from emulators.check.guard import raise_mistake
 from emulators.check.property import Violation
+from emulators.check.run_watcher import FAULTS_OF_CHANNELS
 from emulators.course.given_code import GivenCode
 from emulators.errors import SourceLocation, UsageError, location_of_method
 from emulators.explore.answer import Counterexample, Line
+from emulators.explore.counted_rounds import overdue
 from emulators.explore.property_monitors import Devices, NoFailure
 from emulators.explore.schedule_notation import START, Position, Schedule, step_text
 from emulators.explore.search_options import RunChecks
@@ -27,7 +29,13 @@ from emulators.kernel.decisions import Recording, ReplayDiverged
 from emulators.runs.run import RunConfig, prepared
 from emulators.runs.stepper import without_output
 from emulators.runs.unpromised import unpromised
-from emulators.simulation.untimed import OF_WORK, EnabledAction, ScheduleOptions, representative
+from emulators.simulation.untimed import (
+    OF_WORK,
+    STOPS,
+    EnabledAction,
+    ScheduleOptions,
+    representative,
+)
 from emulators.stdlib.loader import Program
 from emulators.trace.events import MESSAGE_KINDS, Observer, RawEvent
 
@@ -42,7 +50,8 @@ class EndOfSchedule(ReplayDiverged):
 class Policy:
     """Base class of scheduling policies: takes the decisions of one run, and records its `steps`.
 
-    The run ends when `is_over` says so.
+    The run ends when `is_over` says so. `waits` counts for each device the waits that have ended
+    while a message was on its way.
     """
 
     def __init__(self, config: RunConfig) -> None:
@@ -51,15 +60,15 @@ class Policy:
         self.steps = [START]
         self.emulator: Any = None
         self.is_over: Callable[[], object] = lambda: False
-        self._sends = 0
+        self.waits: Counter[int] = Counter()
         self._work: list[int] = []
 
     def move(self, menu: Sequence[EnabledAction], count: int) -> int:
         """Return the index in `menu` of the next action; `len(menu)` means no fault."""
         raise NotImplementedError
 
-    def crashes(self, sends: int) -> bool:
-        """Return whether a device crashes now, after `sends` messages of its present step."""
+    def stops(self, stop: str, sends: int) -> bool:
+        """Return whether a device stops in this way, at the send after `sends` in its step."""
         raise NotImplementedError
 
     def draw(self, count: int) -> int:
@@ -80,16 +89,17 @@ class Policy:
             if self.is_over():
                 raise EndOfSchedule
             menu = self.emulator.timing.enabled
-            chosen, self._sends = self.move(menu, count), 0
+            chosen = self.move(menu, count)
             if chosen < len(menu):
-                self.steps.append(self._step_of(menu[chosen]))
+                self.steps.append(step := self._step_of(menu[chosen]))
+                if step.kind == "go" and any(port.inbox for port in self.emulator.unfinished()):
+                    self.waits[step.device] += 1
             return chosen
-        if deciding == "crash":
-            crashes = self.crashes(self._sends)
-            if crashes:
-                self.steps[-1] = self.steps[-1]._replace(sends=self._sends, crashes=True)
-            self._sends += 1
-            return int(crashes)
+        if deciding in STOPS:
+            sends = self.emulator.timing.sends - 1
+            if stops := self.stops(deciding, sends):
+                self.steps[-1] = self.steps[-1]._replace(sends=sends, stops=deciding)
+            return int(stops)
         return self._recorded_draw(count)
 
     def _recorded_draw(self, count: int) -> int:
@@ -180,9 +190,9 @@ class Replayer(Policy):
             self._skip(step)
         return super().choose_in_round(count)
 
-    def crashes(self, sends: int) -> bool:
-        """Return whether the present step says that the device crashes after `sends` messages."""
-        return self._step.crashes and sends == self._step.sends
+    def stops(self, stop: str, sends: int) -> bool:
+        """Return whether the present step says that the device stops here, and in this way."""
+        return (stop, sends) == (self._step.stops, self._step.sends)
 
     def draw(self, count: int) -> int:
         """Return the next draw of the present step, or 0."""
@@ -200,8 +210,8 @@ class RecordedPolicy(Policy):
         """Return the recorded index in `menu`."""
         return self.draw(count)
 
-    def crashes(self, sends: int) -> bool:
-        """Return whether the device crashed here."""
+    def stops(self, stop: str, sends: int) -> bool:
+        """Return whether the device crashed or restarted here."""
         return bool(self.draw(2))
 
     def draw(self, count: int) -> int:
@@ -238,6 +248,7 @@ class ScheduledRun(Observer):
         self.mismatch, self.ended = "", False
         self._trace: list[tuple[RawEvent, SourceLocation | None]] = []
         self._is_given = GivenCode(config.lecture).is_given
+        self._longest_wait = (0, 0)
         self._triggered: dict[str, Violation] = {}
         source = BoundedDecisions(policy.below, policy.bounds.most)
         self._decisions = Recording(source)
@@ -282,6 +293,9 @@ class ScheduledRun(Observer):
             of_code = event[2] is not None and event[0] not in _NOT_OF_CODE
             place = location_of_method(sys._getframe(1), self._is_given) if of_code else None
             self._trace.append((event, place))
+            if event[0] not in FAULTS_OF_CHANNELS and event[2] in self._policy.waits:
+                waited = self._policy.waits.pop(event[2]), event[2]
+                self._longest_wait = max(self._longest_wait, waited)
 
     def on_round(self, event: RawEvent) -> None:
         """Check the conditions when a round begins; count the rounds up to the first violation."""
@@ -325,9 +339,11 @@ class ScheduledRun(Observer):
                 found.append(Line(describe_event(event, liars), place, number))
         decisions = tuple(self._decisions.taken)
         beyond = unpromised(self.config, self._emulator.statistics, liars)
-        return Counterexample(
-            violation, self.schedule, self.config, found, self.events, decisions, unpromised=beyond
+        late = overdue(self.config, *self._longest_wait)
+        example = Counterexample(
+            violation, self.schedule, self.config, found, self.events, decisions
         )
+        return replace(example, unpromised="; ".join(filter(None, [beyond, late])), overdue=late)
 
 
 def _of_length(config: RunConfig, length: int | None) -> RunConfig:

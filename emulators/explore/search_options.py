@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from types import ModuleType
 from typing import Any, NamedTuple
@@ -52,9 +52,11 @@ class SearchOptions:
     states that meet it.
 
     Limits: `depth` in moves, `states`, `moves` of random runs, `seconds`; `bounds` of work and
-    random draws; `faults`. A breadth-first search can use `jobs` processes. Devices are `symmetric`
-    if they do the same but for their indices. Raises `UsageError` for options that exclude each
-    other. Checks that are `unasked` change the verdict only by a violation.
+    random draws; `faults`, of which crashes and restarts hit only the `victims`, if any are named.
+    A breadth-first search can use `jobs` processes. Devices are `symmetric` if they do the same but
+    for their indices. Raises `UsageError` for options that exclude each other. Checks that are
+    `unasked` change the verdict only by a violation. With `usual_delays`, a run that is slower than
+    the algorithm is meant for proves nothing.
     """
 
     config: RunConfig
@@ -76,11 +78,15 @@ class SearchOptions:
     stages: tuple[str | Predicate, ...] = ()
     symmetric: tuple[int, ...] = ()
     unasked: bool = False
+    victims: tuple[int, ...] = ()
+    usual_delays: bool = False
 
     def __post_init__(self) -> None:
         self.conditions()
         if self.symmetric:
             self._refuse_symmetric()
+        if self.victims:
+            self._refuse_victims()
         if self.guides():
             self._refuse_guides()
         if self.jobs > 1:
@@ -94,9 +100,16 @@ class SearchOptions:
             raise UsageError(f"--check {LIVELOCK} is for async networks")
         if self.in_rounds and (self.faults or self.timeouts):
             raise UsageError(
-                "--losses, --duplicates, --crashes and --timeouts are not explored in rounds: "
-                "leave out --type sync"
+                "--losses, --duplicates, --crashes, --restarts and --timeouts are not explored in "
+                "rounds: leave out --type sync"
             )
+
+    def _refuse_victims(self) -> None:
+        devices, network = self.config.devices, self.config.network
+        if not set(self.victims) <= set(range(devices)):
+            raise UsageError(f"--victims: there are devices 0 to {devices - 1}")
+        if not (self.faults.crashes or self.faults.restarts or (network and network.crashes)):
+            raise UsageError("--victims says who may crash or restart: add --crashes or --restarts")
 
     def _refuse_guides(self) -> None:
         if self.strategy not in ("auto", "bfs"):
@@ -117,10 +130,10 @@ class SearchOptions:
                 "--symmetric is for breadth-first searches of async networks in one process, "
                 f"not with --check {' or '.join(GRAPH_CHECKS)}"
             )
-        if self.faults.crashes:
+        if self.faults.crashes or self.faults.restarts:
             raise UsageError(
-                "--symmetric cannot be combined with --crashes: a device that crashes while "
-                "sending has reached only some of the symmetric devices"
+                "--symmetric cannot be combined with --crashes or --restarts: a device that "
+                "crashes while sending has reached only some of the symmetric devices"
             )
         if self.conditions() or self.guides():
             raise UsageError("--symmetric: not with conditions over devices, which name them")
@@ -132,6 +145,13 @@ class SearchOptions:
             raise UsageError(
                 f"--jobs {self.jobs}: not with --check {CAN_FINISH}, --prune or --stage"
             )
+
+    def with_rounds(self) -> SearchOptions | None:
+        """Return the same options for a synchronous network, or None if they exclude one."""
+        try:
+            return replace(self, config=replace(self.config, type="sync"))
+        except UsageError:
+            return None
 
     @property
     def in_rounds(self) -> bool:

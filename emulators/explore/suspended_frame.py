@@ -48,7 +48,9 @@ _NARROW = frozenset(
 )
 """Calls that have no place for ``self`` on the stack, only the function and its arguments."""
 _CALLS = _NARROW | {"CALL", "CALL_KW", "CALL_METHOD", "CALL_FUNCTION_EX"}
-_NO_RESULT = frozenset({"POP_TOP", "POP_ITER", "NOP", "NOT_TAKEN", "EXTENDED_ARG", "PRECALL", "PUSH_NULL"})
+_NO_RESULT = frozenset(
+    {"POP_TOP", "POP_ITER", "NOP", "NOT_TAKEN", "EXTENDED_ARG", "PRECALL", "PUSH_NULL"}
+)
 """Instructions beside jumps that put no value on the stack."""
 _UNNAMED = "an expression"
 _CALL_BACK = frozenset(

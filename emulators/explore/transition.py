@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable
 from typing import Any, NamedTuple, TypeVar
 
-FAULTS = ("lose", "duplicate", "crash")
+from emulators.simulation.untimed import STOPS
+
+FAULTS = ("lose", "duplicate", "crash", "restart")
 SENDS = ("send", "undeliverable")
 """Kinds of steps that are faults, and kinds of outputs of a call of ``send``."""
 
@@ -21,8 +23,8 @@ class Step(NamedTuple):
     `kind` is ``go``, ``message``, ``nothing``, ``alarm``, ``draw`` or one of the `FAULTS`; only in
     a search also ``batch`` (several messages at once) and ``round`` (the next one begins).
     `message` is a number of the `MessageTable` in a search, and a `Position` in a schedule. `draws`
-    are alternatives of random draws. The device `sends` so many messages, and `crashes` before the
-    next one.
+    are alternatives of random draws. The device `sends` so many messages, and at the next one it
+    `stops` in one of the `STOPS`, if at all. Where it is constructed, `task` numbers its life.
     """
 
     kind: str
@@ -31,7 +33,7 @@ class Step(NamedTuple):
     message: Any = None
     draws: tuple[int, ...] = ()
     sends: int = 0
-    crashes: bool = False
+    stops: str = ""
 
 
 class Output(NamedTuple):
@@ -80,9 +82,9 @@ class Transition(NamedTuple):
     @property
     def fault(self) -> str:
         """The kind of fault with which the transition ends, or an empty text."""
-        for last in self.steps[-1:]:
-            if last.crashes or last.kind in FAULTS:
-                return "crash" if last.crashes else last.kind
+        for step in reversed(self.steps):
+            if step.stops or step.kind != "draw":  # a constructor may draw after a restart
+                return STOPS.get(step.stops) or (step.kind if step.kind in FAULTS else "")
         return ""
 
 

@@ -54,7 +54,7 @@ def _faults(config: RunConfig, actions: set[str], counted: Statistics) -> Iterat
         "delay": counted.rounds and (is_slow or network.pauses),
         "partition": "cut" in actions or (counted.partitions and network.partitions),
         "crash": counted.crashes and crashes,
-        "restart": counted.restarts and crashes,
+        "restart": counted.restarts and (crashes or plan.restarts),
         "byzantine": counted.corrupted,
     }
     return (fault for fault, has_happened in found.items() if has_happened)

@@ -28,6 +28,9 @@ OF_WORK, OF_LENGTH = 2, 4
 """Of how many alternatives a worker draws whether it has work, and how long its work takes."""
 MOMENT = ROUND // 10
 """Ticks from one move to the next, so that a trace has an order to look at."""
+RESTART_AFTER = "restart after"
+STOPS = {"crash": "crash", "restart": "restart", RESTART_AFTER: "restart"}
+"""How a device may stop at a send, with the fault that it is: before the send, or right after."""
 
 
 class Bounds(NamedTuple):
@@ -72,7 +75,7 @@ class FaultScope(NamedTuple):
         return channels[place : place + 1] == ((source, destination),)
 
     def may_crash(self, device: int) -> bool:
-        """Return whether a device may crash."""
+        """Return whether a device may crash, for good or with a restart."""
         return self.crashes is None or device in self.crashes
 
     @classmethod
@@ -99,10 +102,14 @@ class ScheduleOptions(NamedTuple):
     crashes: int = 0
     moves: int | None = None
     where: FaultScope = FaultScope()
+    restarts: int = 0
 
     def plain(self) -> dict[str, Any]:
         """Return these options as plain values for a recording."""
-        return {**self._asdict(), "bounds": list(self.bounds), "where": list(self.where)}
+        plain = {**self._asdict(), "bounds": list(self.bounds), "where": list(self.where)}
+        if not self.restarts:  # earlier releases can open it
+            del plain["restarts"]
+        return plain
 
     @classmethod
     def parse(cls, plain: dict[str, Any]) -> ScheduleOptions:
@@ -193,7 +200,10 @@ class ScheduleTiming(EventTiming):
     """Timing in which a decision chooses each next action, for the moves of a `plan`.
 
     `enabled` has the actions of which the present decision chooses one. `on_quiescent` is called
-    with the devices each time when all of them wait, and at the end.
+    with the devices each time when all of them wait, and at the end. `sends` counts the calls of
+    ``send`` in the present move.
+
+    A restart follows its crash at once: to be down for a while is no different from being slow.
     """
 
     controls_devices = is_scheduled = True
@@ -206,10 +216,12 @@ class ScheduleTiming(EventTiming):
         self.ports = simulation.ports
         self.plan = plan
         self.moves = 0
-        self.left = {"lose": plan.losses, "duplicate": plan.duplicates, "crash": plan.crashes}
+        self.left = {"lose": plan.losses, "duplicate": plan.duplicates}
+        self.left |= {"crash": plan.crashes, "restart": plan.restarts}
         self.worked: dict[int, int] = {}
         self.wanted: dict[Task, frozenset[int]] = {}
-        self.crash_next: int | None = None
+        self.sends = 0
+        self._due: EnabledAction | None = None
         self.decision_kind = ""
         self.enabled: list[EnabledAction] = []
         self.on_quiescent: Callable[[dict[int, Device]], object] = lambda devices: None
@@ -227,8 +239,15 @@ class ScheduleTiming(EventTiming):
     # -- messages and waits
 
     def put(self, port: Port, envelope: RawEnvelope) -> None:
-        """Accept a message, which may be received at any moment from now on."""
+        """Accept a message, which may be received at any moment from now on.
+
+        Its sender may restart right now.
+        """
         port.inbox.append(envelope)
+        task = self.scheduler.task() if self.left["restart"] else None
+        if task is not None and self._decides_to(RESTART_AFTER, task.owner):
+            self.simulation.stepped(None)  # the port does not get to count the message
+            self._stop(RESTART_AFTER, task.owner)
 
     def take(self, port: Port) -> RawEnvelope | None:
         """Return any message of the inbox, or None: a decision says which."""
@@ -334,18 +353,25 @@ class ScheduleTiming(EventTiming):
                     for envelope in port.inbox
                     if where.may(kind, envelope[2], port.index)
                 ]
-        if self.left["crash"]:
-            ports = filter(where.may_crash, (port.index for port in self.simulation.unfinished()))
-            found += [EnabledAction("crash", index) for index in ports]
+        for kind in ("crash", "restart"):
+            ports = self.simulation.unfinished() if self.left[kind] else ()
+            found += [EnabledAction(kind, port.index) for port in ports if self._may(kind, port)]
         return found
+
+    def _may(self, fault: str, port: Port) -> bool:
+        """Return whether a device may crash, or restart, now. A liar needs no restart."""
+        injector = self.simulation.fault_injector
+        if fault == "restart" and injector is not None and port.index in injector.liars:
+            return False
+        return bool(self.left[fault]) and self.plan.where.may_crash(port.index)
 
     # -- what does
 
     def _decide(self) -> bool:
         """Choose one of the possible actions and carry it out; return False if there is none."""
-        crash_next, self.crash_next = self.crash_next, None
-        if crash_next is not None:
-            self.simulation.carry_out("crash", crash_next)
+        due, self._due = self._due, None
+        if due is not None:
+            self._do(due)
             return True
         self.on_quiescent(self.present)
         menu = self.enabled = self.enabled_actions()
@@ -360,6 +386,7 @@ class ScheduleTiming(EventTiming):
             self.scheduler.stop("moves")
             return False
         self.moves += 1
+        self.sends = 0
         self.scheduler.now += MOMENT
         self.decision_kind = "move"
         chosen = self.scheduler.choices.below(options)
@@ -382,8 +409,7 @@ class ScheduleTiming(EventTiming):
     def _do(self, option: EnabledAction) -> None:
         if option.kind in self.left:
             self.left[option.kind] -= 1
-            subject = option.device if option.kind == "crash" else option.subject
-            self.simulation.carry_out("drop" if option.kind == "lose" else option.kind, subject)
+            self._inject(option)
             return
         port = self.ports[option.device]
         if option.kind == "alarm":
@@ -396,6 +422,21 @@ class ScheduleTiming(EventTiming):
         self.scheduler.questions.pop(task, None)
         self.scheduler.ready.append(task)
 
+    def _inject(self, fault: EnabledAction) -> None:
+        if fault.kind == "restart":
+            self._restart(self.ports[fault.device])
+        else:
+            subject = fault.device if fault.kind == "crash" else fault.subject
+            self.simulation.carry_out("drop" if fault.kind == "lose" else fault.kind, subject)
+
+    def _restart(self, port: Port) -> None:
+        """Crash a device and start it again, without its timers; its messages go on waiting."""
+        lifecycle, alarms = self.simulation.lifecycle, self.scheduler.alarms
+        lifecycle.crash(port)
+        alarms[:] = [alarm for alarm in alarms if alarm[2] is not port]
+        lifecycle.restart(port)
+        lifecycle.stop_when_all_ended()
+
     @property
     def present(self) -> dict[int, Device]:
         """The devices that have not crashed, by their indices."""
@@ -403,18 +444,27 @@ class ScheduleTiming(EventTiming):
         return {port.index: port.device for port in ports if port.main is not None}
 
     def before_send(self, port: Port) -> None:
-        """Decide whether a device crashes before it sends one of its messages."""
-        if not self.left["crash"] or self.scheduler.task() is None:
+        """Decide whether a device crashes or restarts before it sends one of its messages."""
+        if self.scheduler.task() is None:
             return
-        if not self.plan.where.may_crash(port.index):
-            return
-        self.decision_kind = "crash"
-        crashes = self.scheduler.choices.below(2)
+        self.sends += 1
+        for stop in ("crash", "restart"):
+            if self._decides_to(stop, port):
+                self._stop(stop, port)
+
+    def _decides_to(self, stop: str, port: Port) -> bool:
+        """Return whether the running device stops at its present send, in one of the `STOPS`."""
+        if not self._may(STOPS[stop], port):
+            return False
+        self.decision_kind = stop
+        stops = self.scheduler.choices.below(2)
         self.decision_kind = ""
-        if crashes:
-            self.left["crash"] -= 1
-            self.crash_next = port.index
-            self.scheduler.suspend()
+        return bool(stops)
+
+    def _stop(self, stop: str, port: Port) -> None:
+        """Suspend the running task for good: the fault of its device is what happens next."""
+        self._due = EnabledAction(STOPS[stop], port.index)
+        self.scheduler.suspend()
 
     def _ring(self, port: Port) -> None:
         alarms = self.scheduler.alarms

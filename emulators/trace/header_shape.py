@@ -24,6 +24,7 @@ class _Plan(msgspec.Struct, forbid_unknown_fields=True):
     crashes: _Count = 0
     moves: _Count | None = None
     where: tuple[_Channels, _Channels, list[_Count] | None] = (None, None, None)
+    restarts: _Count = 0
 
 
 class _Life(msgspec.Struct, array_like=True, forbid_unknown_fields=True):

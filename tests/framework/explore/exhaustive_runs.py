@@ -18,7 +18,6 @@ from emulators.network.scenario import Network
 from emulators.runs.run import RunConfig
 from emulators.simulation.untimed import (
     Bounds,
-    ScheduleOptions,
     UntimedScheduler,
     scheduled_emulator,
 )
@@ -94,7 +93,7 @@ def seen_in_runs(
             devices,
             kind,
             scheduler=UntimedScheduler(choices),
-            plan=ScheduleOptions(Bounds(), *model.faults, where=model.where),
+            plan=model.plan(Bounds()),
             network=channels,
             quiet=True,
             reports=False,

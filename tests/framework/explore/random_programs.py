@@ -18,9 +18,10 @@ class Player(Device):
     """Does what its plan says."""
 
     plans: Any = ()
+    stable = ("got",)
 
     def run(self):
-        self.got = []
+        self.got = getattr(self, "got", [])
         for step in self.plans[self.index]:
             getattr(self, step.replace(" ", "_"))()
         self.got.append("end")

@@ -24,6 +24,7 @@ SMALL = [
     (Faults(losses=1), (3, 4, 7, 8, 12)),
     (Faults(duplicates=1), (3, 4, 6, 9, 17)),
     (Faults(crashes=1), (1, 3, 12, 14, 18)),
+    (Faults(restarts=1), (1, 3, 12)),
 ]
 """Seeds of programs that have few schedules."""
 
@@ -143,6 +144,11 @@ def test_in_rounds_they_come_out_the_same(devices, seeds, given, enough, tmp_pat
 
 
 # -- with threads and timers
+
+
+@pytest.mark.parametrize("plan", [["timer", "listen"], ["thread", "send", "join"]])
+def test_threads_and_timers_end_with_a_restart(plan, tmp_path):
+    compared(tmp_path, planned([plan, []], WEAVER), 2, Faults(restarts=1))
 
 
 @pytest.mark.parametrize("seeds", [(1, 7, 11, 15, 17, 23, 25), (4, 6, 12, 14, 16, 18, 22)])

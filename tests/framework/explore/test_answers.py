@@ -376,6 +376,9 @@ REFUSED = """
 TokenRing --check deadlok: did you mean deadlock
 TokenRing --losses 1 --type sync: not explored in rounds: leave out --type sync
 TokenRing --byzantine 5: --byzantine: there is no device 5; there are 0 to 2
+TokenRing --restarts 1 --victims 3: --victims: there are devices 0 to 2
+TokenRing --victims 0: add --crashes or --restarts
+TokenRing --schedule '0~1+': cannot be read
 TokenRing --byzantine one: 'one' names no devices, as in 0,2
 TokenRing --schedule '0 1<x': --schedule: step 2, '1<x', cannot be read
 TokenRing --strategy bsf: did you mean bfs?

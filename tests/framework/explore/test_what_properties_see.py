@@ -15,7 +15,6 @@ from emulators.kernel.scheduler import Scheduler
 from emulators.runs.run import RunConfig, prepared
 from emulators.simulation.untimed import (
     Bounds,
-    ScheduleOptions,
     UntimedScheduler,
     scheduled_emulator,
 )
@@ -80,7 +79,7 @@ def compared(folder, source, name, devices=2, faults=NONE, kind="async", most=20
         if kind == "sync":
             SyncEmulator(devices, device, scheduler=Scheduler(choices), **options).run()
         else:
-            plan = ScheduleOptions(Bounds(), *model.faults, where=model.where)
+            plan = model.plan(Bounds())
             scheduler = UntimedScheduler(choices)
             scheduled_emulator(devices, device, scheduler=scheduler, plan=plan, **options).run()
 
@@ -97,7 +96,13 @@ def compared(folder, source, name, devices=2, faults=NONE, kind="async", most=20
 @pytest.mark.parametrize("name", KINDS)
 @pytest.mark.parametrize(
     ("faults", "seed"),
-    [(NONE, 5), (Faults(losses=1), 4), (Faults(duplicates=1), 4), (Faults(crashes=1), 3)],
+    [
+        (NONE, 5),
+        (Faults(losses=1), 4),
+        (Faults(duplicates=1), 4),
+        (Faults(crashes=1), 3),
+        (Faults(restarts=1), 3),
+    ],
     ids=str,
 )
 def test_a_small_program_shows_the_same_histories(name, faults, seed, tmp_path):

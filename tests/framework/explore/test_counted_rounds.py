@@ -1,0 +1,37 @@
+"""A timeout made of counted rounds is no mistake of an algorithm that is not meant for delays."""
+
+import shlex
+
+import pytest
+
+from emulators.grading.mutants import SOLUTIONS
+from tests.framework.commands import command
+from tests.framework.explore.programs import edited
+
+pytestmark = pytest.mark.slow
+
+BULLY = ("explore", "--lecture", 7, "--algorithm", "Bully", "--set", "PATIENCE=17", "--exercises")
+TOO_SLOW = "Bully is not meant to survive delays"
+
+
+def test_a_right_election_is_searched_in_rounds_and_the_answer_says_why(tmp_path):
+    done = command(*BULLY, SOLUTIONS, "--record", tmp_path / "run.jsonl")
+    assert (done.status, f"searched in rounds, because {TOO_SLOW}" in done.out) == (0, True)
+    assert not (tmp_path / "run.jsonl").exists()
+
+
+@pytest.mark.parametrize(("more", "status"), [(("--type", "async"), 1), (("--duplicates", 1), 3)])
+def test_without_rounds_the_answer_names_the_delay(more, status):
+    done = command(*BULLY, SOLUTIONS, "--check", "one_leader", *more)
+    assert (done.status, TOO_SLOW in done.out.splitlines()[-1]) == (status, True)
+
+
+def test_a_wrong_election_is_still_found_and_its_schedule_runs_as_printed(tmp_path):
+    source = (SOLUTIONS / "exercise7.py").read_text(encoding="utf-8")
+    source = edited(source, ("self._shut_up = True\n            self._silence = 0", "pass"))
+    source = edited(source, ("        if self.largest():\n            self.announce()\n", ""))
+    (tmp_path / "exercise7.py").write_text(source, encoding="utf-8")
+    found = command(*BULLY, tmp_path)
+    schedule = shlex.split(found.out.splitlines()[-2])[-1]
+    assert (found.status, schedule.startswith("rounds")) == (1, True)
+    assert command(*BULLY, tmp_path, "--schedule", schedule).status == 1

@@ -1,0 +1,104 @@
+"""Restarts in a search: at any moment, with what is stable, and as a run that happens again."""
+
+import shlex
+
+import pytest
+
+from emulators.explore.answer import HOLDS, UNKNOWN, VIOLATED
+from emulators.explore.fault_model import Faults
+from emulators.explore.schedule_notation import parse_schedule
+from emulators.runs.run import open_recording
+from tests.framework.commands import command
+from tests.framework.explore.asking import ask_about, written
+from tests.framework.explore.programs import edited
+
+RESTART = Faults(restarts=1)
+ONE_LEADER = "sum(one.leads for one in devices) < 2"
+STORE = "                self.voted = note.source\n"
+ANNOUNCE = "                self.medium.send(Note(0, note.source))\n"
+RIGHT = f"""
+class Program(Device):
+    stable = ("voted",)
+
+    def __init__(self, index, number_of_devices, medium):
+        super().__init__(index, number_of_devices, medium)
+        self.voted, self.leads = None, False
+
+    def run(self):
+        if self.index:
+            self.medium.send(Note(self.index, 0))
+            self.medium.wait_for_message()
+            self.leads = True
+            return
+        while note := self.medium.wait_for_message():
+            if self.voted in (None, note.source):
+{STORE}{ANNOUNCE}"""
+HASTY = edited(RIGHT, (STORE + ANNOUNCE, ANNOUNCE + STORE))
+DRAWING = edited(HASTY, ("None, False", "None, False\n        self.luck = random.randrange(2)"))
+
+
+def elected(folder, source, **asked):
+    return ask_about(folder, source, 3, **{"checks": (ONE_LEADER,), "faults": RESTART, **asked})
+
+
+def test_a_vote_that_is_stored_before_it_is_announced_holds(tmp_path):
+    answer = elected(tmp_path, RIGHT, faults=Faults(restarts=2))
+    assert (answer.verdict, answer.because) == (HOLDS, [])
+    assert "more restarts than 2" in answer.not_tried
+
+
+@pytest.mark.parametrize("strategy", ["bfs", "dfs", "random"])
+def test_a_vote_that_is_announced_before_it_is_stored_is_found(strategy, tmp_path):
+    example = elected(tmp_path, HASTY, strategy=strategy).counterexample
+    events = [line.text for line in example.lines]
+    crash = events.index("device 0 crashes")
+    assert events[crash - 1].startswith("device 0 sends")
+    assert (events[crash + 1], example.events) == ("device 0 starts again", 8)
+
+
+def test_random_runs_find_it_where_no_search_is_possible(tmp_path):
+    shared = edited(HASTY, ("def run(self):", "def run(self):\n        Program.last = self.index"))
+    shared = edited(shared, ("    stable", "    last = None\n    stable"))
+    assert elected(tmp_path, shared, strategy="bfs").verdict == UNKNOWN
+    assert "^0+" in elected(tmp_path, shared, seed=2).counterexample.schedule
+
+
+def test_what_is_not_stable_is_forgotten(tmp_path):
+    assert elected(tmp_path, edited(RIGHT, ('("voted",)', "()"))).verdict == VIOLATED
+
+
+def test_only_victims_restart(tmp_path):
+    assert elected(tmp_path, HASTY, victims=(1, 2)).verdict == HOLDS
+
+
+def test_a_constructor_draws_again_after_a_restart(tmp_path):
+    checks = (f"{ONE_LEADER} or device[0].luck == 0",)
+    assert "(1)^0+" in elected(tmp_path, DRAWING, checks=checks).counterexample.schedule
+
+
+def test_an_attribute_that_cannot_be_stored_fails_the_device(tmp_path):
+    source = edited(RIGHT, ("voted = note.source", "voted = (vote for vote in ())"))
+    assert (
+        "cannot be kept over a crash" in elected(tmp_path, source).counterexample.violation.reason
+    )
+
+
+def test_the_run_that_was_found_replays_steps_and_is_followed_again(tmp_path):
+    folder, saved = written(tmp_path, HASTY), tmp_path / "run.jsonl"
+    program = ("--exercises", folder, "--lecture", 0, "--algorithm", "Program", "--devices", 3)
+    asked = ("explore", *program, "--restarts", 1, "--check", ONE_LEADER)
+    found = command(*asked, "--record", saved).out
+    schedule = shlex.split(found.splitlines()[-2])[-1]
+    assert command(*asked, "--schedule", schedule).out.splitlines()[-1] == found.splitlines()[-1]
+    assert "Device 0 starts again" in command("--exercises", folder, "--replay", saved).out
+    _, stepper = open_recording(saved, folder)
+    for step in (8, 3, 4, 5):  # the restart follows the fourth
+        stepper.go_to(step)
+        assert stepper.emulator.steps == step
+        assert stepper.emulator.statistics.restarts == (step > 4)
+    stepper.close()
+
+
+def test_restarts_are_read_as_they_are_written():
+    text = "0^ 1^(1) 0<1^0 0-(2)^1+ 1~ 2~1"
+    assert str(parse_schedule(text)) == text
