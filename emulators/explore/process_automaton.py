@@ -281,8 +281,8 @@ class ProcessAutomaton:
         """Return the transitions that begin with a step: one for each result of random draws.
 
         The device continues after a wait, if nothing is shared and no monitor sees what follows:
-        another device that could interrupt it there could as well come before or after. One that may
-        restart does not: it may do so at each wait.
+        another device that could interrupt it there could as well come before or after. One that
+        may restart does not: it may do so at each wait.
         """
         known = self._joined.get((state, step, shared))
         if known is not None:

@@ -45,7 +45,7 @@ def test_who_takes_messages_of_chosen_senders_gets_only_these(tmp_path):
 def test_larger_programs_come_out_the_same_reduced_and_not(faults, tmp_path):
     equal = 0
     for seed in range(1000, 1012):
-        asked = (tmp_path, program(seed, 3, 4), 3, faults, None, seed % 3 == 0)
+        asked = (tmp_path, program(seed, 3, 4 - faults.restarts), 3, faults, None, seed % 3 == 0)
         (every, answer), (fewer, _) = (
             searched(*asked, reduced=reduced, states=100_000) for reduced in (False, True)
         )

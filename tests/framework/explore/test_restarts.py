@@ -6,7 +6,6 @@ import pytest
 
 from emulators.explore.answer import HOLDS, UNKNOWN, VIOLATED
 from emulators.explore.fault_model import Faults
-from emulators.explore.schedule_notation import parse_schedule
 from emulators.runs.run import open_recording
 from tests.framework.commands import command
 from tests.framework.explore.asking import ask_about, written
@@ -83,15 +82,18 @@ def test_an_attribute_that_cannot_be_stored_fails_the_device(tmp_path):
     )
 
 
+def explore(folder, source, restarts):
+    program = ("--exercises", written(folder, source), "--lecture", 0, "--algorithm", "Program")
+    return "explore", *program, "--devices", 3, "--restarts", restarts, "--check", ONE_LEADER
+
+
 def test_the_run_that_was_found_replays_steps_and_is_followed_again(tmp_path):
-    folder, saved = written(tmp_path, HASTY), tmp_path / "run.jsonl"
-    program = ("--exercises", folder, "--lecture", 0, "--algorithm", "Program", "--devices", 3)
-    asked = ("explore", *program, "--restarts", 1, "--check", ONE_LEADER)
+    asked, saved = explore(tmp_path, HASTY, 1), tmp_path / "run.jsonl"
     found = command(*asked, "--record", saved).out
     schedule = shlex.split(found.splitlines()[-2])[-1]
     assert command(*asked, "--schedule", schedule).out.splitlines()[-1] == found.splitlines()[-1]
-    assert "Device 0 starts again" in command("--exercises", folder, "--replay", saved).out
-    _, stepper = open_recording(saved, folder)
+    assert "Device 0 starts again" in command("--exercises", tmp_path, "--replay", saved).out
+    _, stepper = open_recording(saved, tmp_path)
     for step in (8, 3, 4, 5):  # the restart follows the fourth
         stepper.go_to(step)
         assert stepper.emulator.steps == step
@@ -99,6 +101,7 @@ def test_the_run_that_was_found_replays_steps_and_is_followed_again(tmp_path):
     stepper.close()
 
 
-def test_restarts_are_read_as_they_are_written():
-    text = "0^ 1^(1) 0<1^0 0-(2)^1+ 1~ 2~1"
-    assert str(parse_schedule(text)) == text
+def test_a_schedule_may_restart_at_a_wait_before_a_send_and_after_it(tmp_path):
+    schedule = "0^(1) 1^0 1^0+ 2 0 0<1^0+ 1 1<0 0 0<2 2<0"
+    said = command(*explore(tmp_path, DRAWING, 4), "--schedule", schedule).out
+    assert (said.count("starts again"), said.count("device 1 sends")) == (4, 2)
