@@ -20,9 +20,11 @@ class AsyncEmulator(Simulation):
         kind: Callable[[int, int, Medium], Any],
         *,
         latency: tuple[float, float] = LATENCY,
+        timing: Callable[[Any], EventTiming] | None = None,
         **options: Any,
     ) -> None:
-        def timing(run: Simulation) -> EventTiming:
+        def usual(run: Simulation) -> EventTiming:
             return EventTiming(run, latency)
 
-        super().__init__(number_of_devices, kind, timing=timing, **options)
+        self.looks_for_deadlock = timing is None
+        super().__init__(number_of_devices, kind, timing=timing or usual, **options)

@@ -4,6 +4,7 @@ Each folder uses only those below it:
 
 cli, window      people: the command line, the window
 grading          judges submissions
+stress           an adversary for every algorithm; makes failing runs short
 explore, page    model checker: searches all schedules; a run as an HTML page
 runs             one run, replays, steps, runs in real processes
 course           declarations of lectures; `processes`: devices as operating-system processes

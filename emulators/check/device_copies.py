@@ -9,6 +9,7 @@ from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
+    from emulators.check.plain_snapshot import PlainSnapshot
     from emulators.check.value_snapshot import Snapshot, Translation
 
 
@@ -21,7 +22,7 @@ class DeviceCopies(Mapping[int, Any]):
     def __init__(
         self,
         indices: Callable[[], list[int]],
-        snapshot: Callable[[int], Snapshot],
+        snapshot: Callable[[int], Snapshot | PlainSnapshot],
         translate: Translation | None = None,
     ) -> None:
         self._indices, self._snapshot, self._translate = indices, snapshot, translate

@@ -263,7 +263,7 @@ class SafeProperty(Observer):
                         failure.fatal and failure.device is not None for failure in run.failures
                     )
                     hint = "see the report of the failure" if failed else found.hint
-                    judge.violation = replace(found, at_end=True, hint=hint)
+                    judge.violation = replace(found, at_end=not judge.prefix_closed, hint=hint)
         except Exception as error:
             self.fault = error
         if self._raises and self.fault is not None:

@@ -530,7 +530,7 @@ class Linearizable(Property):
 
     name = "linearizable"
     sentence = "The operations of the clients fit one order, each between its call and its answer."
-    safety = True
+    safety = prefix_closed = True
     vacuous = ("_history", "no client has called anything")
 
     def __init__(self, specification: Specified = Register) -> None:

@@ -93,6 +93,8 @@ class Property(Observer):
     """Whether a violation remains one, whatever comes. If not, the property is told further."""
     safety = False
     """Whether a run shows a violation before its end already, although there is an `end`."""
+    prefix_closed = False
+    """Whether what `end` finds would stay wrong, however the run went on."""
 
     needs_clock = False
     """Whether it looks at the times of events. A search has none, and says that it left it out."""

@@ -10,12 +10,13 @@ from collections import defaultdict
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
+from emulators.check.plain_snapshot import Lens, PlainSnapshot
 from emulators.check.rest import Rest
-from emulators.check.value_snapshot import Snapshot, snapshot_of
 from emulators.kernel.scheduler import Resumable, Task
 from emulators.trace.events import CHANGE, QUIET, RawEvent
 
 if TYPE_CHECKING:
+    from emulators.check.value_snapshot import Snapshot
     from emulators.simulation.simulation import Simulation
 
 FAULTS_OF_CHANNELS = frozenset({"lose", "duplicate", "corrupt", "delay", "pick"})
@@ -33,7 +34,10 @@ class RunWatcher:
     ) -> None:
         self._run, self._tell = run, tell
         self.follows, self._listens = follows or listens, listens
-        self._snapshots: dict[int, Snapshot] = {}
+        self._snapshots: dict[int, Snapshot | PlainSnapshot] = {}
+        self._lens = next((lens for lens in run.observers if isinstance(lens, Lens)), Lens())
+        if self._lens not in run.observers:  # where the watchers of other properties find it
+            run.observe(self._lens)
         self._rests: dict[int, Rest] = defaultdict(Rest)
         self._has_begun, self._has_news = False, True
 
@@ -44,9 +48,9 @@ class RunWatcher:
         ports = self._run.ports.values()
         return [port.index for port in ports if port.main is not None]
 
-    def snapshot(self, index: int) -> Snapshot:
+    def snapshot(self, index: int) -> Snapshot | PlainSnapshot:
         """Return a device as it is now."""
-        return self._snapshots.get(index) or snapshot_of(self._run.device_at(index))
+        return self._snapshots.get(index) or self._lens.snapshot(index, self._run.device_at(index))
 
     def before(self, event: RawEvent) -> None:
         """Look at the device of an event, before the property hears of the event."""
@@ -72,7 +76,11 @@ class RunWatcher:
         """Look at the device that has just run, and see whether the network is quiet."""
         self._begin()
         scheduler = self._run.scheduler
-        if not isinstance(item, Task) or scheduler.stopped not in ("", "ended"):
+        if scheduler.stopped not in ("", "ended"):
+            return
+        if not isinstance(item, Task):
+            if item is not None and self._run.attack_injector is not None:
+                self._listen()  # the time to get over the faults may have passed
             return
         index = item.owner.index
         is_stepped = scheduler.interrupted and item in scheduler.ready
@@ -90,14 +98,15 @@ class RunWatcher:
                 self._tell((CHANGE, self._run.scheduler.now, index, None))
 
     def _look(self, index: int) -> None:
-        before, now = self._snapshots.get(index), snapshot_of(self._run.device_at(index))
-        if before is None or before.key != now.key:
-            self._snapshots[index], self._has_news = now, True
+        before = self._snapshots.get(index)
+        now = self._snapshots[index] = self._lens.snapshot(index, self._run.device_at(index))
+        if before is not now and (before is None or before.key != now.key):
+            self._has_news = True
             self._rests[index].stir()
             self._tell((CHANGE, self._run.scheduler.now, index, None))
 
     def _listen(self) -> None:
-        if self._listens and self._has_news and self._is_quiet():
+        if self._listens and self._has_news and self._run.is_settled and self._is_quiet():
             self._has_news = False
             self._tell((QUIET, self._run.scheduler.now, None, None))
 

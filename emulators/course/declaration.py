@@ -29,11 +29,45 @@ NO_LECTURE = -1
 _NOTHING: Mapping[str, Any] = MappingProxyType({})
 
 
+Count = int | Callable[[int], int]
+"""A number of faulty devices, or a function that returns it for the number of victims."""
+
+
+class Assumptions(NamedTuple):
+    """What an algorithm may assume about the faults that it `survives`, and the runs to try it in.
+
+    Durations are virtual seconds; a round has 0.1. None means that there is no bound.
+    """
+
+    victims: Callable[[int, Constant], Iterable[int]] | None = None
+    """Given the number of devices, returns those that may crash, lie or be cut off; else all."""
+    most_crashes: Count | None = None
+    """Victims that are down at one time; by default fewer than half of them, but at least one."""
+    most_liars: Count | None = None
+    """By default fewer than a third of the victims."""
+    most_losses: int | None = None
+    """Messages that are lost in one run, beside those of crashes and partitions."""
+    longest_delay: float | None = None
+    """How long a message is held back. Without a bound, clocks may also differ in any way."""
+    longest_outage: float | None = None
+    """How long a partition lasts, and how long a device is down before it restarts."""
+    faults_until: float | None = None
+    """The time after which no fault begins."""
+    plausible_lies: bool = False
+    """Whether a liar only says what an honest device has been seen to say in the same place."""
+    devices: tuple[int, int] | None = None
+    """The smallest and the largest number of devices to try, if not those of the algorithm."""
+    constants: Mapping[str, Sequence[Any]] = _NOTHING
+    """Values to try for constants of the exercise, the one that makes the shortest run first."""
+    limits: Limits | None = None
+    """What is enough for such a run without faults, if less than the lecture's limits."""
+
+
 class Algorithm(NamedTuple):
     """What a lecture says about a class of its exercise file. None means: as the lecture says.
 
-    A class that extends it inherits `promises`, `survives`, `devices`, `in_rounds` and
-    `properties`. The other fields are about this very class.
+    A class that extends it inherits `promises`, `survives`, `assumes`, `devices`, `in_rounds`
+    and `properties`. The other fields are about this very class.
     """
 
     promises: tuple[str, ...] | None = None
@@ -56,6 +90,8 @@ class Algorithm(NamedTuple):
     """Whether it is only there to be extended."""
     published: Callable[[int, int | None, Mapping[str, Any]], Mapping[str, int]] | None = None
     """Given devices, rounds and changed constants, returns figures of the literature by measure."""
+    assumes: Assumptions | None = None
+    """The bounds of the faults that it survives."""
 
 
 class Picture(NamedTuple):
@@ -118,6 +154,8 @@ class Lecture(NamedTuple):
     """The name of its template without the ending, if not ``exerciseN``; ``""`` for none."""
     number: int = NO_LECTURE
     """Comes from the name of the declaration's file."""
+    assumes: Assumptions = Assumptions()
+    """The bounds of the faults that every algorithm survives."""
 
     def __str__(self) -> str:
         return "this file" if self.number == NO_LECTURE else f"lecture {self.number}"
@@ -132,13 +170,14 @@ class Lecture(NamedTuple):
         name = next((name for name in lineage if name in self.algorithms), "")
         declared = self.algorithms.get(name, Algorithm())
         if name != lineage[0]:
-            declared = Algorithm(*declared[:_INHERITED])  # type: ignore[arg-type]
+            declared = Algorithm(**{name: getattr(declared, name) for name in _INHERITED})
         promises = self.promises if declared.promises is None else declared.promises
         return declared._replace(
             promises=tuple(promise for promise in promises if promise not in declared.breaks),
             survives=self.survives if declared.survives is None else declared.survives,
             devices=declared.devices or self.devices,
+            assumes=declared.assumes or self.assumes,
         )
 
 
-_INHERITED = Algorithm._fields.index("properties") + 1
+_INHERITED = ("promises", "survives", "assumes", "devices", "in_rounds", "properties")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
-from emulators.course.declaration import FAULTS, Algorithm, Command, Lecture, Picture
+from emulators.course.declaration import FAULTS, Algorithm, Assumptions, Command, Lecture, Picture
 from emulators.kernel.time_units import Limits
 
 Rule = tuple[Callable[[Any], bool], str]
@@ -38,6 +38,16 @@ def _are_properties(value: Any) -> bool:
     return is_list or (callable(value) and not isinstance(value, type))
 
 
+def _is_count(value: object) -> bool:
+    return type(value) is int and value >= 0
+
+
+def _are_values(value: object) -> bool:
+    return isinstance(value, Mapping) and all(
+        isinstance(row, (tuple, list, range)) and row for row in value.values()
+    )
+
+
 def _table_of(kind: type) -> Rule:
     def fits(value: object) -> bool:
         return isinstance(value, Mapping) and all(isinstance(row, kind) for row in value.values())
@@ -49,6 +59,8 @@ _NAMES: Rule = (_are_names, 'a tuple of names, as ("first",)')
 _PATHS: Rule = (_are_paths, 'a tuple of paths within the course, as ("data/*",)')
 _TEXT: Rule = (lambda value: isinstance(value, str), "a text")
 _FUNCTION: Rule = (callable, "a function")
+_COUNT: Rule = (lambda value: _is_count(value) or callable(value), "a whole number or a function")
+_DURATION: Rule = (lambda value: type(value) in (int, float) and value >= 0, "seconds, from 0 on")
 _RULES: dict[str, Rule] = {
     **dict.fromkeys(("promises", "breaks", "roles", "reads"), _NAMES),
     **dict.fromkeys(("data", "solutions"), _PATHS),
@@ -63,12 +75,18 @@ _RULES: dict[str, Rule] = {
     "limits": (_are_limits, "Limits(rounds=…, time=…, messages=…) with positive numbers"),
     "properties": (_are_properties, "a tuple of properties, or a function that returns one"),
     "picture": (lambda value: isinstance(value, Picture), "a Picture(…)"),
+    "assumes": (lambda value: isinstance(value, Assumptions), "Assumptions(…)"),
+    "victims": _FUNCTION,
+    **dict.fromkeys(("most_crashes", "most_liars"), _COUNT),
+    "most_losses": (_is_count, "a whole number from 0 on"),
+    **dict.fromkeys(("longest_delay", "longest_outage", "faults_until"), _DURATION),
+    "constants": (_are_values, 'a dictionary of tuples, as {"ENTRIES": (1, 2, 4)}'),
     "algorithms": _table_of(Algorithm),
     "commands": _table_of(Command),
 }
 
 
-def flaws(declared: Lecture | Algorithm | Picture) -> Iterator[tuple[str, str]]:
+def flaws(declared: Lecture | Algorithm | Assumptions | Picture) -> Iterator[tuple[str, str]]:
     """Return the fields of a declaration that are wrong, each with what it must be."""
     for name, value in declared._asdict().items():
         if value is declared._field_defaults[name] or name not in _RULES:
@@ -76,7 +94,7 @@ def flaws(declared: Lecture | Algorithm | Picture) -> Iterator[tuple[str, str]]:
         fits, words = _RULES[name]
         if not fits(value):
             yield name, words
-        elif name == "picture":
+        elif name in ("picture", "assumes"):
             yield from flaws(value)
         elif name == "algorithms":
             for algorithm in value.values():

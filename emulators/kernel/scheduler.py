@@ -19,6 +19,7 @@ from emulators.kernel.decisions import DecisionSource, ReplayDiverged
 from emulators.kernel.time_units import ticks
 
 _MOST_KILLS = 3
+_RANKS = 1 << 41
 _begun: set[Coroutine | None] = set()
 """What has begun and not ended, of runs that are thrown away as well, and what swallows every exit.
 Python may not collect it: that would resume it, when what it needs may be gone."""
@@ -32,6 +33,10 @@ class Resumable(Protocol):
     @property
     def started(self) -> bool:
         """Whether another task may resume it: it has begun and not ended."""
+
+    @property
+    def is_void(self) -> bool:
+        """Whether it has ended or was cancelled, so that resuming it does nothing."""
 
 
 def _nothing() -> None:
@@ -65,6 +70,11 @@ class Task:
         """Whether the function has not ended yet."""
         return self.coroutine is not None
 
+    @property
+    def is_void(self) -> bool:
+        """Whether the function has ended."""
+        return self.coroutine is None
+
 
 class Timer:
     """Calls a function at a time of the virtual clock, outside every task."""
@@ -78,6 +88,11 @@ class Timer:
     def cancel(self) -> None:
         """Cancel the timer: its function is not called."""
         self.resume = _nothing
+
+    @property
+    def is_void(self) -> bool:
+        """Whether the timer was cancelled."""
+        return self.resume is _nothing
 
 
 class Scheduler:
@@ -109,6 +124,7 @@ class Scheduler:
         self.timers: list[tuple[int, int, Resumable]] = []
         self.tasks: dict[Task, None] = {}
         self._serial = -1
+        self._firsts = 0
         self.on_idle: Callable[[], bool] | None = None
         self.on_task_end: Callable[[Task, BaseException | None], None] = lambda task, error: None
         self.after_step: list[Callable[[Resumable | None], None]] = []
@@ -236,9 +252,12 @@ class Scheduler:
         """Return the time that the running task reads from its clock."""
         return self.now
 
-    def time_after(self, duration: int) -> int:
+    def local_time_after(self, duration: int) -> int:
         """Return the local time at which a wait of `duration` ticks ends."""
         return self.local_time() + self.actual_duration(duration)
+
+    time_after = local_time_after
+    """The same moment, as `call_at` takes it."""
 
     def yield_until_ready(self) -> None:
         """Suspend the running task until it is made ready; run the next ready one.
@@ -273,6 +292,14 @@ class Scheduler:
         timer = Timer(function)
         heappush(self.timers, (time, self.next_serial(), timer))
         return timer
+
+    def call_first_at(self, time: int, rank: int, function: Callable[[], Any]) -> None:
+        """Call `function` at `time`, before all else that is due then; the lowest `rank` first.
+
+        It takes no serial number, so it changes the order of nothing else.
+        """
+        self._firsts += 1
+        heappush(self.timers, (time, ((rank - _RANKS) << 40) + self._firsts, Timer(function)))
 
     # -- the loop
 

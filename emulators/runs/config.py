@@ -33,7 +33,7 @@ from emulators.errors import (
 from emulators.kernel.decisions import Decision, DecisionSource, PrescribedThenRandom, Seeded
 from emulators.kernel.scheduler import Scheduler, active
 from emulators.kernel.time_units import ROUND, Limits, seconds
-from emulators.network.scenario import Network
+from emulators.network.scenario import Network, without_timing
 from emulators.simulation import watchdog
 from emulators.simulation.event_timing import LATENCY
 from emulators.simulation.simulation import Simulation
@@ -49,6 +49,7 @@ from emulators.usage_error import closest_match, missing_folder
 
 if TYPE_CHECKING:
     from emulators.check.factories import ChosenProperty, PropertyFactory
+    from emulators.network.attack import Attack
     from emulators.processes.separate_memory import IsolatedDevices
 
 EMULATORS: dict[str, type[Simulation]] = {
@@ -87,6 +88,7 @@ class RunConfig:
     seed. With `must_end`, devices that all wait are a deadlock whatever the algorithm promises.
     A class that `stands_for` a published one has the promises and properties of that one.
     `template` is what the file rests on, ``ours`` or ``original``; by default it is looked at.
+    An `attack` is what an adversary has done to the run.
     """
 
     lecture: int
@@ -114,6 +116,7 @@ class RunConfig:
     must_end: bool = False
     stands_for: str = ""
     template: str = ""
+    attack: Attack | None = None
 
     @property
     def declaration(self) -> Lecture:
@@ -198,10 +201,23 @@ class RunConfig:
             return partial(replaying_emulator, in_steps=self.type == "stepping", **options)
         if self.plan is not None:
             return partial(scheduled_emulator, plan=self.plan, **options)
-        return partial(EMULATORS[self.type], **options)
+        if self.attack is not None and (steps := self.attack.steps) is not None:
+            from emulators.simulation.own_clocks import StepTiming
+
+            return partial(EMULATORS[self.type], timing=partial(StepTiming, steps=steps), **options)
+        return partial(EMULATORS[self.type], attack=self.attack, **options)
+
+    @property
+    def has_own_clocks(self) -> bool:
+        """Whether each device has a clock of its own, and steps say what happens."""
+        return self.attack is not None and self.attack.steps is not None
 
     def scheduler(self, choices: DecisionSource) -> Scheduler:
         """Return a new scheduler for this type of run."""
+        if self.has_own_clocks:
+            from emulators.simulation.own_clocks import OwnClocks
+
+            return OwnClocks(choices)
         return Scheduler(choices) if self.plan is None else UntimedScheduler(choices)
 
     def choices(self, drawn: DecisionSource) -> DecisionSource:
@@ -354,6 +370,8 @@ def network_of(config: RunConfig, loader: Loader) -> Network | None:
     if config.real_run is not None:
         return config.network  # a real one has nothing that was not asked for
     network = _over_that_of_the_lecture(config, loader)
+    if network is not None and config.has_own_clocks:
+        network = replace(without_timing(network) or Network(), delay_self=network.delay_self)
     if network is None or not any(isinstance(one.kind, str) for one in network.byzantine):
         return network
     named = tuple(

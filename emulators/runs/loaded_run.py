@@ -50,10 +50,11 @@ class LoadedRun:
         quiet: bool,
         console: Console | None = None,
         source_lines: bool = True,
+        **options: Any,
     ) -> Simulation:
         """Construct the devices, once, and return their emulator.
 
-        Without `source_lines` a violation names no lines of code.
+        Without `source_lines` a violation names no lines of code. `options` go to the emulator.
         """
         config = self._config
         is_given = GivenCode(config.lecture).is_given
@@ -75,6 +76,7 @@ class LoadedRun:
             network=self._network,
             within=self._loader.in_sys_modules,
             console=console,
+            **options,
         )
         emulator.deadlock_detector.must_end = config.must_end or "termination" in config.promises
         return emulator

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 from types import ModuleType
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from emulators.check.describe_violations import SourceLocations
 from emulators.check.property import Property, Violation
@@ -28,6 +28,7 @@ from emulators.trace.statistics import Statistics
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.runs.replay import Replay
+    from emulators.simulation.adversary import Adversary
     from emulators.trace.recording import Recorded, Recorder
 
 
@@ -143,6 +144,8 @@ class Run:
         for writer in (self.recorder, *logs):
             if writer is not None:
                 report_unrecorded(self.emulator, writer.fault)
+        if self.emulator.attack_injector is not None and self.config.attack is None:
+            self.config = replace(self.config, attack=self.emulator.attack_injector.attack)
         return Result(self.config, self.emulator, self.module, ended, departure)
 
     def save(self) -> None:
@@ -185,12 +188,13 @@ def prepared(
     announce: Callable[[RunConfig], object] = lambda config: None,
     program: Program | None = None,
     console: Console | None = None,
+    adversary: Adversary | None = None,
 ) -> Iterator[Run]:
     """Context manager: construct the devices of a run, and close its files at the end.
 
     It is judged by `properties` and those that `config.checks` names; `console` prints it.
     `program` keeps the code of the files for the next run; where it has some, the configuration is
-    taken for checked.
+    taken for checked. What an `adversary` does is the `attack` in the configuration of the result.
     Raises `UsageError` for everything that is wrong with the configuration or the exercise file.
     """
     if not program:
@@ -198,6 +202,10 @@ def prepared(
     if config.type in REAL and replay is None:
         raise UsageError(f"--type {config.type} is for single runs: choose sync or async here")
     config, seed = with_seed(config)
+    if adversary is not None and record is not None:  # a recording begins with the attack
+        options: dict[str, Any] = {"choices": choices, "program": program, "adversary": adversary}
+        with capture_output(), prepared(config, quiet=True, **options) as rehearsal:
+            config, adversary = rehearsal.go_as_part().config, None
     source = config.choices(choices(seed))
     replayed = None
     if replay is not None:
@@ -231,7 +239,7 @@ def prepared(
             recorder = Recorder(target.file, header_of(config), recording, target.finish)
             watched.insert(0, recorder)
         announce(config)
-        emulator = loaded.emulator(watched, quiet=quiet, console=console)
+        emulator = loaded.emulator(watched, quiet=quiet, console=console, adversary=adversary)
         if replayed is not None:
             emulator.deadlock_detector.may_stop = lambda: replayed.expects("fail")
         yield Run(config, emulator, loaded.module, recorder, replayed, kept)

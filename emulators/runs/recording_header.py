@@ -45,6 +45,7 @@ def header_of(config: RunConfig) -> Header:
             "messages": limits.messages,
             **_network(config),
             **({"plan": config.plan.plain()} if config.plan else {}),
+            **({"attack": config.attack.plain()} if config.attack else {}),
             **({"follow": True} if config.decisions or config.real_run else {}),
         },
         settings=config.settings,
@@ -93,6 +94,8 @@ def check_origin(header: Header, exercises: Path, recording: Path) -> None:
 
 def config_of(header: Header, exercises: Path | None = None) -> RunConfig:
     """Return the configuration of the run that a recording contains."""
+    from emulators.network.attack import Attack
+
     options = header.options
     low, high = options.get("latency", LATENCY)
     network = options.get("network")
@@ -118,5 +121,6 @@ def config_of(header: Header, exercises: Path | None = None) -> RunConfig:
         must_end=options.get("must_end", False),
         network=Network.parse(network, "the recording") if network is not None else None,
         plan=ScheduleOptions.parse(options["plan"]) if "plan" in options else None,
+        attack=Attack.parse(options["attack"]) if "attack" in options else None,
         real_run=RealRunRecord(options["lives"], options["end"]) if "lives" in options else None,
     )

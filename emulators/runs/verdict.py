@@ -116,7 +116,8 @@ def judgements_of(result: Result, todos: Sequence[str]) -> list[Judgement]:
         if judgement.name == "deadlock" and stuck and not todos:
             waiting = violation or Violation("deadlock", judgement.sentence, _waiting(result))
             return replace(judgement, outcome=VIOLATED, detail=waiting.reason, violation=waiting)
-        if violation and is_unasked and (todos or violation.at_end):
+        is_too_soon = is_cut and result.config.attack is not None
+        if violation and (is_unasked or is_too_soon) and (todos or violation.at_end):
             why = reason or ("the devices wait for ever" if is_deadlocked else "")
             why = why or ("the recording ends before the run does" if is_cut else "")
         return Judgement(judgement.name, judgement.sentence, NOT_JUDGED, why) if why else judgement

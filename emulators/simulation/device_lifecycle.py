@@ -18,7 +18,7 @@ from emulators.errors import (
     location_of_function,
     warning,
 )
-from emulators.kernel.scheduler import Task
+from emulators.kernel.scheduler import Task, Timer
 from emulators.simulation.port import Port, StoppedDeviceStub
 
 if TYPE_CHECKING:
@@ -46,6 +46,7 @@ class DeviceLifecycle:
         self._kind = kind
         self.crashes = [0] * number_of_devices
         self.returning = 0  # restarts that are still to come
+        self.is_cut_short = False  # whether a device is crashing in the middle of a step
         self._stable: dict[int, dict[str, Any]] = {}
         self._running: Port | None = None
         simulation.scheduler.on_task_end = self._task_ended
@@ -166,6 +167,22 @@ class DeviceLifecycle:
         self.crashes[port.index] += 1
         simulation.critical_section.inside.discard(port.index)
         simulation.observers.emit("crash", port.index)
+
+    def after_this_send(self, crash: Callable[[], object]) -> None:
+        """Suspend the device that has just sent a message, and call `crash` before it goes on."""
+        scheduler = self._simulation.scheduler
+        if scheduler.task() is None:  # a constructor or a hook cannot be suspended
+            scheduler.call_at(scheduler.now, crash)
+            return
+        self._simulation.stepped(None)
+
+        def cut_short() -> None:
+            self.is_cut_short = True
+            crash()
+            self.is_cut_short = False
+
+        scheduler.ready.appendleft(Timer(cut_short))
+        scheduler.suspend()
 
     def restart(self, port: Port, stable: bool = True) -> None:
         """Create a crashed device again, and start its `run` from the beginning."""

@@ -91,7 +91,7 @@ class Channel:
     def _late(self, envelope: RawEnvelope, behavior: ChannelBehavior) -> RawEnvelope:
         arrives = envelope[0]
         if behavior.in_time is not None:
-            arrives = envelope[7] + behavior.in_time()
+            arrives = self.fault_injector.simulation.scheduler.now + behavior.in_time()
         if behavior.fifo:
             arrives = self.latest = max(arrives, self.latest)
         return (arrives, *envelope[1:])
@@ -138,6 +138,7 @@ class FaultInjector:
     """The network of one run: applies the topology and the faults of its scenario.
 
     `barriers` tells whether anything but the channels themselves stops messages just now.
+    `detained` are the messages that an adversary holds back, by their numbers.
     """
 
     def __init__(self, simulation: Simulation, network: Network, number_of_devices: int) -> None:
@@ -150,6 +151,7 @@ class FaultInjector:
         if network.topology is not None:
             self.graph = network.topology.graph(number_of_devices, self.choices)
         self.barriers = False
+        self.detained: dict[int, RawEnvelope] = {}
         self.frozen: dict[int, int] = {}
         self.slow: dict[int, float] = {}
         self._paused: list[tuple[int, Pause]] = []
@@ -292,25 +294,31 @@ class FaultInjector:
     # -- partitions
 
     def _split(self, partition: Partition, sides: list[list[int]]) -> None:
-        split = Split(sides, partition.hold)
+        split = self.split(sides, partition.hold)
+        if partition.heal is not None:
+            self._at(partition.heal, partial(self.heal, split))
+
+    def split(self, sides: list[list[int]], hold: bool = False) -> Split:
+        """Separate groups of devices from now on; return the partition."""
+        split = Split(sides, hold)
         self._splits.append(split)
         self.barriers = True
         self.simulation.observers.emit("partition", None, sides)
         for port in self.simulation.ports.values():
             for envelope in self.simulation.timing.withdraw(port):
                 self.cross(envelope, port)
-        if partition.heal is not None:
-            self._at(partition.heal, partial(self._heal, split))
+        return split
 
     def switch_link(self, one: int, other: int) -> None:
         """Cut the channel between two devices, or mend it if it is cut."""
         for split in self._splits:
             if split.sides in ([[one], [other]], [[other], [one]]):
-                self._heal(split)
+                self.heal(split)
                 return
-        self._split(Partition(link=(one, other)), [[one], [other]])
+        self.split([[one], [other]])
 
-    def _heal(self, split: Split) -> None:
+    def heal(self, split: Split) -> None:
+        """End a partition."""
         if split not in self._splits:  # a person has mended it before
             return
         self._splits.remove(split)
@@ -330,11 +338,13 @@ class FaultInjector:
         self.barriers = bool(self._splits or self._down)
 
     def held(self) -> list[RawEnvelope]:
-        """Return the messages that wait for a partition to heal."""
-        return [envelope for envelope, _ in self._held]
+        """Return the messages that wait for a partition to heal, or for an adversary."""
+        return [*(envelope for envelope, _ in self._held), *self.detained.values()]
 
     def release(self, serial: int) -> tuple[Port, RawEnvelope] | None:
-        """Remove and return a message that waits for a partition to end; None if there is none."""
+        """Remove and return a message that is held back; None if there is none."""
+        if (detained := self.detained.pop(serial, None)) is not None:
+            return self.simulation.ports[detained[3]], detained
         for number, (envelope, port) in enumerate(self._held):
             if envelope[1] == serial:
                 del self._held[number]
@@ -344,18 +354,22 @@ class FaultInjector:
     # -- devices
 
     def _crash(self, index: int, crash: Crash) -> None:
-        simulation = self.simulation
-        port = simulation.ports[index]
+        port = self.simulation.ports[index]
         if port.ended:
             return
-        if crash.recovery is not None:
-            simulation.lifecycle.returning += 1
+        recover = partial(self.recover, port, crash.storage == "stable")
+        recovery = crash.recovery
+        back = None if recovery is None else partial(self._after, recovery, recover)
+        self.crash(port, back, keeps_inbox=crash.inbox == "kept")
+
+    def crash(self, port: Port, back: Callable[[], int] | None, keeps_inbox: bool = False) -> None:
+        """Crash a device. `back` returns the time at which somebody will call `recover`."""
+        simulation = self.simulation
+        simulation.lifecycle.returning += back is not None
         simulation.lifecycle.crash(port)
-        until = sys.maxsize
-        if crash.recovery is not None:
-            until = self._after(crash.recovery, partial(self._recover, port, crash))
-        if crash.inbox == "lost":
-            self._down[index] = until
+        until = sys.maxsize if back is None else back()
+        if not keeps_inbox:
+            self._down[port.index] = until
             self.barriers = True
             for envelope in simulation.timing.withdraw(port, arrived=True):
                 self.cross(envelope, port)
@@ -370,10 +384,11 @@ class FaultInjector:
                 self.lose(envelope, f"device {port.index} is down")
             heapify(port.inbox)
 
-    def _recover(self, port: Port, crash: Crash) -> None:
+    def recover(self, port: Port, stable: bool = True) -> None:
+        """Restart a device that was expected back."""
         self.simulation.lifecycle.returning -= 1
         if port.ended:  # unless a person was faster
-            self.simulation.lifecycle.restart(port, stable=crash.storage == "stable")
+            self.simulation.lifecycle.restart(port, stable=stable)
         self.simulation.lifecycle.stop_when_all_ended()
 
     def pauses(self, index: int) -> bool:

@@ -11,7 +11,7 @@ import sys
 import time
 from collections.abc import Callable, Collection, Iterable
 from contextlib import AbstractContextManager, nullcontext
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
@@ -65,6 +65,11 @@ from emulators.trace.events import (
 )
 from emulators.trace.statistics import Statistics
 
+if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
+    from emulators.network.attack import Attack
+    from emulators.simulation.adversary import Adversary
+    from emulators.simulation.attack_injector import AttackInjector
+
 
 class Simulation(EmulatorStub):
     """A run of `number_of_devices` devices of a `kind` in one process, on virtual time.
@@ -75,7 +80,8 @@ class Simulation(EmulatorStub):
     `console` prints instead of what they ask for. `statistics` False counts nothing. `properties`
     judge the run. `network` is what happens to messages and devices; None and an empty one cost
     nothing. Code of devices runs `within` a context. `timing` makes the timing model. Reports name
-    the student's own lines rather than those of code that `is_given`.
+    the student's own lines rather than those of code that `is_given`. An `adversary` causes faults
+    as it sees fit; an `attack` repeats those of an earlier run.
     """
 
     name = ""
@@ -108,6 +114,8 @@ class Simulation(EmulatorStub):
         first_release: bool = False,
         second_release: bool = False,
         is_given: IsGiven = nothing_given,
+        adversary: Adversary | None = None,
+        attack: Attack | None = None,
     ) -> None:
         self.seed = draw_seed() if seed is None else seed
         self.scheduler = scheduler or Scheduler(Seeded(self.seed))
@@ -142,6 +150,10 @@ class Simulation(EmulatorStub):
         self.scheduler.attach(carrier)
         self.lifecycle = DeviceLifecycle(self, kind, number_of_devices)
         self.fault_injector = FaultInjector(self, network, number_of_devices) if network else None
+        self.attack_injector: AttackInjector | None = None
+        self._adversary = adversary
+        if adversary is not None or attack is not None:
+            self._let_attack(attack)
         console.liars = self.liars
         self.graph: Graph | None = self.fault_injector.graph if self.fault_injector else None
         self.serializer: Serializer | None = None
@@ -167,6 +179,16 @@ class Simulation(EmulatorStub):
             self.observers.emit(CALL, owner.index, (name, value))
 
     # -- building
+
+    def _let_attack(self, attack: Attack | None) -> None:
+        from emulators.simulation.attack_injector import AttackInjector
+
+        network = self.fault_injector or FaultInjector(self, Network(), len(self._ids))
+        self.fault_injector, self.attack_injector = network, AttackInjector(network, attack)
+        self.observe(self.attack_injector)
+        if self._adversary is not None:
+            self._adversary.attach_to(self, self.attack_injector)
+            self.observe(self._adversary)
 
     def active_run(self) -> ActiveRun:
         """Return the context manager in which student code can run."""
@@ -195,7 +217,7 @@ class Simulation(EmulatorStub):
 
     def connect_ports(self) -> None:
         """Lay the path of messages: the serializer and the channels, if any, then the timing."""
-        injector = self.fault_injector
+        injector = self.attack_injector or self.fault_injector
         self.transmit = self.timing.put if injector is None else injector.transmit
         first: Transmit = self.transmit if self.serializer is None else self.serializer.transmit
         if self.second_release:
@@ -280,6 +302,10 @@ class Simulation(EmulatorStub):
         """Schedule the faults of the scenario, and start the timing model."""
         if self.fault_injector is not None:
             self.fault_injector.begin()
+        if self._adversary is not None:
+            self._adversary.begin()
+        if self.attack_injector is not None:
+            self.attack_injector.begin()
         self.timing.begin()
 
     def _close(self) -> None:
@@ -317,6 +343,12 @@ class Simulation(EmulatorStub):
     def in_rounds(self) -> bool:
         """Whether the run is synchronous now."""
         return self.timing.in_rounds
+
+    @property
+    def is_settled(self) -> bool:
+        """Whether a quiet network means anything: not while an adversary may disturb it."""
+        attacked = self.attack_injector
+        return not self.timing.has_own_clocks and (attacked is None or attacked.is_settled)
 
     def leave_round(self, port: Port) -> None:
         """Let the others go on without a device that crashes."""

@@ -214,6 +214,8 @@ class SteppingEmulator(Simulation):
             raise UsageError(f"there is no action {kind!r}; there are {', '.join(ACTIONS)}")
         if self.timing.is_scheduled and kind == "swap":
             raise UsageError("a run that a search has found has no clock, and cannot get rounds")
+        if self.timing.has_own_clocks and kind == "swap":
+            raise UsageError("each device has its own clock in this run: it cannot get rounds")
         if self.timing.is_scheduled and kind == "pick":
             kind = "deliver"
         with self.active_run():

@@ -32,6 +32,8 @@ class Timing:
     """Whether `before_send` has to be called."""
     is_scheduled = False
     """Whether decisions of a schedule say what happens next, and no clock."""
+    has_own_clocks = False
+    """Whether each device has a clock of its own, and steps say what happens next."""
     latency: Callable[[], int]
 
     def __init__(self, simulation: Simulation) -> None:

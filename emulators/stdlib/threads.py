@@ -458,7 +458,7 @@ def _wait_for(self: Any, predicate: Callable[[], Any], timeout: float | None = N
 
     Python's own method computes the time that is left, which as a float may be less than a tick.
     """
-    end = None if timeout is None else _scheduler().time_after(ticks(timeout))
+    end = None if timeout is None else _scheduler().local_time_after(ticks(timeout))
     while not (result := predicate()):
         left = None if end is None else seconds(end - _scheduler().local_time())
         if left is not None and (left <= 0 or not self.wait(left)):

@@ -24,6 +24,15 @@ IMMUTABLE: frozenset[type] = frozenset({int, str, bool, float, bytes, type(None)
 all_immutable = IMMUTABLE.issuperset
 
 
+def is_frozen(value: Any) -> bool:
+    """Return whether a value cannot change: it is a number, a text, or tuples of these."""
+    kind = type(value)
+    if kind in IMMUTABLE:
+        return True
+    is_fixed = kind is tuple or (isinstance(value, tuple) and not kind.__dictoffset__)
+    return is_fixed and (all_immutable(map(type, value)) or all(map(is_frozen, value)))
+
+
 # -- messages in transit
 
 
@@ -129,14 +138,14 @@ def _copied(value: Any, memo: dict[int, Any]) -> Any:
     kind = type(value)
     if id(value) in memo:
         return memo[id(value)]
-    if kind in _FLAT and _is_flat(value):
+    if (kind in _FLAT and _is_flat(value)) or (kind is list and all(map(is_frozen, value))):
         result = value if kind is tuple else value.copy()
         memo[id(value)] = result
         memo[-id(value)] = value  # keeps the original alive, so that no other object gets its id
         return result
     if kind in _PLAIN_TYPES:
         return _PLAIN_TYPES[kind](value)
-    return copy.deepcopy(value, memo)
+    return value if is_frozen(value) else copy.deepcopy(value, memo)
 
 
 _FLAT = frozenset({list, set, dict, tuple})

@@ -7,6 +7,7 @@ from typing import Annotated, Any, Literal
 import msgspec
 
 from emulators.input_limits import DEVICES, LONGEST_TIME, has_large_number
+from emulators.network.attack import Attack
 
 _Count = Annotated[int, msgspec.Meta(ge=0)]
 _Limit = Annotated[float, msgspec.Meta(ge=0)]
@@ -46,6 +47,7 @@ class _Options(msgspec.Struct):
     messages: _Limit | None = None
     network: dict[str, Any] | None = None
     plan: _Plan | msgspec.UnsetType = msgspec.UNSET
+    attack: dict[str, Any] | msgspec.UnsetType = msgspec.UNSET
     lives: list[_Life] | msgspec.UnsetType = msgspec.UNSET
     end: _Count | msgspec.UnsetType = msgspec.UNSET
     follow: bool = False
@@ -75,6 +77,19 @@ def is_intact(fields: dict[str, Any]) -> bool:
     is_real = header.type in ("process", "zeromq")
     if options.plan is not msgspec.UNSET and (is_real or lives is not msgspec.UNSET):
         return False
+    if options.attack is not msgspec.UNSET and not _is_attack(options.attack, header):
+        return False
     if lives is msgspec.UNSET:
         return not is_real
     return options.end is not msgspec.UNSET and all(life.device < header.devices for life in lives)
+
+
+def _is_attack(plain: dict[str, Any], header: _Header) -> bool:
+    try:
+        attack = Attack.parse(plain)
+    except msgspec.ValidationError:
+        return False
+    options = header.options
+    is_simulated = options.plan is msgspec.UNSET and options.lives is msgspec.UNSET
+    in_rounds = header.type == "sync" or (header.type == "stepping" and options.synchronous)
+    return is_simulated and attack.fits(header.devices) and (attack.steps is None or not in_rounds)

@@ -1,0 +1,88 @@
+"""Attack: what an adversary has done to a run, as plain data from which the run is repeated."""
+
+from __future__ import annotations
+
+from typing import Annotated, Any, Literal, NamedTuple
+
+import msgspec
+
+_Count = Annotated[int, msgspec.Meta(ge=0)]
+Word = bool | int | float | str | None
+"""A value that an adversary can put into a message."""
+Path = tuple[str | int, ...]
+"""The way to a part of a message: a field, then attributes, keys or places in lists."""
+
+
+class MessageName(NamedTuple):
+    """Name of a message that stays when others are left out: the third `Vote` from 0 to 1."""
+
+    sender: _Count
+    destination: _Count
+    kind: str
+    number: _Count
+
+
+class Fault(NamedTuple):
+    """One fault. It happens `at` a time in ticks, or else when its `message` is sent.
+
+    After `lasts` ticks a held message goes on, a partition heals, a crashed device restarts.
+    ``change`` puts a `value` into the part at `path`; ``shorten`` drops the last item of that part.
+    """
+
+    kind: Literal["lose", "hold", "repeat", "change", "shorten", "crash", "restart", "cut"]
+    at: _Count | None = None
+    lasts: _Count | None = None
+    message: MessageName | None = None
+    device: _Count = 0
+    groups: tuple[tuple[_Count, ...], ...] = ()
+    path: Path = ()
+    value: Word = None
+
+
+class Step(NamedTuple):
+    """One step of a device with a clock of its own, on which `wait` ticks pass first.
+
+    ``receive``: the `messages` arrive, by their numbers; one that has arrived before is repeated.
+    ``wake``: the wait is over as soon as the device does something.
+    With `sends`, the device crashes right after it has sent so many messages.
+    """
+
+    kind: Literal["receive", "wake", "crash", "restart"]
+    device: _Count
+    wait: _Count = 0
+    messages: tuple[_Count, ...] = ()
+    sends: _Count = 0
+
+
+class Attack(NamedTuple):
+    """The `faults` of a run with one clock, or all `steps` of a run with a clock for each device.
+
+    At `healed` all faults end, but for crashes without a restart. At `end` the run is cut off.
+    """
+
+    faults: tuple[Fault, ...] = ()
+    steps: tuple[Step, ...] | None = None
+    healed: _Count | None = None
+    end: _Count | None = None
+
+    def plain(self) -> dict[str, Any]:
+        """Return this attack as values for a recording."""
+        return self._asdict()
+
+    @classmethod
+    def parse(cls, plain: dict[str, Any]) -> Attack:
+        """Create an attack from the values in a recording. Raises `msgspec.ValidationError`."""
+        values = [plain.get(name, default) for name, default in cls._field_defaults.items()]
+        return msgspec.convert(values, cls)
+
+    def fits(self, number_of_devices: int) -> bool:
+        """Return whether the attack is complete, and names only devices that there are."""
+        named = [step.device for step in self.steps or ()]
+        for fault in self.faults:
+            named += [fault.device, *(device for group in fault.groups for device in group)]
+            if fault.message is None and (fault.at is None or fault.kind not in _OF_DEVICES):
+                return False
+        return max(named, default=0) < number_of_devices
+
+
+_OF_DEVICES = ("crash", "restart", "cut")

@@ -1,0 +1,49 @@
+"""Parts of a message, however deep: finds them, and changes one."""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Callable, Iterator
+from enum import Enum
+from typing import Any
+
+from emulators.network.attack import Path
+
+WORDS = frozenset({bool, int, float, str, type(None)})
+_ROUTE = ("_source", "_destination")
+_DEEPEST = 6
+
+
+def parts_of(fields: dict[str, Any]) -> Iterator[tuple[Path, Any]]:
+    """Return all parts of a message with the ways to them; its sender and destination are none."""
+    for name, value in fields.items():
+        if name not in _ROUTE:
+            yield from _parts(value, (name,))
+
+
+def _parts(value: Any, path: Path) -> Iterator[tuple[Path, Any]]:
+    yield path, value
+    if len(path) < _DEEPEST:
+        for key, item in _items(value).items():
+            yield from _parts(item, (*path, key))
+
+
+def _items(value: Any) -> dict[Any, Any]:
+    if isinstance(value, (list, tuple)):
+        return dict(enumerate(value))
+    if isinstance(value, dict):
+        return {key: item for key, item in value.items() if type(key) in (int, str)}
+    return {} if isinstance(value, Enum) or callable(value) else getattr(value, "__dict__", {})
+
+
+def with_part(whole: Any, path: Path, change: Callable[[Any], Any]) -> Any:
+    """Return a copy of a value in which one part is changed. Raises `KeyError` if it has none."""
+    if not path:
+        return change(whole)
+    key, items = path[0], _items(whole)
+    part = with_part(items[key], path[1:], change)
+    if isinstance(whole, tuple):
+        return tuple.__new__(type(whole), {**items, key: part}.values())
+    copied = copy.copy(whole)
+    (copied if isinstance(whole, (list, dict)) else vars(copied))[key] = part
+    return copied

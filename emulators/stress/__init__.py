@@ -1,0 +1,12 @@
+"""Stress: an adversary that knows no algorithm looks for a run that breaks a promise.
+
+model        what the adversary may do, and in which runs
+trial        one run, and what is wrong with it
+survey       how fast an algorithm is, measured in runs without faults
+storm, lies  faults in a run with one clock, which heals in the end
+walk         steps of devices with clocks of their own, where delays have no bound
+novelty      which events and states are rare
+search       series of runs
+shorten      makes a failing run short; `draws` and `moves` are what it changes
+answer       what was tried and found, in words
+"""

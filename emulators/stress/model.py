@@ -1,0 +1,159 @@
+"""Failure model: the faults that an adversary may cause, and the runs in which it tries them."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from itertools import product
+from typing import Any
+
+from emulators.course.declaration import FAULTS, Assumptions, Count
+from emulators.kernel.decisions import Seeded
+from emulators.kernel.scheduler import active
+from emulators.runs.config import RunConfig, check, constant_of, load, usual_devices
+from emulators.stdlib.loader import Program, capture_output
+from emulators.usage_error import UsageError, closest_match
+
+_MOST_SIZES = 6
+"""Numbers of devices that are tried, the smallest ones: few mistakes need more devices."""
+
+
+@dataclass(frozen=True)
+class Model:
+    """A configuration, with the `faults` that may happen in its runs and their bounds.
+
+    The bounds are those of `Assumptions`, worked out for this number of devices.
+    """
+
+    config: RunConfig
+    faults: frozenset[str]
+    victims: tuple[int, ...]
+    most_crashes: int
+    most_liars: int
+    most_losses: int | None = None
+    longest_delay: float | None = None
+    longest_outage: float | None = None
+    faults_until: float | None = None
+    plausible_lies: bool = False
+
+    @property
+    def is_asynchronous(self) -> bool:
+        """Whether nothing bounds delays and speeds, so that each device may have its own clock."""
+        is_unbounded = self.longest_delay is None and self.faults_until is None
+        return "delay" in self.faults and is_unbounded and self.config.type == "async"
+
+
+def models_of(
+    config: RunConfig,
+    *,
+    faults: Iterable[str] | None = None,
+    victims: Collection[int] | None = None,
+    devices: Iterable[int] | None = None,
+    types: Iterable[str] | None = None,
+    **assumed: Any,
+) -> list[Model]:
+    """Return the models in which to attack an algorithm, those with the shortest runs first.
+
+    What is not given comes from the lecture's declaration; `assumed` replace its `Assumptions`.
+    The promises are judged unless `config` names checks. Raises `UsageError`.
+    """
+    declared = config.declared
+    assumes = (declared.assumes or Assumptions())._replace(**assumed)
+    allowed = _known(declared.survives or () if faults is None else faults)
+    config = replace(config, checks=config.checks or config.promises)
+    kinds = [*(types or (("sync",) if declared.in_rounds else ("async",)))]
+    if devices is None and assumes.devices is None and declared.devices is None:
+        smallest = usual_devices(config)
+        devices = range(smallest, smallest + (_MOST_SIZES if declared.requires else 3))
+    elif devices is None:
+        low, high = assumes.devices or declared.devices or (0, 0)
+        devices = range(low, high + 1 if assumes.devices else min(high + 1, low + _MOST_SIZES))
+    candidates = [
+        _limited(replace(config, type=kind, devices=size, settings=settings), assumes)
+        for size, settings, kind in product(sorted(devices), _settings(config, assumes), kinds)
+    ]
+    return [_model(fitting, allowed, victims, assumes) for fitting in _runnable(candidates)]
+
+
+def _known(faults: Iterable[str]) -> frozenset[str]:
+    for name in (names := [*faults]):
+        if name not in FAULTS:
+            meant = closest_match(name, FAULTS)
+            hint = f"; did you mean {meant}?" if meant else ""
+            raise UsageError(f"there is no fault {name!r}; there are {', '.join(FAULTS)}{hint}")
+    return frozenset(names)
+
+
+def _settings(config: RunConfig, assumes: Assumptions) -> list[dict[str, Any]]:
+    """Return all combinations of the constants that the program has, and that nobody has set."""
+    open_values: Mapping[str, Sequence[Any]] = {
+        name: values
+        for name, values in assumes.constants.items()
+        if name not in config.settings and constant_of(config, name) is not None
+    }
+    combinations = product(*open_values.values())
+    return [{**dict(zip(open_values, row, strict=True)), **config.settings} for row in combinations]
+
+
+def _limited(config: RunConfig, assumes: Assumptions) -> RunConfig:
+    """Return a configuration with the assumed limits, unless it has limits of its own."""
+    if (limits := assumes.limits) is None:
+        return config
+    if config.max_rounds is None and config.max_time is None:
+        is_sync = config.type == "sync"
+        rounds, time = (limits.rounds, None) if is_sync else (None, limits.time)
+        config = replace(config, max_rounds=rounds, max_time=time)
+    return replace(config, max_messages=config.max_messages or limits.messages)
+
+
+def _runnable(configs: Sequence[RunConfig]) -> Iterator[RunConfig]:
+    """Return the configurations that the algorithm is meant for; raise the reason if none is."""
+    if not configs:
+        raise UsageError("there is no run: no number of devices was given")
+    check(configs[-1])
+    program, refusals = Program(), []
+    for config in configs:
+        try:
+            scheduler = config.scheduler(Seeded(0))
+            scheduler.attach()
+            with capture_output(), active(scheduler):
+                load(config, program)
+            if config.network is not None:
+                config.network.check(config.devices)
+        except UsageError as refusal:
+            refusals.append(refusal)
+            if not program:  # the file itself cannot be loaded
+                raise
+        else:
+            yield config
+    if len(refusals) == len(configs):
+        raise refusals[0]
+
+
+def _model(
+    config: RunConfig, faults: frozenset[str], named: Collection[int] | None, assumes: Assumptions
+) -> Model:
+    def constant(name: str, default: Any) -> Any:
+        found = config.settings[name] if name in config.settings else constant_of(config, name)
+        return default if found is None else found
+
+    if named is None:
+        everybody = range(config.devices)
+        named = [*assumes.victims(config.devices, constant)] if assumes.victims else everybody
+    victims = tuple(sorted({device for device in named if 0 <= device < config.devices}))
+
+    def counted(count: Count | None, usual: int) -> int:
+        return usual if count is None else count if isinstance(count, int) else count(len(victims))
+
+    return Model(
+        config,
+        faults,
+        victims,
+        counted(assumes.most_crashes, max(1, (len(victims) - 1) // 2)),
+        counted(assumes.most_liars, (len(victims) - 1) // 3),
+        assumes.most_losses,
+        assumes.longest_delay,
+        assumes.longest_outage,
+        assumes.faults_until,
+        assumes.plausible_lies,
+    )

@@ -1,0 +1,270 @@
+"""Moves: a run as a list of steps from which any can be left out.
+
+`Transcript` turns any asynchronous run into moves, and `Player` turns moves into the steps of a run
+in which each device has a clock of its own. A move owns its random draws, and names its message by
+the move that has sent it, so both stay the same when other moves go.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Hashable, Iterator, Sequence
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from emulators.kernel.time_units import ticks
+from emulators.network.attack import Step
+from emulators.stress.draws import Drawn, KeptDraws
+from emulators.stress.model import Model
+from emulators.stress.novelty import kind_of
+from emulators.trace.events import Observer, RawEnvelope, RawEvent
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+ENDLESS = 1e7
+"""Virtual seconds as the limit of a run that ends with its steps."""
+MOMENT = ticks(0.001)
+"""What it takes to read the clock: a wait that belongs to the step before."""
+_OF_DEVICE = frozenset(
+    {"send", "undeliverable", "ask", "enter", "leave", "cut", "log", "invoke", "respond", "end", "fail"}
+)
+
+
+class Channels:
+    """The messages of a run with steps, and which steps its model allows."""
+
+    def __init__(self, model: Model) -> None:
+        self._model = model
+        self.old: dict[int, list[RawEnvelope]] = defaultdict(list)
+        self._sent: dict[int, RawEnvelope] = {}
+        self._arrived: set[int] = set()
+        self._losses = 0
+
+    def watch(self, run: Simulation) -> None:
+        """Set the run, once its devices are constructed."""
+        self._run = run
+
+    def sent(self, envelope: RawEnvelope) -> None:
+        """Note a new message."""
+        self._sent[envelope[1]] = envelope
+
+    def received(self, serial: int) -> RawEnvelope:
+        """Note that a message is about to arrive, and return it."""
+        envelope = self._sent[serial]
+        if serial not in self._arrived:
+            self._losses += len(self._overtaken(envelope))
+            self._arrived.add(serial)
+            self.old[envelope[3]].append(envelope)
+        return envelope
+
+    def is_new(self, envelope: RawEnvelope) -> bool:
+        """Return whether a message has not arrived yet."""
+        return envelope[1] not in self._arrived
+
+    def _overtaken(self, envelope: RawEnvelope) -> list[RawEnvelope]:
+        """Return the earlier messages that are still on the FIFO channel of a message."""
+        _, serial, sender, destination = envelope[:4]
+        if not self._run.keeps_order(sender, destination):
+            return []
+        waiting = self._run.ports[destination].arriving
+        return [other for other in waiting if other[2] == sender and other[1] < serial and self.is_new(other)]
+
+    def first_before(self, envelope: RawEnvelope) -> RawEnvelope:
+        """Return a message, or the first one on its channel if it may not arrive before that."""
+        return envelope if self.may_arrive(envelope) else [*self._overtaken(envelope), envelope][0]
+
+    def may_arrive(self, envelope: RawEnvelope) -> bool:
+        """Return whether a message may arrive now, for the first time or again."""
+        model, (_, serial, sender, destination) = self._model, envelope[:4]
+        is_fifo = self._run.keeps_order(sender, destination)
+        if serial in self._arrived:
+            earlier = (old for old in reversed(self.old[destination]) if old[2] == sender)
+            is_in_order = not is_fifo or next(earlier) is envelope
+            return "duplicate" in model.faults and sender != destination and is_in_order
+        if envelope not in self._run.ports[destination].arriving:
+            return False
+        lost = len(self._overtaken(envelope))
+        has_room = model.most_losses is None or self._losses + lost <= model.most_losses
+        return not lost or ("loss" in model.faults and has_room and sender != destination)
+
+    def may_crash(self, device: int) -> bool:
+        """Return whether a running device may crash now."""
+        ports = self._run.ports
+        down = sum(port.main is None for port in ports.values())
+        return not ports[device].ended and down < self._model.most_crashes
+
+
+class Origin(NamedTuple):
+    """Name of a message: its channel and kind, the move that has sent it, and as which of those."""
+
+    sender: int
+    destination: int
+    kind: Hashable
+    move: int
+    number: int
+
+
+class Move(NamedTuple):
+    """A `Step` with its `number`, its draws, and at most one message.
+
+    One that is `joined` has a message that arrives together with that of the move before.
+    """
+
+    number: int
+    kind: Any
+    device: int
+    wait: int
+    drawn: Drawn
+    message: Origin | None = None
+    is_joined: bool = False
+    sends: int = 0
+
+
+class _Origins:
+    """Names the messages of a run."""
+
+    def __init__(self) -> None:
+        self._counts: Counter[Hashable] = Counter()
+
+    def of(self, envelope: RawEnvelope, move: int) -> Origin:
+        key = envelope[2], int(envelope[3]), kind_of(envelope), move
+        self._counts[key] += 1
+        return Origin(*key, self._counts[key])
+
+
+class Transcript(Observer):
+    """Observer that writes down a run as `moves`; it takes the draws of each from `draws`."""
+
+    def __init__(self, draws: KeptDraws) -> None:
+        self.moves: list[Move] = []
+        self._draws, self._origins = draws, _Origins()
+        self._names: dict[int, Origin] = {}
+        self._clocks: dict[int, int] = defaultdict(int)
+        self._latest: dict[int, int] = {}
+        self._sends, self._last = 0, ""
+        self._run: Simulation | None = None
+
+    def watch(self, run: Simulation) -> None:
+        """Set the run, once its devices are constructed."""
+        self._run = run
+        injector = run.fault_injector
+        self._delays_self = injector is None or injector.network.delay_self
+        run.scheduler.after_step.append(self._after_step)
+
+    def _after_step(self, item: Any) -> None:
+        """Give a device's draws to its move, if that is at this very time."""
+        device = getattr(getattr(item, "owner", None), "index", None)
+        if device is None:
+            return
+        if device not in self._latest:
+            self._begin("wake", device)
+        elif self._time() == self._clocks[device]:
+            self._draws.move_to(self.moves[self._latest[device]].drawn, device)
+        self._last = ""
+
+    def _time(self) -> int:
+        assert self._run is not None
+        return self._run.scheduler.local_time()
+
+    def _begin(self, kind: str, device: int, message: Origin | None = None) -> None:
+        now, moves = self._time(), self.moves
+        wait, self._clocks[device] = now - self._clocks[device], now
+        is_joined = bool(message) and self._last == "receive" and moves[-1].device == device
+        self._latest[device], self._sends = len(moves), 0
+        moves.append(Move(len(moves), kind, device, wait, {}, message, is_joined and not wait))
+        self._draws.move_to(moves[-1].drawn, device)
+
+    def on_event(self, event: RawEvent) -> None:
+        """Add an event to the last move, or begin a new one with it."""
+        kind, _, device, subject = event
+        if self._run is None:  # in a constructor
+            if kind == "send":
+                self._names[subject[1]] = self._origins.of(subject, -1)
+            return
+        if kind == "duplicate":
+            self._names[subject[1]] = self._names[subject.original]
+        elif kind == "receive" and (subject[2] != device or self._delays_self):
+            self._begin(kind, device, self._names[subject[1]])
+        elif kind == "crash" and self._run.lifecycle.is_cut_short:
+            self.moves[-1] = self.moves[-1]._replace(sends=self._sends)
+        elif kind in ("crash", "restart"):
+            self._begin(kind, device)
+        elif device is not None and (kind in _OF_DEVICE or kind == "receive"):
+            self._act(device)
+            if kind == "send":
+                self._sends += 1
+                self._names[subject[1]] = self._origins.of(subject, len(self.moves) - 1)
+        else:
+            return
+        self._last = kind if kind != "duplicate" else self._last
+
+    def _act(self, device: int) -> None:
+        is_last = self._latest.get(device, -2) == len(self.moves) - 1
+        if not is_last or self._time() != self._clocks[device]:
+            self._begin("wake", device)
+
+    def close(self, device: int | None) -> None:
+        """End with the device that has run last: it may have changed without any event."""
+        if device is not None and self._time() > self._clocks[device]:
+            self._begin("wake", device)
+
+
+class Player(Observer):
+    """Observer that turns `moves` into steps, and leaves out those that the model does not allow.
+
+    If it is `loose`, a message that was not sent is replaced by the latest one of its kind, and a
+    device is waited for as long as `longest_wait`.
+    """
+
+    def __init__(
+        self, moves: Sequence[Move], model: Model, draws: KeptDraws, longest_wait: int, loose: bool
+    ) -> None:
+        self._moves, self._draws = moves, draws
+        self._longest_wait, self._loose = longest_wait, loose
+        self._channels, self._origins = Channels(model), _Origins()
+        self._sent: dict[Origin, RawEnvelope] = {}
+        self._alike: dict[Hashable, list[RawEnvelope]] = defaultdict(list)
+        self._move = -1
+
+    def on_send(self, event: RawEvent) -> None:
+        """Name a new message."""
+        origin = self._origins.of(event[3], self._move)
+        self._sent[origin] = event[3]
+        self._alike[origin[:3]].append(event[3])
+        self._channels.sent(event[3])
+
+    def steps(self, run: Simulation) -> Iterator[Step]:
+        """Return the steps, each after the one before has been taken."""
+        channels, moves, at = self._channels, self._moves, 0
+        channels.watch(run)
+        while at < len(moves):
+            together = [moves[at]]
+            while (at := at + 1) < len(moves) and _is_joined(moves[at], together[-1]):
+                together.append(moves[at])
+            first, last = together[0], together[-1]
+            if run.ports[first.device].ended and first.kind in ("receive", "crash"):
+                continue
+            serials = [serial for move in together if (serial := self._arriving(move))]
+            may_crash = channels.may_crash(first.device)
+            if (first.kind == "receive" and not serials) or (first.kind == "crash" and not may_crash):
+                continue
+            is_patient = self._loose and first.kind == "wake" and first.wait > 10 * MOMENT
+            wait = max(first.wait, self._longest_wait) if is_patient else first.wait
+            self._move = last.number
+            self._draws.give(first.device, [move.drawn for move in together])
+            yield Step(first.kind, first.device, wait, tuple(serials), last.sends * may_crash)
+
+    def _arriving(self, move: Move) -> int:
+        """Return the number of the message of a move; 0 if it has none, or that cannot arrive."""
+        if move.message is None:
+            return 0
+        channels, envelope = self._channels, self._sent.get(move.message)
+        if envelope is None and self._loose:
+            envelope = next(iter(self._alike[move.message[:3]][-1:]), None)
+        if envelope is None or not channels.may_arrive(envelope):
+            return 0
+        return channels.received(envelope[1])[1]
+
+
+def _is_joined(move: Move, before: Move) -> bool:
+    return move.is_joined and before.kind == "receive" and before.device == move.device

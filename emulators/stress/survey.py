@@ -1,0 +1,126 @@
+"""Survey: what an adversary learns of an algorithm from two runs, before it causes any fault.
+
+A calm run shows how long the algorithm is busy and what its messages hold. A run in which no
+message arrives shows how long the devices wait before they try again: their timeouts.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from dataclasses import dataclass, replace
+from itertools import pairwise
+from statistics import median
+from typing import Any
+
+from emulators.kernel.time_units import ROUND, seconds, ticks
+from emulators.runs.config import RunConfig
+from emulators.simulation.adversary import Adversary
+from emulators.stdlib.loader import Program
+from emulators.stress.lies import Vocabulary
+from emulators.stress.model import Model
+from emulators.stress.novelty import shape_of
+from emulators.stress.trial import Trial
+from emulators.trace.events import RawEvent
+
+_MOST_MESSAGES, _MOST_IN_VAIN = 1_000, 200
+_LONGEST_SILENCE = 30.0
+_MOST_ROLES = 5
+"""Words that an attribute may have in a calm run, and still be taken for a role."""
+_AT_ONCE = ticks(0.02)
+
+
+@dataclass(frozen=True)
+class Survey:
+    """What is usual for an algorithm; times are virtual seconds.
+
+    A calm run has `messages` until `duration`, each on its way for `latency`. A victim waits for
+    `timeout` before it acts by itself, and no device for longer than `longest_wait`. `roles` are
+    attributes with few words as values. `liars` and `crashes` are those of the run's own network.
+    """
+
+    duration: float
+    messages: int
+    latency: float
+    timeout: float
+    longest_wait: float
+    roles: frozenset[str]
+    words: Vocabulary
+    liars: frozenset[int]
+    crashes: int
+    judges_progress: bool
+    judges_safety: bool
+
+
+def length_of(config: RunConfig) -> float:
+    """Return the virtual seconds after which a run stops."""
+    limits = config.limits
+    return limits.time or (limits.rounds or 1000) * seconds(ROUND)
+
+
+def survey(model: Model, program: Program) -> Survey:
+    """Return the survey of an algorithm. Raises `UsageError` if it cannot be run."""
+    config = replace(model.config, seed=0)
+    calm, deaf = _Calm(), _Deaf()
+    judged = Trial(config, program).build()
+    unjudged = replace(config, checks=(), max_messages=_MOST_MESSAGES)
+    trial = Trial(unjudged, program, adversary=calm).build()
+    if not ((flaw := trial.run()) and flaw.is_costly):
+        silence = min(length_of(config), _LONGEST_SILENCE)
+        alone = replace(unjudged, max_rounds=None, max_time=silence, max_messages=_MOST_IN_VAIN)
+        Trial(alone, program, adversary=deaf).build().run()
+    latency = max(seconds(round(median(calm.ways or [0]))), 0.01)
+    waits = {device: _gaps(times) for device, times in deaf.times.items()}
+    of_victims = [wait for device in model.victims for wait in waits.get(device, ())]
+    of_all = [wait for own in waits.values() for wait in own]
+    timeout = median(of_victims or of_all or [0.0])
+    injector = trial.emulator.fault_injector
+    assert injector is not None
+    return Survey(
+        duration=max(seconds(calm.last), 5 * latency),
+        messages=max(trial.emulator.sent, 1),
+        latency=latency,
+        timeout=max(timeout, 8 * latency),
+        longest_wait=2 * max([*of_all, 0.5]),
+        roles=frozenset(name for name, words in calm.words.items() if len(words) <= _MOST_ROLES),
+        words=calm.vocabulary,
+        liars=frozenset(trial.emulator.liars),
+        crashes=len(injector.network.crashes),
+        judges_progress=judged.judges_progress,
+        judges_safety=judged.judges_safety,
+    )
+
+
+def _gaps(times: list[int]) -> list[float]:
+    gaps = (later - earlier for earlier, later in pairwise([0, *times]))
+    return [seconds(gap) for gap in gaps if gap > _AT_ONCE]
+
+
+class _Calm(Adversary):
+    """Adversary that only watches."""
+
+    def __init__(self) -> None:
+        self.last = 0
+        self.ways: list[int] = []
+        self.words: dict[str, set[Any]] = defaultdict(set)
+        self.vocabulary = Vocabulary()
+
+    def on_send(self, event: RawEvent) -> None:
+        self.last = event[1]
+        self.vocabulary.learn(event[3])
+        for name, value in shape_of(self.run.device_at(event[2])).items():
+            if type(value) in (str, bool):
+                self.words[name].add(value)
+
+    def on_receive(self, event: RawEvent) -> None:
+        self.ways.append(event[3][0] - event[3][7])
+
+
+class _Deaf(Adversary):
+    """Adversary that lets no message arrive, and notes when each device sends one."""
+
+    def __init__(self) -> None:
+        self.times: dict[int, list[int]] = defaultdict(list)
+
+    def on_send(self, event: RawEvent) -> None:
+        self.times[event[2]].append(event[1])
+        self.lose(event)

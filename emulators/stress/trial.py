@@ -1,0 +1,187 @@
+"""Trial: one silent run that stops at its first flaw, and says what that is."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterable
+from dataclasses import replace
+from typing import TYPE_CHECKING, NamedTuple
+
+from emulators.blame import raise_if_ours
+from emulators.check.guard import handlers, has_end, raise_mistake
+from emulators.check.violation import CannotTell, Violation
+from emulators.errors import DEADLOCK, Failure, Unresponsive
+from emulators.kernel.decisions import DecisionSource, Seeded
+from emulators.kernel.scheduler import Resumable, Task, active
+from emulators.network.attack import Attack
+from emulators.runs.config import RunConfig
+from emulators.runs.loaded_run import LoadedRun
+from emulators.simulation.own_clocks import StepTiming
+from emulators.stdlib.loader import Program, TextCapture, capture_output
+from emulators.trace.events import QUIET, Observer, RawEvent
+
+if TYPE_CHECKING:
+    from emulators.simulation.adversary import Adversary
+
+NO_FAILURE = "no_failure"
+EFFORT = "effort"
+MOST_SECONDS = 10.0
+"""Processor time of one run. What needs more grows without end, or is too large to be attacked."""
+_SELDOM = 64
+
+
+class Flaw(NamedTuple):
+    """What is wrong with a run. Two runs with the same `kind` fail in the same way.
+
+    A flaw of safety stays one, whatever would come after it, and rests on no clock.
+    """
+
+    kind: tuple[str, ...]
+    violation: Violation
+    is_safety: bool
+
+    @property
+    def is_costly(self) -> bool:
+        """Whether each run that has it takes seconds."""
+        return self.kind[0] == EFFORT
+
+
+class _Silence(TextCapture):
+    """Output stream that keeps nothing."""
+
+    def write(self, text: str) -> int:
+        return len(text)
+
+
+class Trial(Observer):
+    """A run whose devices are constructed. `program` keeps the code of the files between trials.
+
+    Raises `UsageError` for what is wrong with the exercise file or with a property.
+    """
+
+    def __init__(
+        self,
+        config: RunConfig,
+        program: Program,
+        choices: DecisionSource | None = None,
+        adversary: Adversary | None = None,
+        observers: Iterable[object] = (),
+    ) -> None:
+        self._config = config
+        self.received = 0
+        self.last_device: int | None = None
+        self._steps, self._began = 0, time.process_time()
+        self._is_too_slow = False
+        self.scheduler = config.scheduler(choices or config.choices(Seeded(config.seed or 0)))
+        self._observers, self._adversary, self._program = observers, adversary, program
+
+    def build(self) -> Trial:
+        """Load the program, and construct its devices."""
+        with capture_output(_Silence()):
+            loaded = LoadedRun(self._config, self.scheduler, self._program)
+            with active(self.scheduler):
+                self.emulator = loaded.emulator(
+                    [self, *self._observers],
+                    quiet=True,
+                    source_lines=False,
+                    statistics=False,
+                    adversary=self._adversary,
+                )
+        self._judges = [guard.judge for guard in self.emulator.properties]
+        self.scheduler.after_step.append(self._look)
+        return self
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Count a message."""
+        self.received += 1
+
+    def _look(self, item: Resumable | None) -> None:
+        if type(item) is not Task:
+            return
+        self.last_device = item.owner.index
+        for judge in self._judges:
+            if judge.violation is not None and judge.final:
+                self.scheduler.stop("moves")
+        if self.emulator.findings.failures or self.emulator.findings.todos:
+            self.scheduler.stop("moves")
+        self._steps += 1
+        if not self._steps % _SELDOM and time.process_time() - self._began > MOST_SECONDS:
+            self._is_too_slow = True
+            self.scheduler.stop("interrupted")
+
+    def run(self) -> Flaw | None:
+        """Run; return the first flaw, if there is one."""
+        with capture_output(_Silence()), active(self.scheduler):
+            self.emulator.run()
+        raise_if_ours(self.emulator.failures)
+        raise_mistake(self.emulator.properties)
+        for guard in self.emulator.properties:
+            if guard.fault is not None and not isinstance(guard.fault, CannotTell):
+                raise guard.fault
+        return None if self.emulator.todos else next(iter(self._flaws()), None)
+
+    def _flaws(self) -> Iterable[Flaw]:
+        """Return the flaws, the cause of the others first."""
+        emulator = self.emulator
+        if self._is_too_slow:
+            reason = f"a run takes more than {MOST_SECONDS:.0f} s of processor time"
+            hint = "what grows without end? If nothing does, set smaller limits"
+            yield Flaw((EFFORT,), Violation(EFFORT, _REASONABLE, reason, hint=hint), False)
+        violated = [(judge, judge.violation) for judge in self._judges if judge.violation]
+        for judge, violation in violated:
+            has_clock = judge.needs_clock or not judge.final or handlers(judge, QUIET)
+            if not violation.at_end and judge.final and not (has_clock and self._has_own_clocks):
+                yield Flaw((judge.name,), violation, not has_clock)
+        yield from (_flaw_of(failure) for failure in emulator.failures if failure.problem != DEADLOCK)
+        if emulator.stopped_by == "moves":
+            return
+        for judge, violation in sorted(violated, key=lambda pair: pair[0].name == "termination"):
+            yield Flaw((judge.name,), violation, False)
+        if not self._judges:
+            yield from map(_flaw_of, emulator.failures)
+
+    @property
+    def _has_own_clocks(self) -> bool:
+        return self._config.has_own_clocks
+
+    @property
+    def config(self) -> RunConfig:
+        """The configuration that repeats this run, given the same random decisions."""
+        emulator = self.emulator
+        if isinstance(emulator.timing, StepTiming):
+            return replace(self._config, attack=Attack(steps=tuple(emulator.timing.taken)))
+        injector = emulator.attack_injector
+        return replace(self._config, attack=injector.attack) if injector else self._config
+
+    @property
+    def judges_progress(self) -> bool:
+        """Whether a property needs a run that heals and goes on to its end."""
+        return not self._judges or any(
+            (has_end(judge) and not judge.prefix_closed)
+            or judge.needs_clock
+            or not judge.final
+            or handlers(judge, QUIET)
+            for judge in self._judges
+        )
+
+    @property
+    def judges_safety(self) -> bool:
+        """Whether a property can be violated in the middle of any run."""
+        return any(
+            not (judge.is_of_the_end() or judge.needs_clock or handlers(judge, QUIET))
+            for judge in self._judges
+        )
+
+
+_REASONABLE = "A run gets to its end, or to its limit, with a reasonable effort."
+
+
+def _flaw_of(failure: Failure) -> Flaw:
+    place = f", at {failure.place}" if failure.place else ""
+    is_deadlock = failure.problem == DEADLOCK
+    reason = "the devices wait for ever" if is_deadlock else f"{failure.headline}{place}"
+    violation = Violation(NO_FAILURE, "The run ends without a failure.", reason, hint=failure.hint)
+    if failure.problem == str(Unresponsive()):
+        return Flaw((EFFORT,), violation, False)
+    error = failure.problem.partition(":")[0] if failure.place is None else str(failure.place)
+    return Flaw((NO_FAILURE, error), violation, failure.device is not None)
