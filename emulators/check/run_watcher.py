@@ -65,7 +65,8 @@ class RunWatcher:
                 self._snapshots.pop(index, None)
             elif kind not in FAULTS_OF_CHANNELS and (index in self._snapshots or kind == "restart"):
                 self._look(index)
-                self._rests[index].stir()
+                if self._listens:
+                    self._rests[index].stir()
 
     def after(self, event: RawEvent) -> None:
         """See whether a fault has made the network quiet."""
@@ -102,7 +103,8 @@ class RunWatcher:
         now = self._snapshots[index] = self._lens.snapshot(index, self._run.device_at(index))
         if before is not now and (before is None or before.key != now.key):
             self._has_news = True
-            self._rests[index].stir()
+            if self._listens:
+                self._rests[index].stir()
             self._tell((CHANGE, self._run.scheduler.now, index, None))
 
     def _listen(self) -> None:

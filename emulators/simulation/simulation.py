@@ -88,6 +88,8 @@ class Simulation(EmulatorStub):
     in_steps = False
     looks_for_deadlock = False
     """Whether devices that poll for ever are found; not where a schedule or a real clock rules."""
+    warns = True
+    """Whether the code is looked through for slips when the run is over."""
     scheduler: Scheduler
     picked = 0
     """Number of the message that a person wants to be received next; 0 for none."""
@@ -287,7 +289,8 @@ class Simulation(EmulatorStub):
             self.watchdog.stop()
             self.statistics.elapsed += time.perf_counter() - began
             self.statistics.time = self.scheduler.now
-        self.findings.warnings += self._code.warnings(self.devices, is_alone=len(self._ids) <= 1)
+        if self.warns:
+            self.findings.warnings += self._code.warnings(self.devices, len(self._ids) <= 1)
         self.judge()
 
     def _run(self) -> None:

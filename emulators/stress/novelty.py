@@ -7,9 +7,9 @@ whether it has grown or was rewritten; of a truth value or a word with few value
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Collection, Hashable, Iterable
+from collections.abc import Collection, Hashable, Sequence
 from enum import Enum
-from typing import Any
+from typing import Any, NamedTuple
 
 from emulators.Device import Device
 from emulators.trace.events import RawEnvelope, is_of_framework
@@ -19,6 +19,8 @@ Shape = dict[str, Any]
 Changes = tuple[tuple[str, Hashable], ...]
 _SCALARS = frozenset({int, bool, str, type(None)})
 _SEQUENCES = frozenset({list, tuple, deque})
+_OUTDONE = 2
+"""The relation of a list to a longer one that contradicts it."""
 GROWN, REWRITTEN = "grown", "rewritten"
 
 
@@ -80,25 +82,59 @@ def _equal(first: object, second: object) -> bool:
         return False
 
 
-def constellation(shapes: Iterable[Shape], roles: Collection[str]) -> Hashable:
-    """Return how some devices stand to each other: their roles, and how their lists compare."""
-    shapes = [*shapes]
-    rows = []
-    for shape in shapes:
-        row: list[Any] = []
-        for name, value in shape.items():
-            if name in roles:
-                row.append(str(value))
-            elif type(value) is tuple:
-                others = (other.get(name) for other in shapes if other is not shape)
-                row.append(sorted(_relation(value, other) for other in others))
-        rows.append(repr(row))
-    return tuple(sorted(rows))
+class Constellation(NamedTuple):
+    """How some devices stand to each other. `discord` counts the ways in which that is amiss."""
+
+    rows: tuple[Hashable, ...]
+    discord: int
 
 
-def _relation(mine: tuple[Any, ...], other: Any) -> int:
+class Constellations:
+    """Says how some devices stand to each other, by the lists that they keep.
+
+    Those are the lists among their `stable` attributes, or all if they have no such attributes.
+    """
+
+    def __init__(self) -> None:
+        self._longest: dict[tuple[int, str], int] = {}
+
+    def note(self, device: Any) -> None:
+        """Note how long the lists of a device are now."""
+        for name, value in _lists(device).items():
+            if len(value) > self._longest.get((device._id, name), 0):
+                self._longest[device._id, name] = len(value)
+
+    def has_lost(self, device: Any) -> bool:
+        """Return whether a list of a device has been longer than it is."""
+        lists = _lists(device).items()
+        return any(len(value) < self._longest.get((device._id, name), 0) for name, value in lists)
+
+    def of(self, devices: Sequence[Any]) -> Constellation:
+        """Return for each list whether it has been longer, and how it compares to the others."""
+        kept = [_lists(device) for device in devices]
+        rows = [
+            (
+                name,
+                self._longest.get((device._id, name), 0) > len(value),
+                *sorted({_relation(value, other.get(name)) for other in kept if other is not own}),
+            )
+            for device, own in zip(devices, kept, strict=True)
+            for name, value in own.items()
+        ]
+        amiss = {(has_lost, max(rest, default=0) > 1, _OUTDONE in rest) for _, has_lost, *rest in rows}
+        return Constellation(tuple(sorted({*rows})), max(map(sum, amiss), default=0))
+
+
+def _lists(device: Any) -> dict[str, list[Any]]:
+    own = getattr(device, "__dict__", {})
+    names = getattr(device, "stable", None)
+    names = names if names and isinstance(names, (list, tuple)) else own
+    return {name: own[name] for name in names if type(own.get(name)) is list}
+
+
+def _relation(mine: list[Any], other: Any) -> int:
     """Return the sign of the difference of two lengths; 3 more if neither list begins the other."""
-    if type(other) is not tuple:
+    if other is None:
         return -2
     shorter = min(len(mine), len(other))
     sign = (len(mine) > len(other)) - (len(mine) < len(other))

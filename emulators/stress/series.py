@@ -45,7 +45,7 @@ def all_series(models: Sequence[Model], seed: int, runs: int | None) -> Iterator
     """Return the series of a search with so many runs, or of one without an end."""
     first = 0
     for number in count():
-        length = min(_SHORTEST << min(number // 2, 20), _LONGEST)
+        length = min(_SHORTEST << 2 * min(number // 2, 20), _LONGEST)
         if runs is not None and first >= runs:
             return
         yield Series(models, seed, first, length if runs is None else min(length, runs - first))
@@ -192,25 +192,25 @@ def _share_of_walks(model: Model, known: Survey) -> float:
 
 
 class _Ways:
-    """The shortest known way to each state that walks have reached, and how common the state is."""
+    """Short ways to each state that walks have reached, and how common the state is."""
 
     def __init__(self) -> None:
-        self._ways: dict[Hashable, tuple[int, list[Step], int]] = {}
+        self._ways: dict[Hashable, list[tuple[int, int, list[Step]]]] = defaultdict(list)
         self._visits: Counter[Hashable] = Counter()
 
     def note(self, state: Hashable, seed: int, steps: list[Step], length: int) -> None:
         """Note that the first `length` of some steps lead to a state."""
         self._visits[state] += 1
-        known = self._ways.get(state)
-        if length <= P.get("deepest", 300) and (known is None or length < known[2] * P.get("slack", 1)):
-            self._ways[state] = seed, steps, length
+        if length <= P.get("deepest", 200):
+            ways = [*self._ways[state], (length, seed, steps)]
+            self._ways[state] = sorted(ways, key=lambda way: way[0])[: P.get("ways", 4)]
 
     def choose(self, luck: Random) -> tuple[int, list[Step]] | None:
         """Return the seed and the steps that lead to a rare state, or None to begin anew."""
-        if not self._ways or luck.random() < P.get("anew", 0.4):
+        if len(self._ways) < 3 or luck.random() < max(P.get("anew", 0.3), 1 - self._visits.total() / P.get("warm", 400)):
             return None
         states = [*self._ways]
-        (state,) = luck.choices(states, [1 / self._visits[state] ** P.get("power", 1) for state in states])
+        (state,) = luck.choices(states, [P.get("base", 6) ** state.discord / self._visits[state] ** P.get("power", 1) for state in states])
         self._visits[state] += 1
-        seed, steps, length = self._ways[state]
+        length, seed, steps = luck.choice(self._ways[state])
         return seed, steps[:length]

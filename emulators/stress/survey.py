@@ -34,7 +34,8 @@ class Survey:
     """What is usual for an algorithm; times are virtual seconds.
 
     A calm run has `messages` until `duration`, each on its way for `latency`. A victim waits for
-    `timeout` before it acts by itself, and no device for longer than `longest_wait`. `roles` are
+    `timeout` before it acts by itself, and no device for longer than `waits` has
+    for its class. `roles` are
     attributes with few words as values. `liars` and `crashes` are those of the run's own network.
     """
 
@@ -42,13 +43,17 @@ class Survey:
     messages: int
     latency: float
     timeout: float
-    longest_wait: float
+    waits: dict[str, float]
     roles: frozenset[str]
     words: Vocabulary
     liars: frozenset[int]
     crashes: int
     judges_progress: bool
     judges_safety: bool
+
+    def wait_of(self, device: object) -> float:
+        """Return after how many seconds a device has acted by itself, if it ever does."""
+        return 2 * self.waits.get(type(device).__name__, min(self.timeout, 1.0))
 
 
 def length_of(config: RunConfig) -> float:
@@ -73,6 +78,11 @@ def survey(model: Model, program: Program) -> Survey:
     of_victims = [wait for device in model.victims for wait in waits.get(device, ())]
     of_all = [wait for own in waits.values() for wait in own]
     timeout = median(of_victims or of_all or [0.0])
+    longest: dict[str, float] = {}
+    for device, own in waits.items():
+        if own:
+            name = type(trial.emulator.device_at(device)).__name__
+            longest[name] = max(longest.get(name, 0.25), *own)
     injector = trial.emulator.fault_injector
     assert injector is not None
     return Survey(
@@ -80,8 +90,8 @@ def survey(model: Model, program: Program) -> Survey:
         messages=max(trial.emulator.sent, 1),
         latency=latency,
         timeout=max(timeout, 8 * latency),
-        longest_wait=2 * max([*of_all, 0.5]),
-        roles=frozenset(name for name, words in calm.words.items() if len(words) <= _MOST_ROLES),
+        waits=longest,
+        roles=frozenset(name for name, words in calm.words.items() if 1 < len(words) <= _MOST_ROLES),
         words=calm.vocabulary,
         liars=frozenset(trial.emulator.liars),
         crashes=len(injector.network.crashes),

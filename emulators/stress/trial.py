@@ -87,6 +87,7 @@ class Trial(Observer):
                     statistics=False,
                     adversary=self._adversary,
                 )
+        self.emulator.warns = False
         self._judges = [guard.judge for guard in self.emulator.properties]
         self.scheduler.after_step.append(self._look)
         return self

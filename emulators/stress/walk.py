@@ -1,25 +1,25 @@
 """Walk: an adversary that chooses every step of devices with clocks of their own.
 
-No time is spent on waiting for a timeout, so a run with many changes of roles is short. A group of
-devices exchanges messages until it is done; then one of them times out, or another group gets the
-turn. What is sent to others stays on its way, and may arrive at the worst moment. Each run draws
-how it reacts to each kind of event, and keeps to that.
+No time is spent on waiting for a timeout, so a run with many changes of roles is short. A walk is
+a row of episodes. In each, one victim is the hero: it times out, hears a majority, and gets what
+the devices that are no victims ask for. At a turning point, where it changes its role or tells
+everybody something, it may be cut off. What does not arrive stays on its way for a later episode.
 """
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict, deque
+from collections import defaultdict, deque
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from dataclasses import replace
 from random import Random
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.kernel.time_units import ticks
 from emulators.network.attack import Attack, Step
 from emulators.runs.config import RunConfig
 from emulators.stress.model import Model
 from emulators.stress.moves import ENDLESS, MOMENT, Channels
-from emulators.stress.novelty import REWRITTEN, Shape, changes, constellation, kind_of, shape_of
+from emulators.stress.novelty import Constellation, Constellations, kind_of, shape_of
 from emulators.stress.survey import Survey
 from emulators.trace.events import Observer, RawEnvelope, RawEvent
 
@@ -27,14 +27,43 @@ if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
 Steps = Iterator[Step]
-P = dict(length=(60, 120, 200), more=(30, 60, 100))
+P: dict[str, Any] = {}
+_NEVER = 1000
+_LONGEST_FLOW = 40
+
+
+class _Plot(NamedTuple):
+    """What happens in an episode, once its hero has had the first turning point.
+
+    The hero has `beats` more timeouts, then gets `requests`, and has `last_beats`. From its turning
+    point number `cut` on it reaches only `few` others, and if it `is_deaf` hears none of them.
+    """
+
+    beats: int
+    requests: int
+    last_beats: int
+    cut: int
+    few: int
+    is_deaf: bool
+
+    @classmethod
+    def drawn(cls, luck: Random) -> _Plot:
+        """Return a random plot."""
+        return cls(
+            luck.choice((0, 1, 2, 3)),
+            luck.choice((0, 1, 1, 1, 2, 3)),
+            luck.choice((0, 0, 1)),
+            luck.choice((1, 2, 2, 2, 3, _NEVER)),
+            luck.choice((0, 0, 0, 1)),
+            luck.random() < 0.5,
+        )
 
 
 class Walk(Observer):
     """The adversary of one run, which is to have its `config`. It begins with the steps `first`.
 
-    `seed` decides what the devices draw, `luck` what the adversary does. `reached` is told of each
-    state of the victims, with the number of steps that lead to it.
+    `seed` decides what the devices draw, `luck` what the adversary does. After each episode,
+    `reached` is told how the victims stand to each other, and after how many steps.
     """
 
     def __init__(
@@ -44,225 +73,265 @@ class Walk(Observer):
         seed: int,
         luck: Random,
         first: Sequence[Step] = (),
-        reached: Callable[[Hashable, int], object] = lambda state, steps: None,
+        reached: Callable[[Constellation, int], object] = lambda state, steps: None,
     ) -> None:
         self._model, self._survey, self._luck = model, survey, luck
         self._first, self._reached = first, reached
-        limits = {"max_time": ENDLESS, "max_rounds": None}
-        self.config: RunConfig = replace(model.config, seed=seed, attack=Attack(steps=()), **limits)
+        config = replace(model.config, max_time=ENDLESS, max_rounds=None)
+        self.config: RunConfig = replace(config, seed=seed, attack=Attack(steps=()))
         self.taken: list[Step] = []
-        self._channels = Channels(model)
+        self._channels, self._constellations = Channels(model), Constellations()
         self._fresh: deque[RawEnvelope] = deque()
-        self._sends: list[Hashable] = []
-        self._shapes: dict[int, Shape] = {}
-        self._scars: dict[int, frozenset[str]] = defaultdict(frozenset)
-        self._idle: set[int] = set()
-        self._rules: dict[Hashable, tuple[float, Callable[[int], Steps]]] = {}
-        self._counts: Counter[Hashable] = Counter()
+        self._sends = self._turns = 0
         self._devices = [*range(model.config.devices)]
-        self._others = [device for device in self._devices if device not in model.victims]
-        self._group, self._focus = {*self._devices}, 0
+        self._victims = [*model.victims] or self._devices
+        self._others = [device for device in self._devices if device not in self._victims]
+        self._group, self._hero, self._is_deaf = {*self._devices}, -1, False
+        self._role: object = None
+        self._witnesses: set[int] = set()
         self._draw_style()
 
     def _draw_style(self) -> None:
         luck, faults = self._luck, self._model.faults
-        self._length = len(self._first) + luck.choice(P["more" if self._first else "length"])
-        self._eagerness = luck.choice(P.get("eager", (0.1, 0.3, 0.5)))
-        self._shuffle = luck.choice(P.get("shuffle", (0, 0, 0.2, 1)))
-        self._lag = luck.choice(P.get("lag", (0, 0, 0.1, 0.3)))
-        self._restless = luck.choice(P.get("restless", (0.1, 0.3, 0.6)))
-        self._echo = luck.choice(P.get("echo", (0, 0.5))) * ("duplicate" in faults)
-        self._haunt = luck.choice(P.get("haunt", (0, 0.3, 0.8)))
-        self._cuts_short = luck.choice((0, 0, 0.05)) * bool(faults & {"crash", "restart"})
-        reactions = [self._exclude, self._exclude, self._seclude, self._seclude, self._mute, self._rival]
-        reactions += [self._crash] * bool(faults & {"crash", "restart"})
-        self._reactions = [*filter(lambda _: luck.random() < 0.6, reactions)] or reactions
+        may_crash = bool(faults & {"crash", "restart"})
+        self._episodes = luck.choice(P.get("more", (2, 3, 4)) if self._first else P.get("length", (4, 5, 7)))
+        self._usual_plot = self._plot = _Plot.drawn(luck)
+        self._haunt = luck.choice((0.4, 1, 1) if self._first else (0, 0, 0.4, 0.8))
+        self._nostalgia = 0.2
+        if not self._first and self._others and luck.random() < 0.25:  # much work, few changes
+            self._usual_plot = _Plot(0, luck.choice((8, 14)), 0, _NEVER, 0, False)
+            self._episodes, self._haunt, self._nostalgia = 2, 0.5, 0.8
+        self._variety = luck.choice((0, 0.2, 0.5))
+        is_duel = luck.random() < 0.6 and len(self._victims) > 2
+        self._rivals = luck.sample(self._victims, 2) if is_duel else self._victims
+        self._shuffle = luck.choice((0, 0, 0.3, 1))
+        self._lag = luck.choice((0, 0, 0, 0.1))
+        self._echo = luck.choice((0, 1, 1, 1)) * ("duplicate" in faults)
+        self._rivalry = luck.choice((0, 0, 0.3))
+        self._revival = luck.choice((0, 0, 0, 0.5))
+        self._reboots = luck.choice((0, 0.2, 0.8)) * may_crash
+        self._cuts_short = luck.choice((0, 0, 0, 0.1)) * may_crash
 
     def on_send(self, event: RawEvent) -> None:
         """Note a new message."""
         self._channels.sent(event[3])
         self._fresh.append(event[3])
-        self._sends.append(kind_of(event[3]))
+        self._sends += 1
 
     def steps(self, run: Simulation) -> Steps:
         """Return the steps of the run, each after the one before has been taken."""
-        self._run, luck = run, self._luck
+        self._run = run
         self._channels.watch(run)
-        self._shapes = {index: shape_of(run.device_at(index)) for index in self._devices}
+        self._first_roles = [self._role_of(device) for device in self._devices]
         for step in self._first or [Step("wake", device) for device in self._devices]:
-            if self._first:
-                self._fresh.clear()
-            yield from self._take(step, reacts=False)
-        if luck.random() < 0.5:
-            self._regroup()
-        for _ in range(4 * self._length):
-            if len(self.taken) >= self._length:
-                return
-            if envelope := self._next_message():
-                yield from self._deliver(envelope)
-            else:
-                yield from self._go_on()
+            for serial in step.messages:
+                self._channels.received(serial)
+            self.taken.append(step)
+            yield step
+            if self._first and step.device in self._victims:
+                self._constellations.note(run.device_at(step.device))
+        if self._first:
+            self._fresh.clear()
+        for _ in range(self._episodes):
+            yield from self._episode()
+            victims = [run.device_at(victim) for victim in self._victims]
+            self._reached(self._constellations.of(victims), len(self.taken))
 
-    # -- one step
+    # -- an episode
 
-    def _take(self, step: Step, reacts: bool = True) -> Steps:
-        """Take a step, see what it has changed, and react to it."""
-        device, channels = step.device, self._channels
-        cause = [kind_of(channels.received(serial)) for serial in step.messages] or [step.kind]
-        self._sends.clear()
-        self.taken.append(step)
-        yield step
-        for _ in range(10 * reacts):  # reading the clock takes a moment
-            timers = self._run.scheduler.timers
-            if not timers or timers[0][0] > self._run.scheduler.now + MOMENT:
-                break
-            self.taken.append(Step("wake", device, MOMENT))
-            yield self.taken[-1]
-        shape, roles = shape_of(self._run.device_at(device)), self._survey.roles
-        changed = changes(self._shapes[device], shape, roles)
-        self._shapes[device] = shape
-        event = cause[0], changed, *dict.fromkeys(self._sends)
-        if step.kind != "wake":
-            self._idle.discard(device)
-        elif not self._sends and not changed and step.wait >= ticks(self._survey.longest_wait):
-            self._idle.add(device)
-        if changed and device in self._model.victims:
-            self._focus = device
-            self._scars[device] |= {name for name, how in changed if how == REWRITTEN}
-            if reacts:
-                self._report(event)
-                yield from self._react(device, event)
-
-    def _report(self, event: Hashable) -> None:
-        victims = self._model.victims
-        shapes = [{**self._shapes[device], "": bool(self._scars[device])} for device in victims]
-        self._reached(constellation(shapes, {*self._survey.roles, ""}), len(self.taken))
-
-    def _react(self, device: int, event: Hashable) -> Steps:
+    def _episode(self) -> Steps:
         luck = self._luck
-        if event not in self._rules:
-            rate = luck.choice((0.5, 1)) * (luck.random() < self._eagerness)
-            self._rules[event] = rate, luck.choice(self._reactions)
-        self._counts[device, event] += 1
-        is_rare = self._counts[device, event] <= 2 or any(name in self._survey.roles for name, _ in event[1])
-        if is_rare and luck.random() < self._haunt:
-            yield from self._feed(device)
-        rate, reaction = self._rules[event]
-        if luck.random() < rate:
-            yield from reaction(device)
-
-    def _deliver(self, envelope: RawEnvelope) -> Steps:
-        device, luck = envelope[3], self._luck
-        if self._channels.may_arrive(envelope) and not self._run.ports[device].ended:
-            is_cut = self._cuts_short and luck.random() < self._cuts_short and self._may_crash(device)
-            sends = luck.choice((1, 1, 2)) if is_cut else 0
-            yield from self._take(Step("receive", device, 0, (envelope[1],), sends))
-            if is_cut and luck.random() < 0.7:
+        for device in self._victims:
+            is_witness = device in self._witnesses and device != self._hero
+            if luck.random() < self._reboots / (1 if is_witness else 5) and self._may_crash(device):
+                yield from self._take(Step("crash", device))
+            if luck.random() < 0.9:
                 yield from self._restart(device)
+        if not self._cast():
+            return
+        if luck.random() < self._revival:
+            self._fresh += [late for device in self._group for late in self._late_for(device)]
+        yield from self._rise()
+        plot, hero = self._plot, self._hero
+        is_idle = not self._acts_by_itself(hero)
+        if not (self._turns or is_idle or luck.random() < 0.2):
+            return
+        for _ in range(0 if is_idle else plot.beats):
+            yield from self._beat()
+        for number in range(max(plot.requests, is_idle) if self._others else 0):
+            yield from self._serve()
+            yield from self._flow(reminds=not (self._first and number))
+            if not self._requests_for(hero) and plot.cut == _NEVER and luck.random() < 0.5:
+                yield from self._beat()
+        for _ in range(0 if is_idle else plot.last_beats):
+            yield from self._beat()
+        if luck.random() < self._haunt / (4 if self._first else 1):
+            yield from self._remind(luck.choice(sorted(self._witnesses)))
 
-    def _next_message(self) -> RawEnvelope | None:
-        """Return a new message within the group. Those that are passed over stay on their way."""
-        fresh, luck, group = self._fresh, self._luck, self._group
-        while fresh:
+    def _cast(self) -> bool:
+        """Choose the hero, whom it reaches, and the plot; return whether there is a hero."""
+        luck, ports = self._luck, self._run.ports
+        up = [device for device in self._victims if not ports[device].ended]
+        if not up:
+            return False
+        ready = [one for one in up if self._acts_by_itself(one) or self._requests_for(one)] or up
+        new = [device for device in ready if device != self._hero and device in self._rivals]
+        robbed = [device for device in ready if device != self._hero and self._is_robbed(device)]
+        likely = robbed if robbed and luck.random() < 0.7 else new
+        self._hero = hero = luck.choice(likely if likely and luck.random() < 0.9 else ready)
+        others = luck.sample(up, len(up))
+        others.remove(hero)
+        if luck.random() < (0.4 if self._first else 0.8):
+            others.sort(key=self._rivals.__contains__)
+        size = len(self._victims) // 2 if luck.random() < 0.85 else len(others)
+        self._witnesses = self._group = {hero, *others[:size]}
+        self._plot = _Plot.drawn(luck) if luck.random() < self._variety else self._usual_plot
+        if self._plot.requests < 4 and luck.random() < 0.4:
+            self._plot = self._plot._replace(requests=luck.choice((1, 2, 3)))
+        self._turns, self._is_deaf, self._role = 0, False, self._role_of(hero)
+        return True
+
+    def _rise(self) -> Steps:
+        """Let the hero time out until it has a turning point; a rival may time out with it."""
+        luck, hero = self._luck, self._hero
+        for _ in range(3 if self._acts_by_itself(hero) else luck.random() < 0.15):
+            yield from self._wake(hero)
+            if luck.random() < self._rivalry:
+                yield from self._wake(luck.choice(self._victims))
+            yield from self._flow(reminds=not self._first or luck.random() < 0.2)
+            if self._turns:
+                return
+        yield from self._flow()
+
+    def _beat(self) -> Steps:
+        if len(self._group) > 1:
+            yield from self._wake(self._hero)
+            yield from self._flow()
+
+    def _turn(self) -> None:
+        """Count a turning point, and cut the hero off if the plot says so."""
+        plot, hero = self._plot, self._hero
+        self._turns += 1
+        if self._turns == plot.cut:
+            others = [device for device in self._victims if device != hero]
+            self._group = {hero, *self._luck.sample(others, min(plot.few, len(others)))}
+            self._is_deaf = plot.is_deaf
+
+    def _flow(self, reminds: bool = False) -> Steps:
+        """Deliver new messages within the group, and to the devices that are no victims."""
+        luck, fresh = self._luck, self._fresh
+        if reminds and luck.random() < self._haunt:
+            yield from self._remind(self._hero)
+        for _ in range(_LONGEST_FLOW + len(self._devices) ** 2):
+            if not fresh:
+                return
             if self._shuffle and luck.random() < self._shuffle:
                 fresh.rotate(-luck.randrange(len(fresh)))
             envelope = fresh.popleft()
-            is_near = envelope[2] in group and envelope[3] in group
-            if is_near and self._channels.is_new(envelope) and luck.random() >= self._lag:
-                return self._channels.first_before(envelope)
-        return None
+            if self._channels.is_new(envelope) and self._gets_through(envelope[2], envelope[3]):
+                yield from self._deliver(self._channels.first_before(envelope))
 
-    def _go_on(self) -> Steps:
-        """Let time pass at one device, since the group has nothing more to tell each other."""
-        luck, ports = self._luck, self._run.ports
-        for device in self._devices:
-            if ports[device].main is None and luck.random() < 0.4:
-                yield from self._restart(device)
-        if luck.random() < self._restless:
-            self._regroup()
-        awake = [device for device in sorted(self._group - self._idle) if not ports[device].ended]
-        if not awake or luck.random() < P.get("revive", 0.15):
-            self._group = self._group if awake else {*self._devices}
-            late = [
-                envelope for device in sorted(self._group) for envelope in ports[device].arriving
-            ]
-            self._fresh += late if not awake else luck.sample(late, min(len(late), 3))
-            return
-        likely = [device for device in awake if device == self._focus or device in self._others]
-        device = luck.choice(likely if likely and luck.random() < P.get("likely", 0.5) else awake)
-        yield from self._wake(device)
+    def _gets_through(self, sender: int, destination: int) -> bool:
+        if sender == destination or destination in self._others:
+            return True
+        if sender not in self._group or destination not in self._group:
+            return False
+        return not (self._is_deaf and destination == self._hero) and self._luck.random() >= self._lag
+
+    def _serve(self) -> Steps:
+        """Let the devices that are no victims go on until one asks the hero; deliver that."""
+        luck, hero = self._luck, self._hero
+        for _ in range(6):
+            if requests := self._requests_for(hero):
+                turns = self._turns
+                yield from self._deliver(luck.choice((requests[-1], luck.choice(requests))))
+                if self._turns == turns:
+                    self._turn()
+                return
+            awake = [device for device in self._others if self._acts_by_itself(device)]
+            yield from self._wake(luck.choice(awake or self._others))
+            while among := [new for new in self._fresh if new[3] in self._others]:
+                self._fresh.remove(among[0])
+                yield from self._deliver(among[0])
+                if len(self.taken) > _NEVER:
+                    return
+
+    def _remind(self, device: int) -> Steps:
+        """Deliver some late messages, or repeat old ones: one of each sender and kind at most."""
+        luck, alike = self._luck, defaultdict(list)
+        senders = self._others if luck.random() < self._nostalgia else self._victims
+        for envelope in (*self._late_for(device), *self._channels.old[device] * self._echo):
+            if envelope[2] in senders and envelope not in self._fresh:
+                alike[envelope[2], kind_of(envelope)].append(envelope)
+        for envelopes in luck.sample([*alike.values()], min(len(alike), 8 if self._first else 3)):
+            numbers = [name for name, value in envelopes[0][5].items() if type(value) is int and name not in ("_source", "_destination")]
+            name = luck.choice([*numbers, *numbers, ""])
+            luck.shuffle(envelopes)
+            yield from self._deliver(max(envelopes, key=lambda old: _number(old[5].get(name))))
+
+    def _is_robbed(self, device: int) -> bool:
+        return self._constellations.has_lost(self._run.device_at(device))
+
+    def _late_for(self, device: int) -> list[RawEnvelope]:
+        return self._run.ports[device].arriving
+
+    def _requests_for(self, device: int) -> list[RawEnvelope]:
+        return [late for late in self._late_for(device) if late[2] in self._others]
+
+    def _acts_by_itself(self, device: int) -> bool:
+        return type(self._run.device_at(device)).__name__ in self._survey.waits
+
+    def _role_of(self, device: int) -> object:
+        if not self._survey.roles:
+            return None
+        shape = shape_of(self._run.device_at(device))
+        return [shape.get(name) for name in sorted(self._survey.roles)]
+
+    # -- one step
+
+    def _take(self, step: Step) -> Steps:
+        scheduler, device = self._run.scheduler, step.device
+        self._sends = 0
+        self.taken.append(step)
+        yield step
+        for _ in range(10):  # reading the clock takes a moment
+            if not scheduler.timers or scheduler.timers[0][0] > scheduler.now + MOMENT:
+                break
+            self.taken.append(Step("wake", device, MOMENT))
+            yield self.taken[-1]
+        if device in self._victims:
+            self._constellations.note(self._run.device_at(device))
+        if device == self._hero:
+            before, self._role = self._role, self._role_of(device)
+            has_risen = self._role not in (before, self._first_roles[device])
+            if step.kind == "receive" and (has_risen or self._sends > 1):
+                self._turn()
+        if step.sends and self._luck.random() < 0.8:
+            yield from self._restart(device)
+
+    def _deliver(self, envelope: RawEnvelope) -> Steps:
+        device, channels = envelope[3], self._channels
+        if channels.may_arrive(envelope) and not self._run.ports[device].ended:
+            channels.received(envelope[1])
+            yield from self._take(Step("receive", device, 0, (envelope[1],), self._last_send(device)))
 
     def _wake(self, device: int) -> Steps:
         if not self._run.ports[device].ended:
-            may_cut = self._cuts_short and self._luck.random() < self._cuts_short
-            sends = self._luck.choice((1, 1, 2)) if may_cut and self._may_crash(device) else 0
-            yield from self._take(Step("wake", device, ticks(self._survey.longest_wait), (), sends))
+            wait = ticks(self._survey.wait_of(self._run.device_at(device)))
+            yield from self._take(Step("wake", device, wait, (), self._last_send(device)))
 
-    def _regroup(self, inside: Sequence[int] = (), outside: int = -1) -> None:
-        """Give the turn to a majority of the victims, or to all, and to the other devices."""
-        luck, victims = self._luck, self._model.victims
-        free = [device for device in victims if device != outside and device not in inside]
-        size = luck.choice((len(victims) // 2 + 1,) * 3 + (len(victims),)) - len(inside)
-        self._group = {*inside, *luck.sample(free, max(0, min(size, len(free)))), *self._others}
-
-    # -- reactions to an event at a device
-
-    def _feed(self, device: int) -> Steps:
-        """Deliver some late messages, or repeat old ones: one of each sender and kind at most."""
-        luck, late = self._luck, defaultdict(list)
-        repeats = self._channels.old[device] if luck.random() < self._echo else []
-        for envelope in (*self._run.ports[device].arriving, *repeats):
-            if envelope not in self._fresh:
-                late[envelope[2], kind_of(envelope)].append(envelope)
-        for alike in luck.sample([*late.values()], min(len(late), P.get("feed", 3))):
-            envelope = luck.choice((alike[-1], luck.choice(alike)))
-            haunt, self._haunt = self._haunt, 0
-            yield from self._deliver(envelope)
-            self._haunt = haunt
-
-    def _exclude(self, device: int) -> Steps:
-        """Go on without the device."""
-        self._regroup(outside=device)
-        yield from ()
-
-    def _seclude(self, device: int) -> Steps:
-        """Leave the device alone with those that are no victims, and then go on without it."""
-        luck, self._group = self._luck, {device, *self._others}
-        for _ in range(luck.choice((1, 2, 4)) if self._others else 0):
-            if len(self.taken) >= self._length or device not in self._group:
-                return
-            other = luck.choice(self._others)
-            late = [e for e in self._run.ports[device].arriving if e[2] in self._others]
-            if late:
-                yield from self._deliver(late[-1])
-            else:
-                yield from self._wake(other)
-        self._regroup(*luck.choice((((), device), ((), device), ((device,), -1))))
-
-    def _mute(self, device: int) -> Steps:
-        """Let what the device has just sent be late."""
-        self._fresh = deque(envelope for envelope in self._fresh if envelope[2] != device)
-        yield from ()
-
-    def _rival(self, device: int) -> Steps:
-        """Let another victim time out at this moment."""
-        rivals = [victim for victim in self._model.victims if victim != device]
-        if rivals and len(self.taken) < self._length:
-            rival = self._luck.choice(rivals)
-            self._group.add(rival)
-            yield from self._wake(rival)
-
-    def _crash(self, device: int) -> Steps:
-        """Crash the device; most often it restarts at once."""
-        if self._may_crash(device):
-            yield from self._take(Step("crash", device), reacts=False)
-            if self._luck.random() < 0.8:
-                yield from self._restart(device)
+    def _last_send(self, device: int) -> int:
+        """Return after which send of its next step a device crashes; 0 if it does not."""
+        is_cut = self._cuts_short and self._luck.random() < self._cuts_short
+        return self._luck.choice((1, 1, 2, 3)) if is_cut and self._may_crash(device) else 0
 
     def _may_crash(self, device: int) -> bool:
         return device in self._model.victims and self._channels.may_crash(device)
 
     def _restart(self, device: int) -> Steps:
-        is_down = self._run.ports[device].main is None
-        if is_down and "restart" in self._model.faults and len(self.taken) < self._length:
+        if self._run.ports[device].main is None and "restart" in self._model.faults:
             yield from self._take(Step("restart", device))
+
+
+def _number(value: object) -> int:
+    return value if type(value) is int else 0
