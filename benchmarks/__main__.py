@@ -29,6 +29,7 @@ NAMES = (
     "transports",
     "explore",
     "explore_planted",
+    "false_alarms",
     "mechanical_mutants",
 )
 

@@ -68,7 +68,7 @@ class _Attribute:
         return copied
 
     def _part(self, value: Any, seen: set[int], depth: int) -> Any:
-        kind = type(value)
+        kind: Any = type(value)
         if kind in IMMUTABLE or isinstance(value, Enum) or is_frozen(value):
             return value
         if id(value) in seen or depth > _DEEPEST:
@@ -81,7 +81,7 @@ class _Attribute:
             if kind is set:
                 raise _NotPlain
             items = [_items, [self._part(item, seen, depth + 1) for item in value]]
-            return items if kind is list else [_filled, (deque((), value.maxlen), items)]
+            return items if kind is list else [_filled, (deque(maxlen=value.maxlen), items)]
         if kind is dict:
             return self._of_table(value, seen, depth)
         if kind in _TABLES and isinstance(getattr(value, "default_factory", int), type):
@@ -153,16 +153,17 @@ class Lens:
 
     def snapshot(self, index: int, device: Any) -> Snapshot | PlainSnapshot:
         """Return a device as it is now. Raises `CannotTell` where that is not possible."""
-        if type(device) not in self._not_plain:
+        kind: Any = type(device)
+        if kind not in self._not_plain:
             known, last = self._last.get(index) or (None, None)
             try:
                 if known is device and last is not None and last.shows(device):
                     return last
-                if known is device or {*(plain_slots(type(device)) or ())} == {*_SLOTS}:
+                if known is device or {*(plain_slots(kind) or ())} == {*_SLOTS}:
                     last = PlainSnapshot(device, last if known is device else None)
                     self._last[index] = device, last
                     return last
             except Exception:  # it is not plain, or the `__eq__` of a student's class fails
                 pass
-            self._not_plain.add(type(device))
+            self._not_plain.add(kind)
         return snapshot_of(device)

@@ -146,7 +146,7 @@ def _identity(thing: Any) -> Hashable:
 
 
 @lru_cache(maxsize=256)
-def plain_slots(kind: type) -> tuple[str, ...] | None:
+def plain_slots(kind: Any) -> tuple[str, ...] | None:
     """Return the slots of a class that is all written in Python; None for any other."""
     flags = {base.__flags__ & (_IMMUTABLE_TYPE | _HEAP_TYPE) for base in kind.__mro__[:-1]}
     return tuple(copyreg._slotnames(kind)) if flags <= {_HEAP_TYPE} else None  # type: ignore[attr-defined]

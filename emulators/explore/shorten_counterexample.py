@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from itertools import islice, pairwise
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple, Protocol, TypeVar
 
 from emulators.explore import budget
 from emulators.explore.answer import UNVIOLATED, VIOLATED, Answer, Counterexample
@@ -30,7 +30,16 @@ from emulators.runs.run import RunConfig
 from emulators.simulation.untimed import EnabledAction
 from emulators.stdlib.loader import Program
 
-Item = TypeVar("Item", bound=Transition | Step)
+
+class OfDevice(Protocol):
+    """Interface of a part of a counterexample."""
+
+    @property
+    def device(self) -> int:
+        """The device that it belongs to."""
+
+
+Item = TypeVar("Item", bound=OfDevice)
 Trial = tuple[tuple[int, ...], Sequence[Item]]
 """The size of a counterexample, and its items; the first one stands for the construction."""
 
@@ -61,7 +70,7 @@ def minimize(
     return best
 
 
-def _with_fewer(best: list[Item]) -> Iterator[list[Item]]:
+def with_fewer(best: list[Item]) -> Iterator[list[Item]]:
     """Return shorter variants of a counterexample to try, each with some items left out.
 
     First go the last items of each device, then ever smaller chunks, as long as `best` shrinks.
@@ -95,7 +104,7 @@ def _with_first_alternatives(best: list[Step]) -> Iterator[list[Step]]:
             yield [*best[:place], step._replace(draws=()), *best[place + 1 :]]
 
 
-def _grouped_by_device(best: list[Item]) -> Iterator[list[Item]]:
+def grouped_by_device(best: list[Item]) -> Iterator[list[Item]]:
     """Move an item right behind the previous one of its device."""
     for place, one in enumerate(best):
         last = next((at for at in range(place - 1, 0, -1) if best[at].device == one.device), place)
@@ -133,7 +142,7 @@ def short_path(
     path = [start]
     path += [next(one for one, to in edges(old) if to == new) for old, new in pairwise(states)]
     if name != CAN_FINISH:
-        changes = [_grouped_by_device] if is_shortest else [_with_fewer, _grouped_by_device]
+        changes = [grouped_by_device] if is_shortest else [with_fewer, grouped_by_device]
         shorter = minimize(((len(path),), path), replay, changes, 10 * MOST_RUNS)
         if shorter != path:
             path, last = follow(shorter)
@@ -156,7 +165,7 @@ def short_run(run: ScheduledRun) -> ScheduledRun:
         if run.schedule.rounds:  # no device can miss its turn
             steps = minimize(trial(run), replay, [_with_first_alternatives], _MOST_IN_ROUNDS)
         else:
-            changes = (_with_fewer, _with_first_alternatives, _grouped_by_device)
+            changes = (with_fewer, _with_first_alternatives, grouped_by_device)
             steps = minimize(trial(run), replay, changes, MOST_RUNS)
     length = None if run.schedule.rounds else len(steps) - 1
     return ScheduledRun(config, checks, Replayer(config, steps), length, record=True)

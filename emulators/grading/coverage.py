@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING
 
 from emulators.errors import devices
@@ -32,9 +32,13 @@ class Coverage:
         self._sizes.add(run.config.devices)
         self._types[run.config.type] = None
         self._exempt |= dict.fromkeys(run.exempted.items())
-        for name, reason in run.unjudged.items():
+        self.add_judgements(run.judged, run.unjudged)
+
+    def add_judgements(self, judged: Iterable[str], unjudged: Mapping[str, str]) -> None:
+        """Note which judgements have had something to judge, and why others have not."""
+        for name, reason in unjudged.items():
             self._unjudged.setdefault(name, reason)
-        self.judged.update(run.judged)
+        self.judged.update(judged)
 
     def note(self, words: str) -> None:
         """Add a remark, such as how far a search got."""

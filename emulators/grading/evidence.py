@@ -88,7 +88,8 @@ def _with_verdict(
 
 def described(config: RunConfig) -> str:
     """Return in words which run it is: type, devices and seed."""
-    return f"{config.algorithm}, {config.type}, {config.devices} devices, seed {config.seed}"
+    seed = f", seed {config.seed}" if config.attack is None else ""
+    return f"{config.algorithm}, {config.type}, {config.devices} devices{seed}"
 
 
 def replay_of(recording: Path, config: RunConfig) -> str:

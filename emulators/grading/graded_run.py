@@ -24,6 +24,7 @@ from emulators.MessageStub import MessageStub
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import exercise_file
 from emulators.runs.run import Result, Run, RunConfig, prepared
+from emulators.simulation.adversary import Adversary
 from emulators.stdlib.loader import TextCapture, capture_output
 from emulators.trace.events import MESSAGE_KINDS, Event, Observer, RawEvent, Trace
 from emulators.trace.statistics import Statistics
@@ -255,6 +256,7 @@ def graded_run(
     observers: Iterable[object] = (),
     recorder: RunRecorder | None = None,
     repair: Repair | None = None,
+    adversary: Adversary | None = None,
 ) -> GradedRun:
     """Run a submission once; check properties during the run, and call judgements at its end.
 
@@ -277,6 +279,7 @@ def graded_run(
             quiet=True,
             trace=True,
             record=record,
+            adversary=adversary,
         ) as made,
     ):
         effort.watch(made.emulator.statistics, made.emulator.scheduler.stop)

@@ -5,13 +5,13 @@ from __future__ import annotations
 import contextlib
 import gc
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import groupby
 from pathlib import Path
 from typing import Any
 
-from emulators.check.property import PropertyMistake, Violation
+from emulators.check.property import CannotTell, PropertyMistake, Violation
 from emulators.course.catalog import current_course
 from emulators.course.given_templates import given_template
 from emulators.course.unfinished import UNTOUCHED, open_parts
@@ -31,10 +31,16 @@ from emulators.grading.graded_run import (
 )
 from emulators.grading.reached_code import reached_lines
 from emulators.grading.suites import Case
-from emulators.grading.verdict import CouldNotRun, Evidence, Failed, NotYetImplemented
-from emulators.runs.config import UnknownAlgorithm, exercise_file
+from emulators.grading.verdict import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
+from emulators.runs.config import NO_CHECKS, UnknownAlgorithm, exercise_file
 from emulators.runs.run import RunConfig
+from emulators.simulation.adversary import Adversary
+from emulators.stress.finds import shorten
 
+EFFORT = 8_000
+"""What it may cost to make the evidence of a case short, in steps of the scheduler: a second."""
+_SHORT = 12
+"""Messages of a run that is shown as it is."""
 _FAILS = "no_failure"
 _NO_FAILURE, _SOME_MESSAGES = "The run ends without a failure.", "The devices send messages."
 SENTENCES_OF_ANY_RUN = (_NO_FAILURE, _SOME_MESSAGES, REASONABLE_EFFORT)
@@ -51,7 +57,7 @@ class Runs:
     `recording` is the file for the shortest one that fails; `shown`: it is the evidence. What fails
     in the function `judged_apart` does not count: a judgement says more exactly what is wrong.
     The judgements in `always` are asked of every run, after the others. Runs with a `repair` have
-    no evidence: no command plays them again.
+    no evidence: no command plays them again. `adversary` makes the one of a run.
     """
 
     configs: list[RunConfig]
@@ -62,6 +68,7 @@ class Runs:
     always: tuple[Judgement, ...] = ()
     repair: Repair | None = None
     coverage: Coverage = field(default_factory=Coverage)
+    adversary: Callable[[RunConfig], Adversary] | None = None
 
     def __len__(self) -> int:
         return len(self.configs)
@@ -118,10 +125,17 @@ class Runs:
         run: GradedRun,
         context: str = "the first that fails",
         violation: Violation | None = None,
+        shortens: bool = True,
     ) -> Failed:
-        """Return the exception `Failed` for a run, with its violation as evidence."""
+        """Return the exception `Failed` for a run, with its violation as evidence.
+
+        If it `shortens`, that is a short run which fails in the same way, where one is found.
+        """
         if violation is not None:
             run.violations.insert(0, violation)
+        elif shortens and self.shown and not self.repair:
+            run, how = self._shortened(run)
+            context += how
         guilty = run.violations[0]
         is_of_case = self.case and guilty.sentence not in SENTENCES_OF_ANY_RUN
         usual = self.case.hint if self.case and is_of_case else ""
@@ -136,7 +150,29 @@ class Runs:
             evidence(run, context, self.recording) if self.shown and not self.repair else None,
         )
 
+    def _shortened(self, run: GradedRun) -> tuple[GradedRun, str]:
+        """Return a short run that fails as another one does, and in words what was done.
+
+        Only a promise, or a failure, means the same in another scenario than that of the case.
+        """
+        name, config = run.violations[0].property, run.config
+        is_promise = name in config.promises and name in config.checks
+        if run.hangs or run.statistics.received <= _SHORT or not (is_promise or name == _FAILS):
+            return run, ""
+        checks = (name,) * is_promise
+        with contextlib.suppress(UsageError, NotPassed, CannotTell):
+            find = shorten(replace(config, checks=checks or (NO_CHECKS,)), EFFORT)
+            if find is not None and find.shortening:
+                short = self.one(replace(find.run.config, checks=()), checks)
+                if _kind(short) == _kind(run):
+                    return short, find.shortening
+        return run, ""
+
     # -- one run
+
+    def one(self, config: RunConfig, judgements: Sequence[Judgement]) -> GradedRun:
+        """Do one run that needs no adversary, and return it with its violations."""
+        return _run(config, judgements, self.case, self.judged_apart, self.repair)
 
     def _done(
         self, configs: Sequence[RunConfig], judgements: Sequence[Judgement]
@@ -144,7 +180,8 @@ class Runs:
         began, floods = time.process_time(), 0
         for number, config in enumerate(configs, start=1):
             asked = (*judgements, *self.always)
-            run = _run(config, asked, self.case, self.judged_apart, self.repair)
+            adversary = self.adversary and self.adversary(config)
+            run = _run(config, asked, self.case, self.judged_apart, self.repair, adversary)
             self.coverage.add(run)
             slow = too_slow(number, began)
             run.violations += [slow] if slow is not None else []
@@ -160,10 +197,11 @@ def _run(
     case: Case | None = None,
     judged_apart: str = "",
     repair: Repair | None = None,
+    adversary: Adversary | None = None,
 ) -> GradedRun:
     gc.collect(0)  # what the run before has left
     try:
-        run = graded_run(config, judgements, repair=repair)
+        run = graded_run(config, judgements, repair=repair, adversary=adversary)
     except UnknownAlgorithm:  # a star import could have brought it
         raise NotYetImplemented(no_class(exercise_file(config), config.algorithm)) from None
     except PropertyMistake:
@@ -183,6 +221,14 @@ def _run(
     if run.doubt is not None and not run.violations:
         raise run.doubt
     return run
+
+
+def _kind(run: GradedRun) -> tuple[str, str] | None:
+    """Return the property that a run violates first; for a failure, also its place."""
+    if not run.violations:
+        return None
+    first = run.violations[0]
+    return first.property, first.reason.rpartition(", at ")[2] * (first.property == _FAILS)
 
 
 def _name_of(judgement: Judgement) -> str:

@@ -19,11 +19,14 @@ from emulators.grading.coverage import Coverage
 from emulators.grading.former_methods import FormerMethods
 from emulators.grading.graded_run import Judgement, graded_run
 from emulators.grading.runs import Runs, Schedules, no_class, template_of
+from emulators.grading.stress_case import Stress
 from emulators.grading.suites import Case
 from emulators.grading.verdict import CouldNotRun, NotPassed, NotYetImplemented
 from emulators.network.scenario import Network
 from emulators.runs.config import check_options, constant_of, exercise_file
 from emulators.runs.run import RunConfig, check
+from emulators.simulation.adversary import Adversary
+from emulators.stress.model import models_of
 
 BOTH = ("sync", "async")
 _BRIEF: dict[str, Any] = {"max_time": 10, "max_messages": 1_000}
@@ -183,6 +186,7 @@ class Submission(FormerMethods):
         network: Hostile | None = None,
         decisions: Callable[[int, int], Iterable[float]] | None = None,
         judged_apart: str = "",
+        adversary: Callable[[], Adversary] | None = None,
         **options: Any,
     ) -> Runs:
         """Return runs with each number of devices, network type and seed.
@@ -191,8 +195,8 @@ class Submission(FormerMethods):
         file says (docs/networks.md), as a dictionary, or a function that returns it for a number of
         devices and a seed. `decisions`, likewise, are the random numbers that are drawn first: what
         devices propose, for instance. A failure in the function `judged_apart` does not count: for
-        checks of an exercise, where a property says the same. `options` are those of a `RunConfig`:
-        limits, latency, fifo, settings.
+        checks of an exercise, where a property says the same. `adversary` makes one for each run.
+        `options` are those of a `RunConfig`: limits, latency, fifo, settings.
         Raises `NotYetImplemented` where the file has no such class, `CouldNotRun` where it cannot
         be loaded.
         """
@@ -219,8 +223,31 @@ class Submission(FormerMethods):
         for config in {(config.type, config.devices): config for config in configs}.values():
             check_options(config)
         self._check(configs[0])
-        recording, coverage = self._recording(), self.coverage
-        return Runs(configs, recording, self.case, self.evidence, judged_apart, coverage=coverage)
+        runs = Runs(configs, self._recording(), self.case, self.evidence, judged_apart)
+        attacker = None if adversary is None else lambda config: adversary()
+        return replace(runs, coverage=self.coverage, adversary=attacker)
+
+    def stress(
+        self,
+        algorithm: str = "",
+        *,
+        runs: int = 40,
+        settings: Mapping[str, Any] | None = None,
+        network: Mapping[str, Any] | None = None,
+        **bounds: Any,
+    ) -> Stress:
+        """Return so many runs against the adversary of `stress`, the same ones each time.
+
+        `bounds` replace what the lecture declares: `faults`, `victims`, `devices`, `types`, and
+        the fields of `Assumptions`. Raises `NotYetImplemented` and `CouldNotRun` as `runs` does.
+        """
+        plain = self.runs(algorithm, devices=(2,), seeds=1, settings=dict(settings or {}))
+        config = replace(plain.configs[0], network=_network(network, 0, 0))
+        try:
+            models = models_of(config, **bounds)
+        except UsageError as error:
+            raise CouldNotRun(str(error)) from None
+        return Stress(models, self.first - 1, self.seeds or runs, replace(plain, configs=[]))
 
     def schedules(
         self,

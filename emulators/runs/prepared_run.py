@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 from types import ModuleType
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from emulators.check.describe_violations import SourceLocations
 from emulators.check.property import Property, Violation
@@ -203,9 +203,7 @@ def prepared(
         raise UsageError(f"--type {config.type} is for single runs: choose sync or async here")
     config, seed = with_seed(config)
     if adversary is not None and record is not None:  # a recording begins with the attack
-        options: dict[str, Any] = {"choices": choices, "program": program, "adversary": adversary}
-        with capture_output(), prepared(config, quiet=True, **options) as rehearsal:
-            config, adversary = rehearsal.go_as_part().config, None
+        config, adversary = _attacked(config, adversary, choices), None
     source = config.choices(choices(seed))
     replayed = None
     if replay is not None:
@@ -220,12 +218,8 @@ def prepared(
     scheduler = config.scheduler(recording or source)
     if replayed is not None:
         replayed.leave = lambda: _leave(scheduler)
-    watched = [*observers]
     kept = Trace() if trace else None
-    if kept is not None:
-        watched.insert(0, kept)
-    if replayed is not None:
-        watched.insert(0, replayed)
+    watched = [*(observer for observer in (replayed, kept) if observer is not None), *observers]
     with contextlib.ExitStack() as stack:
         loaded = LoadedRun(config, scheduler, program, properties)
         stack.enter_context(active(scheduler))
@@ -243,6 +237,17 @@ def prepared(
         if replayed is not None:
             emulator.deadlock_detector.may_stop = lambda: replayed.expects("fail")
         yield Run(config, emulator, loaded.module, recorder, replayed, kept)
+
+
+def _attacked(
+    config: RunConfig, adversary: Adversary, choices: Callable[[int], DecisionSource]
+) -> RunConfig:
+    """Do a run silently; return its configuration with what an adversary has done."""
+    with (
+        capture_output(),
+        prepared(config, quiet=True, choices=choices, adversary=adversary) as run,
+    ):
+        return run.go_as_part().config
 
 
 def _leave(scheduler: Scheduler) -> None:

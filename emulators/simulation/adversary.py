@@ -123,7 +123,7 @@ class Adversary(Observer):
             raise ValueError(f"there is no device {device!r}; there are 0 to {self.run.ids[-1]}")
         return int(device)
 
-    def _name(self, message: RawEvent) -> MessageName:
+    def _name(self, message: Any) -> MessageName:
         names = self._injector.names
         if not isinstance(message, tuple) or message[0] not in MESSAGE_KINDS:
             raise TypeError("a message is given as the event in which it is sent or received")

@@ -10,7 +10,7 @@ from typing import Any
 from emulators.course.declaration import FAULTS, Assumptions, Count
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active
-from emulators.runs.config import RunConfig, check, constant_of, load, usual_devices
+from emulators.runs.config import NO_CHECKS, RunConfig, check, constant_of, load, usual_devices
 from emulators.stdlib.loader import Program, capture_output
 from emulators.usage_error import UsageError, closest_match
 
@@ -22,7 +22,8 @@ _MOST_SIZES = 6
 class Model:
     """A configuration, with the `faults` that may happen in its runs and their bounds.
 
-    The bounds are those of `Assumptions`, worked out for this number of devices.
+    The bounds are those of `Assumptions`, worked out for this number of devices. A model with a
+    lower `rank` has fewer devices, or constants that make shorter runs.
     """
 
     config: RunConfig
@@ -35,6 +36,7 @@ class Model:
     longest_outage: float | None = None
     faults_until: float | None = None
     plausible_lies: bool = False
+    rank: tuple[int, int] = (0, 0)
 
     @property
     def is_asynchronous(self) -> bool:
@@ -60,7 +62,7 @@ def models_of(
     declared = config.declared
     assumes = (declared.assumes or Assumptions())._replace(**assumed)
     allowed = _known(declared.survives or () if faults is None else faults)
-    config = replace(config, checks=config.checks or config.promises)
+    config = replace(config, checks=named_checks(config))
     kinds = [*(types or (("sync",) if declared.in_rounds else ("async",)))]
     if devices is None and assumes.devices is None and declared.devices is None:
         smallest = usual_devices(config)
@@ -72,7 +74,18 @@ def models_of(
         _limited(replace(config, type=kind, devices=size, settings=settings), assumes)
         for size, settings, kind in product(sorted(devices), _settings(config, assumes), kinds)
     ]
-    return [_model(fitting, allowed, victims, assumes) for fitting in _runnable(candidates)]
+    models = (_model(fitting, allowed, victims, assumes) for fitting in _runnable(candidates))
+    return [replace(model, rank=(model.config.devices, at)) for at, model in enumerate(models)]
+
+
+def named_checks(config: RunConfig) -> tuple[str, ...]:
+    """Return what a run is judged by, one property each: its checks, or else its promises."""
+    if not config.checks or config.is_unasked:
+        return config.promises
+    config.chosen_properties(config.checks)
+    names = [name.strip() for text in config.checks for name in text.split(",")]
+    each = (config.promises if name == "all" else [name] for name in names if name != NO_CHECKS)
+    return tuple(dict.fromkeys(name for some in each for name in some)) or (NO_CHECKS,)
 
 
 def _known(faults: Iterable[str]) -> frozenset[str]:

@@ -26,7 +26,19 @@ ENDLESS = 1e7
 MOMENT = ticks(0.001)
 """What it takes to read the clock: a wait that belongs to the step before."""
 _OF_DEVICE = frozenset(
-    {"send", "undeliverable", "ask", "enter", "leave", "cut", "log", "invoke", "respond", "end", "fail"}
+    {
+        "send",
+        "undeliverable",
+        "ask",
+        "enter",
+        "leave",
+        "cut",
+        "log",
+        "invoke",
+        "respond",
+        "end",
+        "fail",
+    }
 )
 
 
@@ -67,7 +79,11 @@ class Channels:
         if not self._run.keeps_order(sender, destination):
             return []
         waiting = self._run.ports[destination].arriving
-        return [other for other in waiting if other[2] == sender and other[1] < serial and self.is_new(other)]
+        return [
+            other
+            for other in waiting
+            if other[2] == sender and other[1] < serial and self.is_new(other)
+        ]
 
     def first_before(self, envelope: RawEnvelope) -> RawEnvelope:
         """Return a message, or the first one on its channel if it may not arrive before that."""
@@ -246,9 +262,12 @@ class Player(Observer):
                 continue
             serials = [serial for move in together if (serial := self._arriving(move))]
             may_crash = channels.may_crash(first.device)
-            if (first.kind == "receive" and not serials) or (first.kind == "crash" and not may_crash):
+            if (first.kind == "receive" and not serials) or (
+                first.kind == "crash" and not may_crash
+            ):
                 continue
-            is_patient = self._loose and first.kind == "wake" and first.wait > 10 * MOMENT
+            is_moment = first.wait <= 10 * MOMENT and not first.wait % MOMENT
+            is_patient = self._loose and first.kind == "wake" and not is_moment
             wait = max(first.wait, self._longest_wait) if is_patient else first.wait
             self._move = last.number
             self._draws.give(first.device, [move.drawn for move in together])

@@ -15,7 +15,7 @@ from emulators.Device import Device
 from emulators.trace.events import RawEnvelope, is_of_framework
 
 Shape = dict[str, Any]
-"""The attributes of a device at one moment; collections are tuples."""
+"""The attributes of a device at one moment; a sequence is a tuple."""
 Changes = tuple[tuple[str, Hashable], ...]
 _SCALARS = frozenset({int, bool, str, type(None)})
 _SEQUENCES = frozenset({list, tuple, deque})
@@ -43,21 +43,15 @@ def shape_of(owner: object, prefix: str = "") -> Shape:
             shape[prefix + name] = value
         elif kind in _SEQUENCES:
             shape[prefix + name] = tuple(value)
-        elif isinstance(value, (dict, set)):
-            shape[prefix + name] = (len(value), *value.values()) if kind is dict else len(value)
-            if kind is dict:
-                shape[prefix + name] = _Table(shape[prefix + name])
+        elif isinstance(value, dict):
+            shape[prefix + name] = [*value.values()]
+        elif isinstance(value, set):
+            shape[prefix + name] = len(value)
         elif isinstance(value, Enum):
             shape[prefix + name] = value.name
         elif not (prefix or kind is float or is_of_framework(kind) or isinstance(value, Device)):
             shape |= shape_of(value, f"{name}.")
     return shape
-
-
-class _Table(tuple[Any, ...]):
-    """The size and the values of a dictionary."""
-
-    __slots__ = ()
 
 
 def changes(before: Shape, now: Shape, roles: Collection[str]) -> Changes:
@@ -112,7 +106,7 @@ class Constellations:
     def of(self, devices: Sequence[Any]) -> Constellation:
         """Return for each list whether it has been longer, and how it compares to the others."""
         kept = [_lists(device) for device in devices]
-        rows = [
+        rows: list[tuple[Any, ...]] = [
             (
                 name,
                 self._longest.get((device._id, name), 0) > len(value),
@@ -121,7 +115,9 @@ class Constellations:
             for device, own in zip(devices, kept, strict=True)
             for name, value in own.items()
         ]
-        amiss = {(has_lost, max(rest, default=0) > 1, _OUTDONE in rest) for _, has_lost, *rest in rows}
+        amiss = {
+            (has_lost, max(rest, default=0) > 1, _OUTDONE in rest) for _, has_lost, *rest in rows
+        }
         return Constellation(tuple(sorted({*rows})), max(map(sum, amiss), default=0))
 
 

@@ -11,6 +11,7 @@ import gc
 from collections import Counter, defaultdict
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 from itertools import count
 from random import Random
 from typing import NamedTuple
@@ -22,14 +23,18 @@ from emulators.simulation.own_clocks import StepTiming
 from emulators.simulation.watchdog import OBJECTS_OF_MANY_RUNS, rare_garbage_collection
 from emulators.stdlib.loader import Program
 from emulators.stress.model import Model
+from emulators.stress.novelty import Constellation
 from emulators.stress.storm import Storm
 from emulators.stress.survey import Survey, survey
 from emulators.stress.trial import Flaw, Trial
-from emulators.stress.walk import P, Walk
-from emulators.trace.events import Observer, RawEvent
+from emulators.stress.walk import Walk
 
-_SHORTEST, _LONGEST = 16, 2048
-"""Runs of a series: the first two are the shortest, and each next two are twice as long."""
+P: dict[str, float] = {}
+
+_SHORT, _SHORT_ONES = 16, 12
+"""Runs of a series that learns nothing, and how many of these come first."""
+_LONG = (256, 256, 512, 512, 1024)
+"""Runs of the series after them, where walks can build on each other. The last length stays."""
 
 
 class Series(NamedTuple):
@@ -43,9 +48,9 @@ class Series(NamedTuple):
 
 def all_series(models: Sequence[Model], seed: int, runs: int | None) -> Iterator[Series]:
     """Return the series of a search with so many runs, or of one without an end."""
-    first = 0
-    for number in count():
-        length = min(_SHORTEST << 2 * min(number // 2, 20), _LONGEST)
+    first, learns = 0, any(model.is_asynchronous for model in models)
+    for number in count(-_SHORT_ONES):
+        length = _LONG[min(number, len(_LONG) - 1)] if learns and number >= 0 else _SHORT
         if runs is not None and first >= runs:
             return
         yield Series(models, seed, first, length if runs is None else min(length, runs - first))
@@ -62,35 +67,30 @@ class Found(NamedTuple):
 
 
 @dataclass
-class Tally(Observer):
-    """What some runs have had: `events` by kind, and in how many each property was `judged`.
+class Tally:
+    """What some runs have had: received `messages`, and `faults` by kind.
 
+    `judged` counts the runs in which each property has held of something.
     `unjudged` has a reason for properties that had nothing to judge, `todos` the missing parts.
     """
 
     runs: int = 0
     own_clocks: int = 0
     sizes: set[int] = field(default_factory=set)
-    events: Counter[str] = field(default_factory=Counter)
+    messages: int = 0
+    faults: Counter[str] = field(default_factory=Counter)
     judged: Counter[str] = field(default_factory=Counter)
     unjudged: dict[str, str] = field(default_factory=dict)
     todos: list[str] = field(default_factory=list)
 
-    def _count(self, event: RawEvent) -> None:
-        self.events[event[0]] += 1
-
-    on_lose = on_duplicate = on_corrupt = on_partition = on_crash = on_restart = _count
-
     def note(self, trial: Trial) -> None:
-        """Add a run that is over, whose events this observer has heard."""
+        """Add a run that is over."""
         emulator = trial.emulator
         self.runs += 1
         self.own_clocks += emulator.timing.has_own_clocks
         self.sizes.add(len(emulator.ids))
-        self.events["send"] += emulator.sent
-        if emulator.attack_injector is not None:
-            faults = emulator.attack_injector.attack.faults
-            self.events["delay"] += sum(fault.kind == "hold" for fault in faults)
+        self.messages += trial.size.messages
+        self.faults += trial.size.faults
         self.todos = self.todos or emulator.todos
         for guard in emulator.properties:
             if emulator.stopped_by == "moves" and guard.judge.is_of_the_end():
@@ -106,7 +106,8 @@ class Tally(Observer):
         self.runs += later.runs
         self.own_clocks += later.own_clocks
         self.sizes |= later.sizes
-        self.events += later.events
+        self.messages += later.messages
+        self.faults += later.faults
         self.judged += later.judged
         self.unjudged = {**later.unjudged, **self.unjudged}
         self.todos = self.todos or later.todos
@@ -121,7 +122,7 @@ class Report(NamedTuple):
 
 
 class Attacker:
-    """Makes the runs of series. It keeps the program's code, and its survey for each network type."""
+    """Makes the runs of series. It keeps the program's code, and a survey for each network."""
 
     def __init__(self, models: Sequence[Model]) -> None:
         self.models, self.program = models, Program()
@@ -141,7 +142,9 @@ class Attacker:
         with rare_garbage_collection(OBJECTS_OF_MANY_RUNS):
             for number, model, trial, flaw in self.runs(series, tally, go_on):
                 if flaw is not None:
-                    return Report(series.first, tally, Found(number, model, trial.config, flaw.kind))
+                    return Report(
+                        series.first, tally, Found(number, model, trial.config, flaw.kind)
+                    )
                 if tally.todos:
                     break
         return Report(series.first, tally, None)
@@ -150,20 +153,23 @@ class Attacker:
         self, series: Series, tally: Tally, go_on: Callable[[], bool] = lambda: True
     ) -> Iterator[tuple[int, Model, Trial, Flaw | None]]:
         """Do the runs of a series one by one; return each with its number, from 1 on."""
-        models, ways = series.models, defaultdict(_Ways)
+        models = series.models
+        ways: dict[int, _Ways] = defaultdict(_Ways)
         for number in range(series.first + 1, series.first + series.runs + 1):
             if not go_on():
                 return
-            luck = Random(f"{series.seed} {number}")
-            place = min(luck.randrange(len(models)) for _ in range(luck.choice((1, 1, 2))))
+            luck, place = _luck_of(series, number)
             model = models[place]
             known = self.survey_of(model)
             if number > 1 and luck.random() < _share_of_walks(model, known):
-                trial = self._walk(model, luck, ways[place], tally)
+                trial = self._walk(
+                    model, luck, ways[place] if series.first >= _SHORT * _SHORT_ONES else None
+                )
             else:
-                seed = luck.getrandbits(32)
-                storm = Storm(model, known, seed, known.judges_progress, calm=number == 1)
-                trial = Trial(storm.config, self.program, None, storm, [tally]).build()
+                storm = Storm(
+                    model, known, luck.getrandbits(32), known.judges_progress, number == 1
+                )
+                trial = Trial(storm.config, self.program, None, storm).build()
             flaw = trial.run()
             tally.note(trial)
             yield number, model, trial, flaw
@@ -171,46 +177,68 @@ class Attacker:
             if not number % 8:
                 gc.collect(0)
 
-    def _walk(self, model: Model, luck: Random, ways: _Ways, tally: Tally) -> Trial:
-        seed, first = ways.choose(luck) or (luck.getrandbits(32), ())
+    def storms(self, series: Series) -> Iterator[Callable[[], Storm]]:
+        """Return for each run of a series what makes its storm, which goes on to the end."""
+        for number in range(series.first + 1, series.first + series.runs + 1):
+            luck, place = _luck_of(series, number)
+            model = series.models[place]
+            yield partial(Storm, model, self.survey_of(model), luck.getrandbits(32), True)
 
-        def reached(state: Hashable, steps: int) -> None:
+    def _walk(self, model: Model, luck: Random, ways: _Ways | None) -> Trial:
+        seed, first = (ways and ways.choose(luck)) or (luck.getrandbits(32), ())
+
+        def reached(state: Constellation, steps: int) -> None:
+            assert ways is not None
             ways.note(state, seed, walk.taken, steps)
 
-        walk = Walk(model, self.survey_of(model), seed, luck, first, reached)
-        trial = Trial(walk.config, self.program, observers=[walk, tally]).build()
+        walk = Walk(model, self.survey_of(model), seed, luck, first, reached if ways else None)
+        trial = Trial(walk.config, self.program, observers=[walk]).build()
         assert isinstance(trial.emulator.timing, StepTiming)
         trial.emulator.timing.steps = walk.steps(trial.emulator)
         return trial
+
+
+def _luck_of(series: Series, number: int) -> tuple[Random, int]:
+    """Return the generator of a run, and the place of its model: more often an early one."""
+    luck = Random(f"{series.seed} {number}")
+    return luck, min(luck.randrange(len(series.models)) for _ in range(luck.choice((1, 1, 2))))
 
 
 def _share_of_walks(model: Model, known: Survey) -> float:
     """Return how many runs are walks, which judge safety only."""
     if not model.is_asynchronous:
         return 0.0
-    return 0.15 if not known.judges_safety else 0.5 if known.judges_progress else P.get("walks", 0.9)
+    return 0.15 if not known.judges_safety else 0.5 if known.judges_progress else 0.85
 
 
 class _Ways:
     """Short ways to each state that walks have reached, and how common the state is."""
 
     def __init__(self) -> None:
-        self._ways: dict[Hashable, list[tuple[int, int, list[Step]]]] = defaultdict(list)
+        self._ways: dict[Constellation, list[tuple[int, int, list[Step]]]] = defaultdict(list)
         self._visits: Counter[Hashable] = Counter()
 
-    def note(self, state: Hashable, seed: int, steps: list[Step], length: int) -> None:
+    def note(self, state: Constellation, seed: int, steps: list[Step], length: int) -> None:
         """Note that the first `length` of some steps lead to a state."""
         self._visits[state] += 1
         if length <= P.get("deepest", 200):
             ways = [*self._ways[state], (length, seed, steps)]
-            self._ways[state] = sorted(ways, key=lambda way: way[0])[: P.get("ways", 4)]
+            self._ways[state] = sorted(ways, key=lambda way: way[0])[:4]
 
     def choose(self, luck: Random) -> tuple[int, list[Step]] | None:
         """Return the seed and the steps that lead to a rare state, or None to begin anew."""
-        if len(self._ways) < 3 or luck.random() < max(P.get("anew", 0.3), 1 - self._visits.total() / P.get("warm", 400)):
+        if len(self._ways) < 3 or luck.random() < max(
+            P.get("anew", 0.3), 1 - self._visits.total() / P.get("warm", 400)
+        ):
             return None
         states = [*self._ways]
-        (state,) = luck.choices(states, [P.get("base", 6) ** state.discord / self._visits[state] ** P.get("power", 1) for state in states])
+        (state,) = luck.choices(
+            states,
+            [
+                P.get("base", 6) ** state.discord / self._visits[state] ** P.get("power", 1)
+                for state in states
+            ],
+        )
         self._visits[state] += 1
         length, seed, steps = luck.choice(self._ways[state])
         return seed, steps[:length]

@@ -80,12 +80,14 @@ class Storm(Adversary):
         self._blind = luck.choice((0, 1, 1, 3)) / min(self._survey.messages, _MOST_MESSAGES)
 
     def _configured(self, seed: int) -> RunConfig:
-        """Return the configuration with the liars, and with time for both the faults and the rest."""
+        """Return the configuration with the liars, and with its whole limit after the faults."""
         config = replace(self._model.config, seed=seed)
         if self._liars:  # they tell the truth but for what this adversary does
             network = config.network or Network()
             liars = [Byzantine(device, "silent", probability=0.0) for device in self._liars]
-            config = replace(config, network=replace(network, byzantine=(*network.byzantine, *liars)))
+            config = replace(
+                config, network=replace(network, byzantine=(*network.byzantine, *liars))
+            )
         if not self._faults:
             return config
         limits = config.limits
@@ -129,7 +131,9 @@ class Storm(Adversary):
             luck, victims = self._luck, self._model.victims
             if seconds(self.run.scheduler.now) - self._struck > self._scale:
                 is_aimed = self._busy in victims and luck.random() < 0.7
-                self._strike(self._busy if is_aimed else luck.choice(victims), luck.choice(self._strikes))
+                self._strike(
+                    self._busy if is_aimed else luck.choice(victims), luck.choice(self._strikes)
+                )
             self.after(self._scale * luck.uniform(0.3, 1), self._stir)
 
     def on_restart(self, event: RawEvent) -> None:

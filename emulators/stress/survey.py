@@ -91,7 +91,9 @@ def survey(model: Model, program: Program) -> Survey:
         latency=latency,
         timeout=max(timeout, 8 * latency),
         waits=longest,
-        roles=frozenset(name for name, words in calm.words.items() if 1 < len(words) <= _MOST_ROLES),
+        roles=frozenset(
+            name for name, words in calm.words.items() if 1 < len(words) <= _MOST_ROLES
+        ),
         words=calm.vocabulary,
         liars=frozenset(trial.emulator.liars),
         crashes=len(injector.network.crashes),

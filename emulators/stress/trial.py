@@ -18,7 +18,8 @@ from emulators.runs.config import RunConfig
 from emulators.runs.loaded_run import LoadedRun
 from emulators.simulation.own_clocks import StepTiming
 from emulators.stdlib.loader import Program, TextCapture, capture_output
-from emulators.trace.events import QUIET, Observer, RawEvent
+from emulators.stress.size import Measure, Size
+from emulators.trace.events import QUIET
 
 if TYPE_CHECKING:
     from emulators.simulation.adversary import Adversary
@@ -53,7 +54,7 @@ class _Silence(TextCapture):
         return len(text)
 
 
-class Trial(Observer):
+class Trial:
     """A run whose devices are constructed. `program` keeps the code of the files between trials.
 
     Raises `UsageError` for what is wrong with the exercise file or with a property.
@@ -68,7 +69,7 @@ class Trial(Observer):
         observers: Iterable[object] = (),
     ) -> None:
         self._config = config
-        self.received = 0
+        self.measure = Measure()
         self.last_device: int | None = None
         self._steps, self._began = 0, time.process_time()
         self._is_too_slow = False
@@ -81,7 +82,7 @@ class Trial(Observer):
             loaded = LoadedRun(self._config, self.scheduler, self._program)
             with active(self.scheduler):
                 self.emulator = loaded.emulator(
-                    [self, *self._observers],
+                    [self.measure, *self._observers],
                     quiet=True,
                     source_lines=False,
                     statistics=False,
@@ -91,10 +92,6 @@ class Trial(Observer):
         self._judges = [guard.judge for guard in self.emulator.properties]
         self.scheduler.after_step.append(self._look)
         return self
-
-    def on_receive(self, event: RawEvent) -> None:
-        """Count a message."""
-        self.received += 1
 
     def _look(self, item: Resumable | None) -> None:
         if type(item) is not Task:
@@ -114,6 +111,7 @@ class Trial(Observer):
         """Run; return the first flaw, if there is one."""
         with capture_output(_Silence()), active(self.scheduler):
             self.emulator.run()
+        self.size: Size = self.measure.of(self.emulator)
         raise_if_ours(self.emulator.failures)
         raise_mistake(self.emulator.properties)
         for guard in self.emulator.properties:
@@ -133,7 +131,9 @@ class Trial(Observer):
             has_clock = judge.needs_clock or not judge.final or handlers(judge, QUIET)
             if not violation.at_end and judge.final and not (has_clock and self._has_own_clocks):
                 yield Flaw((judge.name,), violation, not has_clock)
-        yield from (_flaw_of(failure) for failure in emulator.failures if failure.problem != DEADLOCK)
+        yield from (
+            _flaw_of(failure) for failure in emulator.failures if failure.problem != DEADLOCK
+        )
         if emulator.stopped_by == "moves":
             return
         for judge, violation in sorted(violated, key=lambda pair: pair[0].name == "termination"):

@@ -9,10 +9,10 @@ everybody something, it may be cut off. What does not arrive stays on its way fo
 from __future__ import annotations
 
 from collections import defaultdict, deque
-from collections.abc import Callable, Hashable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from random import Random
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.kernel.time_units import ticks
 from emulators.network.attack import Attack, Step
@@ -27,7 +27,6 @@ if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
 Steps = Iterator[Step]
-P: dict[str, Any] = {}
 _NEVER = 1000
 _LONGEST_FLOW = 40
 
@@ -73,7 +72,7 @@ class Walk(Observer):
         seed: int,
         luck: Random,
         first: Sequence[Step] = (),
-        reached: Callable[[Constellation, int], object] = lambda state, steps: None,
+        reached: Callable[[Constellation, int], object] | None = None,
     ) -> None:
         self._model, self._survey, self._luck = model, survey, luck
         self._first, self._reached = first, reached
@@ -82,19 +81,21 @@ class Walk(Observer):
         self.taken: list[Step] = []
         self._channels, self._constellations = Channels(model), Constellations()
         self._fresh: deque[RawEnvelope] = deque()
-        self._sends = self._turns = 0
+        self._sends = self._turns = self._answers = 0
         self._devices = [*range(model.config.devices)]
         self._victims = [*model.victims] or self._devices
         self._others = [device for device in self._devices if device not in self._victims]
         self._group, self._hero, self._is_deaf = {*self._devices}, -1, False
         self._role: object = None
+        self._last_cast = dict.fromkeys(self._devices, 0)
+        self._waiting: set[int] = set()
         self._witnesses: set[int] = set()
         self._draw_style()
 
     def _draw_style(self) -> None:
         luck, faults = self._luck, self._model.faults
         may_crash = bool(faults & {"crash", "restart"})
-        self._episodes = luck.choice(P.get("more", (2, 3, 4)) if self._first else P.get("length", (4, 5, 7)))
+        self._episodes = luck.choice((2, 3, 4) if self._first else (4, 5, 7))
         self._usual_plot = self._plot = _Plot.drawn(luck)
         self._haunt = luck.choice((0.4, 1, 1) if self._first else (0, 0, 0.4, 0.8))
         self._nostalgia = 0.2
@@ -107,6 +108,8 @@ class Walk(Observer):
         self._shuffle = luck.choice((0, 0, 0.3, 1))
         self._lag = luck.choice((0, 0, 0, 0.1))
         self._echo = luck.choice((0, 1, 1, 1)) * ("duplicate" in faults)
+        self._stinginess = luck.choice((0, 0, 0, 0, 0.8))
+        self._mercy = luck.choice((0, 0, 2, 12))
         self._rivalry = luck.choice((0, 0, 0.3))
         self._revival = luck.choice((0, 0, 0, 0.5))
         self._reboots = luck.choice((0, 0.2, 0.8)) * may_crash
@@ -117,6 +120,7 @@ class Walk(Observer):
         self._channels.sent(event[3])
         self._fresh.append(event[3])
         self._sends += 1
+        self._answers += event[2] == self._hero and event[3][3] in self._others
 
     def steps(self, run: Simulation) -> Steps:
         """Return the steps of the run, each after the one before has been taken."""
@@ -132,14 +136,35 @@ class Walk(Observer):
                 self._constellations.note(run.device_at(step.device))
         if self._first:
             self._fresh.clear()
-        for _ in range(self._episodes):
+        self._is_passive = bool(self._others) and not any(map(self._acts_by_itself, self._victims))
+        for _ in range(self._episodes * (3 if self._is_passive else 1)):
             yield from self._episode()
-            victims = [run.device_at(victim) for victim in self._victims]
-            self._reached(self._constellations.of(victims), len(self.taken))
+            if self._reached is not None:
+                victims = [run.device_at(victim) for victim in self._victims]
+                self._reached(self._constellations.of(victims), len(self.taken))
 
     # -- an episode
 
     def _episode(self) -> Steps:
+        luck = self._luck
+        yield from self._reboot_some()
+        if self._is_passive:
+            yield from self._await_request(self._victims)
+        if not self._cast():
+            return
+        if luck.random() < self._revival:
+            self._fresh += [
+                late for device in sorted(self._group) for late in self._late_for(device)
+            ]
+        if self._is_passive and self._requests_for(self._hero):
+            yield from self._answer()
+            return
+        yield from self._rise()
+        if self._turns or not self._acts_by_itself(self._hero) or luck.random() < 0.2:
+            yield from self._reign()
+
+    def _reboot_some(self) -> Steps:
+        """Crash some victims, most often those that have heard the last hero; restart most."""
         luck = self._luck
         for device in self._victims:
             is_witness = device in self._witnesses and device != self._hero
@@ -147,21 +172,18 @@ class Walk(Observer):
                 yield from self._take(Step("crash", device))
             if luck.random() < 0.9:
                 yield from self._restart(device)
-        if not self._cast():
-            return
-        if luck.random() < self._revival:
-            self._fresh += [late for device in self._group for late in self._late_for(device)]
-        yield from self._rise()
-        plot, hero = self._plot, self._hero
+
+    def _reign(self) -> Steps:
+        """Follow the plot."""
+        luck, plot, hero = self._luck, self._plot, self._hero
         is_idle = not self._acts_by_itself(hero)
-        if not (self._turns or is_idle or luck.random() < 0.2):
-            return
         for _ in range(0 if is_idle else plot.beats):
             yield from self._beat()
-        for number in range(max(plot.requests, is_idle) if self._others else 0):
+        for number in range((1 if is_idle else plot.requests) if self._others else 0):
             yield from self._serve()
             yield from self._flow(reminds=not (self._first and number))
-            if not self._requests_for(hero) and plot.cut == _NEVER and luck.random() < 0.5:
+            is_free = not self._requests_for(hero) and plot.cut == _NEVER and not is_idle
+            if is_free and luck.random() < 0.5:
                 yield from self._beat()
         for _ in range(0 if is_idle else plot.last_beats):
             yield from self._beat()
@@ -181,9 +203,14 @@ class Walk(Observer):
         self._hero = hero = luck.choice(likely if likely and luck.random() < 0.9 else ready)
         others = luck.sample(up, len(up))
         others.remove(hero)
-        if luck.random() < (0.4 if self._first else 0.8):
+        if self._is_passive:  # those who know most of the last episodes come first, or last
+            others.sort(key=self._last_cast.__getitem__, reverse=luck.random() < 0.4)
+        elif luck.random() < (0.4 if self._first else 0.8):
             others.sort(key=self._rivals.__contains__)
+        self._peers = others
+        self._last_cast[hero] = len(self.taken)
         size = len(self._victims) // 2 if luck.random() < 0.85 else len(others)
+        size -= size > 0 and luck.random() < self._stinginess
         self._witnesses = self._group = {hero, *others[:size]}
         self._plot = _Plot.drawn(luck) if luck.random() < self._variety else self._usual_plot
         if self._plot.requests < 4 and luck.random() < 0.4:
@@ -194,7 +221,7 @@ class Walk(Observer):
     def _rise(self) -> Steps:
         """Let the hero time out until it has a turning point; a rival may time out with it."""
         luck, hero = self._luck, self._hero
-        for _ in range(3 if self._acts_by_itself(hero) else luck.random() < 0.15):
+        for _ in range(3 if self._acts_by_itself(hero) else luck.random() < 0.1):
             yield from self._wake(hero)
             if luck.random() < self._rivalry:
                 yield from self._wake(luck.choice(self._victims))
@@ -202,6 +229,21 @@ class Walk(Observer):
             if self._turns:
                 return
         yield from self._flow()
+
+    def _answer(self) -> Steps:
+        """Give the hero a request, and let it reach one more victim after the other as needed."""
+        luck, hero, before = self._luck, self._hero, self._run.sent
+        self._fresh.clear()
+        self._plot = self._plot._replace(cut=luck.choice((2, 2, 2, 3, *[_NEVER] * self._mercy)))
+        self._group, self._answers = {hero}, 0
+        yield from self._serve()
+        yield from self._flow(reminds=True)
+        for peer in self._peers:
+            if self._answers or self._turns >= self._plot.cut:
+                return
+            self._group.add(peer)
+            self._fresh += [late for late in self._late_for(peer) if late[1] > before]
+            yield from self._flow()
 
     def _beat(self) -> Steps:
         if len(self._group) > 1:
@@ -236,25 +278,39 @@ class Walk(Observer):
             return True
         if sender not in self._group or destination not in self._group:
             return False
-        return not (self._is_deaf and destination == self._hero) and self._luck.random() >= self._lag
+        return (
+            not (self._is_deaf and destination == self._hero) and self._luck.random() >= self._lag
+        )
 
     def _serve(self) -> Steps:
-        """Let the devices that are no victims go on until one asks the hero; deliver that."""
-        luck, hero = self._luck, self._hero
+        """Deliver a request to the hero, which is a turning point."""
+        yield from self._await_request([self._hero])
+        if requests := self._requests_for(self._hero):
+            turns = self._turns
+            yield from self._deliver(self._luck.choice((requests[-1], self._luck.choice(requests))))
+            if self._turns == turns:
+                self._turn()
+
+    def _await_request(self, victims: Sequence[int]) -> Steps:
+        """Let the devices that are no victims go on, until one has asked one of some victims."""
+        awake = [device for device in self._others if self._acts_by_itself(device)] or self._others
         for _ in range(6):
-            if requests := self._requests_for(hero):
-                turns = self._turns
-                yield from self._deliver(luck.choice((requests[-1], luck.choice(requests))))
-                if self._turns == turns:
-                    self._turn()
+            for _ in range(_LONGEST_FLOW):
+                among = next((new for new in self._fresh if new[3] in self._others), None)
+                if among is None:
+                    break
+                self._fresh.remove(among)
+                yield from self._deliver(among)
+            if any(
+                self._requests_for(victim)
+                for victim in victims
+                if not self._run.ports[victim].ended
+            ):
                 return
-            awake = [device for device in self._others if self._acts_by_itself(device)]
-            yield from self._wake(luck.choice(awake or self._others))
-            while among := [new for new in self._fresh if new[3] in self._others]:
-                self._fresh.remove(among[0])
-                yield from self._deliver(among[0])
-                if len(self.taken) > _NEVER:
-                    return
+            living = [device for device in awake if not self._run.ports[device].ended]
+            answered = [device for device in living if device not in self._waiting]
+            if living:
+                yield from self._wake(self._luck.choice(answered or living))
 
     def _remind(self, device: int) -> Steps:
         """Deliver some late messages, or repeat old ones: one of each sender and kind at most."""
@@ -264,13 +320,17 @@ class Walk(Observer):
             if envelope[2] in senders and envelope not in self._fresh:
                 alike[envelope[2], kind_of(envelope)].append(envelope)
         for envelopes in luck.sample([*alike.values()], min(len(alike), 8 if self._first else 3)):
-            numbers = [name for name, value in envelopes[0][5].items() if type(value) is int and name not in ("_source", "_destination")]
+            numbers = [
+                name
+                for name, value in envelopes[0][5].items()
+                if type(value) is int and name not in ("_source", "_destination")
+            ]
             name = luck.choice([*numbers, *numbers, ""])
             luck.shuffle(envelopes)
             yield from self._deliver(max(envelopes, key=lambda old: _number(old[5].get(name))))
 
     def _is_robbed(self, device: int) -> bool:
-        return self._constellations.has_lost(self._run.device_at(device))
+        return bool(self._first) and self._constellations.has_lost(self._run.device_at(device))
 
     def _late_for(self, device: int) -> list[RawEnvelope]:
         return self._run.ports[device].arriving
@@ -299,8 +359,9 @@ class Walk(Observer):
                 break
             self.taken.append(Step("wake", device, MOMENT))
             yield self.taken[-1]
-        if device in self._victims:
+        if self._reached is not None and device in self._victims:
             self._constellations.note(self._run.device_at(device))
+        (self._waiting.add if self._sends else self._waiting.discard)(device)
         if device == self._hero:
             before, self._role = self._role, self._role_of(device)
             has_risen = self._role not in (before, self._first_roles[device])
@@ -313,7 +374,9 @@ class Walk(Observer):
         device, channels = envelope[3], self._channels
         if channels.may_arrive(envelope) and not self._run.ports[device].ended:
             channels.received(envelope[1])
-            yield from self._take(Step("receive", device, 0, (envelope[1],), self._last_send(device)))
+            yield from self._take(
+                Step("receive", device, 0, (envelope[1],), self._last_send(device))
+            )
 
     def _wake(self, device: int) -> Steps:
         if not self._run.ports[device].ended:

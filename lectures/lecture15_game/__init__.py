@@ -5,7 +5,7 @@ from __future__ import annotations
 from types import ModuleType
 from typing import Any
 
-from emulators.course import Algorithm, Command, Lecture, Limits
+from emulators.course import Algorithm, Assumptions, Command, Lecture, Limits
 from emulators.course.declaration import Constant
 
 
@@ -32,6 +32,11 @@ LECTURE = Lecture(
     },
     promises=("linearizable",),
     survives=("loss", "duplicate", "delay", "partition", "crash"),
+    assumes=Assumptions(
+        victims=lambda devices, constant: range(1 + constant("NUMBER_OF_CLIENTS", 3), devices),
+        devices=(7, 9),
+        constants={"OPERATIONS_PER_CLIENT": (3, 6)},
+    ),
     limits=Limits(rounds=5000, time=500.0, messages=1_000_000),
     reads=(
         *("ClientReadRequest", "ClientWriteRequest", "LeaderMessage"),

@@ -36,10 +36,10 @@ from emulators.grading.verdict import Outcome, Verdict
 from emulators.simulation import watchdog
 from emulators.usage_error import UsageError
 
-_JUDGING_PACKAGES = ("emulators.check", "emulators.course", "emulators.explore")
+_JUDGING_PACKAGES = ("emulators.check", "emulators.course", "emulators.explore", "emulators.stress")
 _JUDGING_MODULES = (
     *("emulators.grading.evidence", "emulators.runs.release_rules", "emulators.runs.replay"),
-    "emulators.trace.recording",
+    *("emulators.trace.recording", "emulators.simulation.attack_injector"),
 )
 _STACK = 16 * 2**20
 STUCK = "an endless loop that cannot be interrupted, at "

@@ -1,0 +1,117 @@
+"""Finds: a failing run, made short with fewer devices and operations too, and replayed."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+from emulators.runs.config import RunConfig
+from emulators.stress.model import Model, models_of, named_checks
+from emulators.stress.series import Attacker, Found, Series, Tally
+from emulators.stress.shorten import EFFORT, FailingRun, Shortener, only
+from emulators.stress.size import Size
+from emulators.usage_error import UsageError
+
+_READABLE = 25
+"""Messages and faults of a run that is short enough: no other one is looked for."""
+_MOST_OTHERS = 2
+
+
+class Find(NamedTuple):
+    """A failing `run` that was replayed, and the size of the one that it was made from."""
+
+    run: FailingRun
+    before: Size
+
+    @property
+    def shortening(self) -> str:
+        """``; made shorter from … to …``, or nothing if it was not."""
+        is_shorter = self.run.size.total < self.before.total
+        return f"; made shorter from {self.before} to {self.run.size}" if is_shorter else ""
+
+    @property
+    def checks(self) -> tuple[str, ...]:
+        """What a replay is to be judged by."""
+        return only(self.run.config.checks, self.run.flaw)
+
+
+def made_short(found: Found, attacker: Attacker, effort: int = EFFORT) -> Find | None:
+    """Return a short run that fails as a found one does; None if that does not fail again.
+
+    Other runs that fail in the same way are looked for, in the models that come before its own.
+    """
+    shortener = Shortener(found.model, attacker.program, effort)
+    first = shortener.measured(found.config)
+    if first is None:
+        return None
+    if first.flaw.is_costly:
+        return Find(first, first.size)
+    runs = [shortener.shortened(first)]
+    smaller = [model for model in attacker.models if _is_smaller(model, found.model)]
+    looks = (smaller[: (len(smaller) + 2) // 3], smaller or [found.model])
+    for number, models in enumerate(looks):
+        is_small = runs[-1].size.total <= _READABLE
+        if models and not (is_small and (not smaller or len(runs) > 1)):
+            runs += _others(first, models, attacker, number, effort)
+            runs.sort(key=lambda run: (run.size.total, run.size.devices), reverse=True)
+    replays = (_replayed(run, shortener) for run in (*reversed(runs), first))
+    return next((Find(run, first.size) for run in replays if run is not None), None)
+
+
+def _is_smaller(model: Model, other: Model) -> bool:
+    return model.rank < other.rank and model.config.type == other.config.type
+
+
+def _others(
+    first: FailingRun, models: Sequence[Model], attacker: Attacker, seed: int, effort: int
+) -> Iterator[FailingRun]:
+    """Return the shortest of the runs that fail as the first one does, made shorter."""
+    finds: list[tuple[int, Model, RunConfig]] = []
+    left = effort // 2
+    for _, model, trial, flaw in attacker.runs(Series(models, -1 - seed, 0, 150), Tally()):
+        if flaw is not None and flaw.kind == first.flaw.kind:
+            finds.append((trial.emulator.sent, model, trial.config))
+        left -= 40 + trial.scheduler.steps
+        if left < 0 or len(finds) > 5 * _MOST_OTHERS:
+            break
+    for _, model, config in sorted(finds, key=lambda find: find[0])[:_MOST_OTHERS]:
+        shortener = Shortener(model, attacker.program, effort // 3)
+        if (failing := shortener.measured(config)) and failing.flaw.kind == first.flaw.kind:
+            yield shortener.shortened(failing)
+
+
+def _replayed(run: FailingRun, shortener: Shortener) -> FailingRun | None:
+    """Return a run as its configuration repeats it, if it fails in the same way again."""
+    again = shortener.measured(replace(run.config, checks=only(run.config.checks, run.flaw)))
+    if again is None or again.flaw.kind != run.flaw.kind:
+        return None
+    return again._replace(config=replace(again.config, checks=run.config.checks))
+
+
+def shorten(config: RunConfig, effort: int = EFFORT, **bounds: object) -> Find | None:
+    """Return a short run that fails as that of a configuration does; None if it does not fail.
+
+    `bounds` are as for `models_of`. The short run has no kind of fault that the long one has not
+    had, but for delays that the algorithm is to survive. Raises `UsageError`.
+    """
+    config = replace(config, checks=named_checks(config))
+    in_rounds = config.type == "sync" or (config.type == "stepping" and config.synchronous)
+    plain = replace(
+        config, attack=None, decisions=(), actions=(), steps=None, plan=None, real_run=None
+    )
+    options: dict = {**bounds, "types": ["sync" if in_rounds else "async"]}  # type: ignore[type-arg]
+    (model,) = models_of(plain, **{**options, "devices": [config.devices], "constants": {}})
+    first = Shortener(model, {}, effort).measured(config)
+    if first is None:
+        return None
+    faults = model.faults & {"delay", *first.size.faults}
+    models = [replace(model, faults=faults, rank=(config.devices, 1 << 30))]
+    constants = config.declared.assumes.constants if config.declared.assumes else {}
+    if config.settings.keys() <= constants.keys() and not config.has_own_clocks:
+        try:
+            others = models_of(replace(plain, settings={}), **{**options, "faults": faults})
+        except UsageError:  # its scenario needs all its devices
+            others = []
+        models[:0] = [other for other in others if other.config.devices <= config.devices]
+    return made_short(Found(0, models[-1], config, first.flaw.kind), Attacker(models), effort)

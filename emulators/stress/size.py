@@ -1,0 +1,103 @@
+"""Size of a run, as a reader feels it: the messages that arrive, and the faults."""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import TYPE_CHECKING, NamedTuple
+
+from emulators.errors import listed
+from emulators.trace.events import Observer, RawEvent
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+_WORDS = {
+    "loss": ("a lost message", "lost messages"),
+    "duplicate": ("a duplicate", "duplicates"),
+    "delay": ("a late message", "late messages"),
+    "partition": ("a partition", "partitions"),
+    "crash": ("a crash", "crashes"),
+    "restart": ("a restart", "restarts"),
+    "byzantine": ("a lie", "lies"),
+}
+
+
+class Size(NamedTuple):
+    """The `messages` that are received in a run, its `faults` by kind, and its `devices`."""
+
+    messages: int
+    faults: Counter[str]
+    devices: int
+
+    @property
+    def total(self) -> int:
+        """Messages and faults together."""
+        return self.messages + self.faults.total()
+
+    def __str__(self) -> str:
+        """Return the size as in ``4 messages and a restart``; many faults are only counted."""
+        messages = f"{self.messages:,} message{'s' * (self.messages != 1)}"
+        faults = faults_in_words(self.faults)
+        return listed(
+            [messages, *(faults if len(faults) < 3 else [f"{self.faults.total()} faults"])]
+        )
+
+
+def faults_in_words(faults: Counter[str]) -> list[str]:
+    """Return how many faults of each kind there are."""
+    counted = ((faults[kind], *words) for kind, words in _WORDS.items() if faults[kind])
+    return [single if count == 1 else f"{count:,} {many}" for count, single, many in counted]
+
+
+class Measure(Observer):
+    """Observer that measures a run. What a crash or a partition takes with it is no fault more."""
+
+    def __init__(self) -> None:
+        self._received = 0
+        self._messages: list[tuple[str, int]] = []
+        self._faults: Counter[str] = Counter()
+        self.unlucky: list[int] = []
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Count a message."""
+        self._received += 1
+
+    def on_lose(self, event: RawEvent) -> None:
+        """Count a loss."""
+        reason = getattr(event[3], "reason", "")
+        if reason != "partition" and not reason.endswith("is down"):
+            self._note("loss", event[3][2], event[3][1])
+
+    def on_duplicate(self, event: RawEvent) -> None:
+        """Count a duplicate."""
+        self._note("duplicate", event[3][2], event[3].original)
+
+    def on_corrupt(self, event: RawEvent) -> None:
+        """Count a changed message."""
+        self._note("byzantine", event[3][2], event[3][1])
+
+    def _note(self, kind: str, sender: int, serial: int) -> None:
+        self._messages.append((kind, sender))
+        self.unlucky.append(serial)
+
+    def on_partition(self, event: RawEvent) -> None:
+        """Count a partition."""
+        self._faults["partition"] += 1
+
+    def on_crash(self, event: RawEvent) -> None:
+        """Count a crash."""
+        self._faults["crash"] += 1
+
+    def on_restart(self, event: RawEvent) -> None:
+        """Count a restart in place of its crash."""
+        self._faults.update(crash=-1, restart=1)
+
+    def of(self, run: Simulation) -> Size:
+        """Return the size of the run that this observer has heard."""
+        liars = run.liars if self._messages else ()
+        faults = Counter("byzantine" if who in liars else kind for kind, who in self._messages)
+        if run.attack_injector is not None:
+            faults["delay"] = sum(
+                fault.kind == "hold" for fault in run.attack_injector.attack.faults
+            )
+        return Size(self._received, faults + self._faults, len(run.ids))
