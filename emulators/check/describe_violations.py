@@ -23,7 +23,7 @@ from emulators.errors import (
     wait,
 )
 from emulators.kernel.time_units import seconds
-from emulators.trace.console_and_log_files import DEVICE_EVENTS, from_liar, marked
+from emulators.trace.console_and_log_files import DEVICE_EVENTS, from_liar, groups_as_text, marked
 from emulators.trace.events import MESSAGE_KINDS, Observer, RawEvent, open_envelope
 
 __all__ = [
@@ -44,9 +44,11 @@ _VERBS = {
     "duplicate": "will get twice",
     "pick": "is to get",
     "delay": "gets later",
+    "corrupt": "will get a changed",
     "end": "ends",
     **DEVICE_EVENTS,
 }
+_OF_GROUPS = {"partition": "a partition begins", "heal": "the partition heals"}
 
 
 def describe_event(event: RawEvent, liars: Collection[int] = ()) -> str:
@@ -69,6 +71,12 @@ def describe_event(event: RawEvent, liars: Collection[int] = ()) -> str:
         return f"not implemented yet: {safe_str(subject[0])}"
     if kind == "cut":
         return f"{who} records its state for snapshot {subject}"
+    if kind == "invoke":
+        return f"{who} invokes {safe_str(subject)}"
+    if kind == "respond":
+        return f"{who} gets the result {safe_str(subject)}"
+    if kind in _OF_GROUPS:
+        return f"{_OF_GROUPS[kind]}: {groups_as_text(subject)}"
     return f"{who} {verb}"
 
 

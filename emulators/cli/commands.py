@@ -27,6 +27,14 @@ COMMANDS = {
             "{run} --devices 2 --check all --record run.jsonl",
         ),
     ),
+    "stress": Command(
+        "stress",
+        "let an adversary cause faults, to find a short run that goes wrong",
+        (
+            "{run} --runs 100",
+            "{run} --faults loss,crash --runs 100 --save run.jsonl",
+        ),
+    ),
     "sweep": Command(
         "sweep",
         "measure many runs, and print a table",

@@ -15,7 +15,7 @@ from emulators.blame import raise_if_ours
 from emulators.check.guard import raise_mistake
 from emulators.cli.last_line import print_last
 from emulators.cli.listing import print_if_asked
-from emulators.cli.option_types import natural_number, positive_number, seconds
+from emulators.cli.option_types import devices, natural_number, positive_number, seconds
 from emulators.cli.options_to_config import config_from, prepare_data
 from emulators.cli.parser import Parser, add_budget, add_record, warn_of_ignored, write_json
 from emulators.cli.progress_bar import progress_bar
@@ -121,21 +121,21 @@ def _add_search(made: Options) -> None:
         )
     made.add_argument(
         "--victims",
-        type=_devices,
+        type=devices,
         default=(),
         metavar="DEVICES",
         help="devices that may crash or restart, as in 0,1 (all)",
     )
     made.add_argument(
         "--byzantine",
-        type=_devices,
+        type=devices,
         default=(),
         metavar="DEVICES",
         help="devices that may tell each device something else, as in 0,2",
     )
     made.add_argument(
         "--symmetric",
-        type=_devices,
+        type=devices,
         default=(),
         metavar="DEVICES",
         help="devices that do the same but for their indices, as in 2,3,4",
@@ -161,13 +161,6 @@ _FAULTS = {
     "crashes": "devices that may crash, at any moment",
     "restarts": "times that a device may crash and begin anew, with what is stable",
 }
-
-
-def _devices(text: str) -> tuple[int, ...]:
-    parts = [part.strip() for part in text.split(",")]
-    if not all(part.isdecimal() for part in parts):
-        raise argparse.ArgumentTypeError(f"{text!r} names no devices, as in 0,2")
-    return tuple(dict.fromkeys(map(int, parts)))
 
 
 def main(arguments: list[str]) -> int:

@@ -166,11 +166,11 @@ def _commands_with(option: str) -> list[str]:
     if option in run_options.parser()._option_string_actions:
         return ["run"]
     try:
-        from emulators.cli import explore, grade, sweep
+        from emulators.cli import explore, grade, stress_options, sweep
     except ImportError:  # their packages are not installed yet
         return []
-    parsers = {"grade": grade.parser(), "explore": explore.parser(), "sweep": sweep.parser()}
-    return [name for name, parser in parsers.items() if option in parser._option_string_actions]
+    homes = {"grade": grade, "explore": explore, "stress": stress_options, "sweep": sweep}
+    return [name for name, home in homes.items() if option in home.parser()._option_string_actions]
 
 
 def _run(given: list[str], arguments_of_process: bool) -> int:
@@ -199,6 +199,7 @@ def _show_the_way() -> int:
         "Watch it step by step": command(*task, "--type", "stepping"),
         "Would my solution pass?": command("grade", *task[:2]),
         "Try all orders of messages": command("explore", *task),
+        "Try to break it": command("stress", *task),
         "Lectures and algorithms": command("--list"),
     }
     print(f"{current_course().title or 'Distributed algorithms in a simulated network'}\n")

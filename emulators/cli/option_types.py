@@ -42,6 +42,14 @@ def number_of_seeds(text: str) -> int:
     return positive_number(text)
 
 
+def devices(text: str) -> tuple[int, ...]:
+    """Convert ``0,2`` to the indices of devices."""
+    parts = [part.strip() for part in text.split(",")]
+    if not all(part.isdecimal() for part in parts):
+        raise argparse.ArgumentTypeError(f"{text!r} names no devices, as in 0,2")
+    return tuple(dict.fromkeys(map(int, parts)))
+
+
 def seconds(text: str) -> float:
     """Convert the text of an option to a number of seconds."""
     try:

@@ -119,7 +119,7 @@ def _begun(options: argparse.Namespace, config: RunConfig) -> tuple[RunConfig, S
         quiet=options.quiet,
         checks=config.checks,
     )
-    with contextlib.closing(read_recording(options.replay)) as recorded:
+    with contextlib.closing(read_recording(options.replay, options.exercises)) as recorded:
         run_summary.announce(config, recorded)
         departure = _departure(stepper, recorded)
         if departure:

@@ -18,7 +18,19 @@ ROOT = Path(__file__).resolve().parents[2]
 FAILURES = Path(__file__).resolve().parent / "data" / "failures"
 PING = ("--lecture", "0", "--algorithm", "PingPong", "--seed", "1")
 COMMANDS = (
-    *("run", "grade", "explore", "sweep", "export", "keys", "join", "handout", "site", "new"),
+    *(
+        "run",
+        "grade",
+        "explore",
+        "stress",
+        "sweep",
+        "export",
+        "keys",
+        "join",
+        "handout",
+        "site",
+        "new",
+    ),
     *("setup", "bank", "game"),
 )
 

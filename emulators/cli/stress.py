@@ -1,0 +1,169 @@
+"""Command `stress`: lets an adversary attack an algorithm, and tells a failing run in short."""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import sys
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Any
+
+from emulators.check.judgement import BAD, OPEN
+from emulators.cli.last_line import print_last
+from emulators.cli.listing import print_if_asked
+from emulators.cli.options_to_config import config_from, prepare_data
+from emulators.cli.parser import write_json
+from emulators.cli.stress_options import bounds_from, check_options, models_from, parser
+from emulators.course.declaration import FAULTS
+from emulators.explore.answer import commands
+from emulators.runs.config import RunConfig
+from emulators.runs.recording_reader import read_recording
+from emulators.start.file_locations import command
+from emulators.stress import answer as words
+from emulators.stress.finds import Find, shorten
+from emulators.stress.model import Model
+from emulators.stress.search import Answer, stress
+from emulators.stress.story import save, story_of
+from emulators.usage_error import UsageError
+
+_BUDGET = 30.0
+"""Real seconds of a search that has no other limit."""
+_STATUSES = {words.UNBROKEN: 0, words.BROKEN: 1, words.UNKNOWN: 3}
+
+
+def main(arguments: list[str]) -> int:
+    """Run the command `stress`: search or shorten, print the answer, return the exit status."""
+    options = parser().read(arguments)
+    if not options.list and print_if_asked(options):
+        return 0
+    check_options(options)
+    work = _Command(arguments, options)
+    do = work.shorten if options.shorten or options.replay else work.search
+    if options.html is None:
+        return do()
+    from emulators.cli.export import with_page
+
+    return with_page(options, options.html, do)
+
+
+class _Command:
+    """One call of the command. A recording that is only made for a page is not named."""
+
+    def __init__(self, arguments: list[str], options: argparse.Namespace) -> None:
+        self._arguments, self._options = arguments, options
+        self._is_kept = options.record is not None
+        self._is_brief = options.quiet or options.json
+
+    def search(self) -> int:
+        """Attack the algorithm, and print the answer."""
+        options = self._options
+        models = models_from(options)
+        self._say(_heading(models, options))
+        has_limit = options.runs is not None or options.budget is not None
+        answer = stress(
+            models,
+            seed=options.seed or 0,
+            runs=options.runs,
+            seconds=options.budget if has_limit else _BUDGET,
+        )
+        verdict = words.verdict_of(answer)
+        result = {"verdict": verdict, **words.as_dict(answer), "find": None}
+        if answer.find is not None:
+            result["find"] = self._show(answer.find, self._again(answer))
+        elif answer.found is not None:
+            self._say([_NOT_DETERMINISTIC])
+        elif answer.tally.runs and not answer.tally.todos:
+            self._say(
+                [
+                    *words.tried_lines(answer),
+                    "The same runs again:",
+                    f"  {command(*self._again(answer))}",
+                ]
+            )
+        self._end(words.last_line(answer), words.tone_of(answer), result)
+        return _STATUSES[verdict]
+
+    def shorten(self) -> int:
+        """Make the run of a seed or a recording short, and print it."""
+        options = self._options
+        config = self._given_run()
+        prepare_data(config)
+        self._say([f"{config.heading}: making a run of {config.devices} devices short"])
+        find = shorten(config, **bounds_from(options))
+        if find is None:
+            text = "That run does not fail, so there is nothing to make short."
+            self._end(text, OPEN, {"verdict": words.UNBROKEN, "find": None})
+            return 0
+        shown = self._show(find, ["stress", *self._arguments])
+        self._end(words.find_line(find), BAD, {"verdict": words.BROKEN, "find": shown})
+        return 1
+
+    def _given_run(self) -> RunConfig:
+        options = self._options
+        if options.replay is None:
+            return config_from(options, None, "stress")
+        with contextlib.closing(read_recording(options.replay, options.exercises)) as recorded:
+            return config_from(options, recorded)
+
+    def _show(self, find: Find, again: Sequence[str]) -> dict[str, Any]:
+        """Print a find, and record it; return it for JSON. `again` finds it once more."""
+        options, config = self._options, find.run.config
+        story = story_of(config)
+        options.checks = [*find.checks]  # for the page
+        is_saved = options.record is not None and self._saved(replace(config, checks=find.checks))
+        if not options.json:
+            print(
+                *words.find_lines(find, None if options.quiet else story, options.show_all),
+                sep="\n",
+            )
+        if is_saved and self._is_kept:
+            self._say(commands(options.record, config.exercises, find.checks))
+        else:
+            self._say(["To keep it as a recording:", f"  {command(*again, '--save', 'run.jsonl')}"])
+        recording = str(options.record) if is_saved and self._is_kept else None
+        return {**words.find_as_dict(find, story), "recording": recording}
+
+    def _saved(self, config: RunConfig) -> bool:
+        try:
+            save(config, self._options.record)
+        except UsageError as error:
+            print(f"Not saved: {error}", file=sys.stderr)
+            return False
+        return True
+
+    def _again(self, answer: Answer) -> list[str]:
+        """Return the words of the command that makes the same runs."""
+        limits = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
+        limits.add_argument("--budget", "--time", "--runs", "--seed")
+        _, others = limits.parse_known_args(self._arguments)
+        runs = answer.found.number if answer.found else answer.tally.runs
+        return ["stress", *others, "--seed", str(answer.seed), "--runs", str(runs)]
+
+    def _say(self, lines: Iterator[str] | Sequence[str]) -> None:
+        if not self._is_brief:
+            print(*lines, sep="\n", flush=True)
+
+    def _end(self, text: str, tone: str, result: dict[str, Any]) -> None:
+        if not self._options.json:
+            print_last(text, tone)
+        write_json(self._options, {**result, "text": text, "tone": tone})
+
+
+_NOT_DETERMINISTIC = (
+    "  try: look for the order of a set of objects, id(), os.urandom, a real clock, or a file"
+)
+
+
+def _heading(models: Sequence[Model], options: argparse.Namespace) -> Iterator[str]:
+    """Return what is going to be tried, and what is missing for that."""
+    config, allowed = models[0].config, models[0].faults
+    sizes = words.span(model.config.devices for model in models)
+    rounds = " in rounds" * (config.type == "sync")
+    faults = ", ".join(fault for fault in FAULTS if fault in allowed)
+    against = f"against {faults}" if faults else "without faults"
+    yield f"{config.heading}: {sizes} devices{rounds}, {against}"
+    if not faults and options.faults is None:
+        yield f"{config.algorithm} is not declared to survive any fault; --faults names some"
+    if not config.checks:
+        yield f"{config.algorithm} promises nothing; --check names properties"

@@ -1,0 +1,194 @@
+"""Answer of `stress` in words, and for JSON: what was found, or else what was tried."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import Any
+
+from emulators.check.judgement import BAD, GOOD, OPEN
+from emulators.errors import listed
+from emulators.runs.config import NO_CHECKS
+from emulators.stress.finds import Find
+from emulators.stress.model import Model
+from emulators.stress.search import Answer
+from emulators.stress.size import Size, faults_in_words
+from emulators.stress.story import Story
+from emulators.stress.trial import EFFORT, NO_FAILURE
+
+BROKEN, UNBROKEN, UNKNOWN = "broken", "not broken", "cannot tell"
+TONES = {BROKEN: BAD, UNBROKEN: GOOD, UNKNOWN: OPEN}
+
+
+def verdict_of(answer: Answer) -> str:
+    """Return `BROKEN`, `UNBROKEN`, or `UNKNOWN` if nothing could be judged."""
+    if answer.found is not None:
+        return BROKEN
+    tally = answer.tally
+    is_idle = bool(_checks(answer)) and not tally.judged
+    return UNKNOWN if tally.todos or not tally.runs or is_idle else UNBROKEN
+
+
+def tone_of(answer: Answer) -> str:
+    """Return the tone of the last line: `GOOD` only if there were promises, and all were judged."""
+    verdict = verdict_of(answer)
+    is_open = verdict == UNBROKEN and (not _checks(answer) or _unjudged(answer))
+    return OPEN if is_open else TONES[verdict]
+
+
+def last_line(answer: Answer) -> str:
+    """Return the answer in one line."""
+    tally, verdict = answer.tally, verdict_of(answer)
+    if answer.found is not None:
+        beginning = f"Broken after {_runs(answer.found.number)}"
+        if answer.find is not None:
+            return find_line(answer.find, beginning)
+        return (
+            f"{beginning} ({answer.found.kind[0]}), but not when that run is repeated: "
+            "the program is not deterministic."
+        )
+    if tally.todos:
+        return f"Not implemented yet: {'; '.join(tally.todos)}"
+    if not tally.runs:
+        return "Cannot tell: there was no time for a single run."
+    if verdict == UNKNOWN:
+        return f"Cannot tell: in {_runs(tally.runs)} no property had anything to judge."
+    notes = ["That proves nothing: other runs may fail."]
+    if not _checks(answer):
+        notes.append("Only failures and deadlocks were looked for.")
+    elif unjudged := _unjudged(answer):
+        notes.append(f"Never judged: {listed(unjudged)}.")
+    return " ".join([f"Not broken in {_runs(tally.runs)}.", *notes])
+
+
+def find_line(find: Find, beginning: str = "Broken") -> str:
+    """Return in one line what is wrong with a run, and how much shorter it was made."""
+    first, _, _ = find.run.flaw.violation.reason.strip().partition("\n")
+    size, before = find.run.size, find.before
+    length = f"Made shorter: from {before} to" if find.shortening else "The run has"
+    return f"{beginning}: {first.rstrip('.:; ')}. {length} {size}."
+
+
+def find_lines(find: Find, story: Story | None, in_full: bool = False) -> Iterator[str]:
+    """Return the story of a failing run, and what the property says about it."""
+    config, violation = find.run.config, find.run.flaw.violation
+    if story is not None:
+        settings = (f"{name}={value!r}" for name, value in config.settings.items())
+        yield f"The run, with {listed([f'{config.devices} devices', *settings])}:"
+        if config.has_own_clocks:
+            yield "  (each device has its own clock, and a message may take any time)"
+        yield from story.told(in_full)
+        if story.unreceived:
+            yield f"  Messages that are not received in it: {story.unreceived:,}"
+    is_failure = violation.property in (NO_FAILURE, EFFORT)
+    yield (
+        "The run fails:"
+        if is_failure
+        else f"{violation.property} is violated: {violation.sentence}"
+    )
+    yield from (f"  {line}" for line in violation.reason.splitlines())
+    if violation.hint:
+        yield f"  try: {violation.hint}"
+
+
+def tried_lines(answer: Answer) -> Iterator[str]:
+    """Return what a search has tried: sizes, faults and their bounds, and what was judged."""
+    tally, model = answer.tally, answer.models[-1]
+    if not tally.runs or tally.todos:
+        return
+    yield "Tried:"
+    yield f"  {_runs(tally.runs)} of {span(tally.sizes)} devices, with {tally.messages:,} messages"
+    if tally.own_clocks:
+        yield f"  in {tally.own_clocks:,} of them each device had its own clock, and delays no bound"
+    if model.faults:
+        yield f"  faults: {', '.join(faults_in_words(tally.faults)) or 'none has happened'}"
+    if bounds := "; ".join(_bounds(model)):
+        yield f"  bounds, with {model.config.devices} devices: {bounds}"
+    for name, (runs, why) in _properties(answer).items():
+        yield f"  {name}: " + (f"held in {_runs(runs)}" if runs else f"never judged: {why}")
+
+
+def _bounds(model: Model) -> Iterator[str]:
+    faults = model.faults
+    if faults & {"partition", "crash", "restart", "byzantine"}:
+        yield f"victims {','.join(map(str, model.victims)) or 'none'}"
+    if faults & {"crash", "restart"}:
+        yield f"at most {model.most_crashes} down at a time"
+    if "byzantine" in faults:
+        yield f"at most {model.most_liars} lying"
+    if "loss" in faults and model.most_losses is not None:
+        yield f"at most {model.most_losses} lost in a run"
+    if "delay" in faults and model.longest_delay is not None:
+        yield f"delays up to {model.longest_delay:g} s"
+    if faults & {"partition", "restart"} and model.longest_outage is not None:
+        yield f"outages up to {model.longest_outage:g} s"
+    if faults and model.faults_until is not None:
+        yield f"no fault after {model.faults_until:g} s"
+
+
+def _checks(answer: Answer) -> list[str]:
+    return [name for name in answer.models[0].config.checks if name != NO_CHECKS]
+
+
+def _properties(answer: Answer) -> dict[str, tuple[int, str]]:
+    """Return for each property in how many runs it had something to judge, and why not."""
+    tally = answer.tally
+    names = dict.fromkeys([*tally.judged, *tally.unjudged])
+    names |= dict.fromkeys(name for name in _checks(answer) if name.partition("=")[0] not in names)
+    return {
+        name: (tally.judged[name], tally.unjudged.get(name, "no run came to its end"))
+        for name in sorted(names)
+    }
+
+
+def _unjudged(answer: Answer) -> list[str]:
+    return [name for name, (runs, _) in _properties(answer).items() if not runs]
+
+
+def _runs(count: int) -> str:
+    return f"{count:,} run{'s' * (count != 1)}"
+
+
+def span(numbers: Iterable[int]) -> str:
+    """Return the smallest and the largest of some numbers, as in ``3 to 5``."""
+    ordered = sorted(numbers)
+    return " to ".join(map(str, sorted({ordered[0], ordered[-1]})))
+
+
+def as_dict(answer: Answer) -> dict[str, Any]:
+    """Return what a search has tried as a dictionary for JSON."""
+    tally = answer.tally
+    return {
+        "seed": answer.seed,
+        "runs": tally.runs if answer.found is None else answer.found.number,
+        "own_clocks": tally.own_clocks,
+        "devices": sorted(tally.sizes),
+        "messages": tally.messages,
+        "faults": {
+            kind: tally.faults[kind] for kind in sorted({*tally.faults, *answer.models[0].faults})
+        },
+        "properties": [
+            {"name": name, "judged": runs, "why_not": "" if runs else why}
+            for name, (runs, why) in _properties(answer).items()
+        ],
+        "todos": tally.todos,
+    }
+
+
+def find_as_dict(find: Find, story: Story) -> dict[str, Any]:
+    """Return a failing run as a dictionary for JSON."""
+    config, violation = find.run.config, find.run.flaw.violation
+    return {
+        "property": violation.property,
+        "sentence": violation.sentence,
+        "reason": violation.reason,
+        "hint": violation.hint,
+        "checks": [*find.checks],
+        "own_clocks": config.has_own_clocks,
+        "before": _size_as_dict(find.before),
+        "size": _size_as_dict(find.run.size),
+        "steps": [line._asdict() for line in story.lines],
+    }
+
+
+def _size_as_dict(size: Size) -> dict[str, Any]:
+    return {**size._asdict(), "faults": dict(sorted(size.faults.items()))}

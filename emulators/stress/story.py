@@ -1,0 +1,244 @@
+"""Story: a run in words, with one line for each step of a device."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from itertools import groupby
+from pathlib import Path
+from time import process_time
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from emulators.check.describe_violations import describe_event, describe_message
+from emulators.errors import Unresponsive, listed, safe_str
+from emulators.kernel.scheduler import Resumable, Task
+from emulators.kernel.time_units import seconds
+from emulators.runs.config import RunConfig
+from emulators.runs.prepared_run import prepared
+from emulators.stdlib.loader import Program, capture_output
+from emulators.stress.trial import MOST_SECONDS, Trial
+from emulators.trace.console_and_log_files import marked
+from emulators.trace.events import Observer, RawEnvelope, RawEvent
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+_FIRST, _LAST = 20, 50
+"""Lines that are shown of a long story."""
+_LONGEST_MESSAGE = 140
+_DEEDS = frozenset({"ask", "enter", "leave", "cut", "invoke", "respond", "undeliverable", "end"})
+_OF_NETWORK = frozenset({"partition", "heal", "pause", "resume", "restart"})
+
+
+class Line(NamedTuple):
+    """A step of a `device`, or something that the network does.
+
+    `when` is empty where each device has its own clock. `state` is the text of the device's
+    `appearance`, if the step has changed it.
+    """
+
+    when: str
+    device: int | None
+    text: str
+    state: str = ""
+
+
+class Story(NamedTuple):
+    """The `lines` of a run, and how many of its messages are `unreceived` when it ends."""
+
+    lines: Sequence[Line]
+    unreceived: int
+
+    def told(self, in_full: bool = False) -> Iterator[str]:
+        """Return the lines as text, with numbers; of a long story its beginning and its end."""
+        left_out = 0 if in_full else len(self.lines) - _FIRST - _LAST
+        width = max((len(line.when) for line in self.lines), default=0)
+        for number, line in enumerate(self.lines, start=1):
+            if left_out < 10 or not _FIRST < number <= _FIRST + left_out:
+                when = f"{line.when:>{width}}  " * bool(width)
+                yield f"{number:5}  {when}{line.text}" + f"  [{line.state}]" * bool(line.state)
+            elif number == _FIRST + 1:
+                yield f"       ... {left_out:,} more steps (--show-all prints them)"
+
+
+def story_of(config: RunConfig) -> Story:
+    """Do a run as far as its first flaw, and return its story. Raises `UsageError`."""
+    narrator = _Narrator(config.has_own_clocks)
+    trial = Trial(config, Program(), observers=[narrator]).build()
+    narrator.watch(trial.emulator)
+    trial.run()
+    return narrator.story()
+
+
+def save(config: RunConfig, path: Path) -> None:
+    """Write a run to a file; of one that takes too long, the beginning. Raises `UsageError`."""
+    with capture_output(), prepared(config, quiet=True, record=path) as run:
+        scheduler, end = run.emulator.scheduler, process_time() + 2 * MOST_SECONDS
+
+        def stop_in_time(item: Resumable | None) -> None:
+            if process_time() > end:
+                scheduler.stop("interrupted")
+
+        scheduler.after_step.append(stop_in_time)
+        run.save()
+
+
+@dataclass
+class _Step:
+    """What a device does at one moment: words, and messages whose fate is not known yet."""
+
+    time: int
+    when: str
+    device: int | None
+    deeds: list[str | RawEnvelope] = field(default_factory=list)
+    state: str = ""
+
+
+class _Narrator(Observer):
+    """Observer that puts the events of a run together into steps."""
+
+    def __init__(self, has_own_clocks: bool) -> None:
+        self._has_own_clocks = has_own_clocks
+        self._run: Simulation | None = None
+        self._steps: list[_Step] = []
+        self._round = 0
+        self._begun: set[int] = set()
+        self._states: dict[int, str] = {}
+        self._is_mute = False
+        self._sent: dict[int, RawEnvelope] = {}
+        self._originals: dict[int, int] = {}
+        self._received: set[int] = set()
+        self._lost: dict[int, str] = {}
+
+    def watch(self, run: Simulation) -> None:
+        """Set the run, once its devices are constructed."""
+        self._run = run
+        self._states = {device: self._state_of(device) for device in run.ids}
+        run.scheduler.after_step.insert(0, self._after_step)
+
+    def _state_of(self, device: int) -> str:
+        assert self._run is not None
+        try:
+            looks = {} if self._is_mute else self._run.device_at(device).appearance()
+            return _one_line(safe_str(looks.get("text") or ""))
+        except (Exception, Unresponsive) as error:  # the window says what is wrong with it
+            self._is_mute = isinstance(error, Unresponsive)
+            return self._states.get(device, "")
+
+    def _after_step(self, item: Resumable | None) -> None:
+        if isinstance(item, Task) and self._run is not None:
+            device, state = item.owner.index, self._state_of(item.owner.index)
+            if state != self._states[device]:
+                self._states[device] = self._step_of(device, self._run.scheduler.now).state = state
+            self._begun.add(device)
+
+    def _begin(self, device: int | None, time: int, *deeds: str) -> _Step:
+        when = f"round {self._round}" if self._round else f"{seconds(time):.3f} s"
+        self._steps.append(_Step(time, "" if self._has_own_clocks else when, device, [*deeds]))
+        return self._steps[-1]
+
+    def _is_at_work(self, device: int, time: int) -> bool:
+        return any((step.device, step.time) == (device, time) for step in self._steps[-1:])
+
+    def _step_of(self, device: int, time: int) -> _Step:
+        """Return the present step of a device; without one, the device has acted by itself."""
+        if self._is_at_work(device, time):
+            return self._steps[-1]
+        cause = "ends a wait" if device in self._begun else "begins"
+        return self._begin(device, time, *([] if self._round else [cause]))
+
+    def on_event(self, event: RawEvent) -> None:
+        """Add an event to the last step, or begin a new one with it."""
+        kind, time, device, subject = event
+        if kind == "round":
+            self._round = subject
+        elif kind == "receive":
+            self._begin(device, time, self._reception(subject))
+        elif kind == "send":
+            self._sent[subject[1]] = subject
+            self._step_of(device, time).deeds.append(subject)
+        elif kind == "duplicate":
+            self._originals[subject[1]] = self._original(subject.original)
+        elif kind == "lose":
+            self._lost[subject[1]] = getattr(subject, "reason", "")
+        elif kind == "crash" and self._run is not None and self._run.lifecycle.is_cut_short:
+            self._step_of(device, time).deeds.append("crashes right after that")
+        elif kind == "crash" or kind in _OF_NETWORK:
+            self._begin(device, time, _deed(event))
+        elif kind in _DEEDS:
+            self._step_of(device, time).deeds.append(_deed(event))
+        elif kind == "fail" and device is not None:
+            self._step_of(device, time).deeds.append(f"fails: {_one_line(subject.problem)}")
+
+    def _original(self, serial: int) -> int:
+        return self._originals.get(serial, serial)
+
+    def _reception(self, envelope: RawEnvelope) -> str:
+        assert self._run is not None
+        serial, text = self._original(envelope[1]), _one_line(describe_message(envelope))
+        is_again, sent = serial in self._received, self._sent.get(serial, envelope)
+        self._received.add(serial)
+        notes = ["again"] * is_again + [*_lies(sent[5], envelope[5])]
+        if self._is_held(envelope):
+            notes.append(f"late: sent {self._ago(sent)}")
+        return f"receives {text}" + f" ({'; '.join(notes)})" * bool(notes)
+
+    def _is_held(self, envelope: RawEnvelope) -> bool:
+        injector = self._run and self._run.attack_injector
+        if injector is None:
+            return False
+        name = injector.names.get(envelope[1])
+        return any(fault.kind == "hold" and fault.message == name for fault in injector.faults)
+
+    def _ago(self, envelope: RawEnvelope) -> str:
+        steps = (step for step in reversed(self._steps) if step.time == envelope[7])
+        when = next(steps).when
+        return f"in {when}" if self._round else f"at {when}"
+
+    def story(self) -> Story:
+        """Return the story of the run, which is over."""
+        assert self._run is not None
+        lines = []
+        for step in self._steps:
+            who = "" if step.device is None else f"device {marked(step.device, self._run.liars)} "
+            deeds = ", ".join(self._words(step.deeds)) or "goes on"
+            lines.append(Line(step.when, step.device, f"{who}{deeds}", step.state))
+        return Story(lines, len(self._sent.keys() - self._received))
+
+    def _words(self, deeds: list[str | RawEnvelope]) -> Iterator[str]:
+        for is_text, alike in groupby(deeds, key=lambda deed: isinstance(deed, str)):
+            row: list[Any] = [*alike]
+            yield from row if is_text else [f"sends {listed(self._sends(row))}"]
+
+    def _sends(self, envelopes: list[RawEnvelope]) -> Iterator[str]:
+        """Return who gets which kind of message; those that nobody loses or gets are counted."""
+        groups: dict[tuple[str, str], list[int]] = {}
+        for _, serial, _, destination, kind, *_ in envelopes:
+            if serial in self._received or serial in self._lost:
+                fate = "" if serial in self._received else _loss(self._lost[serial])
+                groups.setdefault((kind.__name__, fate), []).append(int(destination))
+        for (name, fate), destinations in groups.items():
+            yield f"{name} to {', '.join(map(str, destinations))}{fate}"
+        if rest := len(envelopes) - sum(map(len, groups.values())):
+            what = "more" if groups else "message" if rest == 1 else "messages"
+            yield f"{rest} {what} (not received)"
+
+
+def _deed(event: RawEvent) -> str:
+    return _one_line(describe_event(event).removeprefix(f"device {event[2]} "))
+
+
+def _loss(reason: str) -> str:
+    return " (lost)" if reason in ("", "on its way") else f" (lost: {reason})"
+
+
+def _lies(sent: dict[str, Any], arrived: dict[str, Any]) -> Iterator[str]:
+    """Return what the fields were that have been changed on the way."""
+    for name, value in sent.items():
+        if arrived.get(name) is not value:
+            yield f"a lie: {name.lstrip('_')} was {_one_line(safe_str(value))}"
+
+
+def _one_line(text: str) -> str:
+    text = " ".join(text.split())
+    return text if len(text) <= _LONGEST_MESSAGE else f"{text[: _LONGEST_MESSAGE - 3]}..."
