@@ -5,7 +5,7 @@ trial        one run, and what is wrong with it
 survey       how fast an algorithm is, measured in runs without faults
 storm, lies  faults in a run with one clock, which heals in the end
 walk         steps of devices with clocks of their own, where delays have no bound
-novelty      which events and states are rare
+novelty      which events are rare; `constellations`: which states are
 search       series of runs
 shorten      makes a failing run short; `draws` and `moves` are what it changes
 answer       what was tried and found, in words

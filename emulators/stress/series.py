@@ -23,18 +23,21 @@ from emulators.simulation.own_clocks import StepTiming
 from emulators.simulation.watchdog import OBJECTS_OF_MANY_RUNS, rare_garbage_collection
 from emulators.stdlib.loader import Program
 from emulators.stress.model import Model
-from emulators.stress.novelty import Constellation
+from emulators.stress.constellations import Constellation
 from emulators.stress.storm import Storm
 from emulators.stress.survey import Survey, survey
 from emulators.stress.trial import Flaw, Trial
 from emulators.stress.walk import Walk
 
-P: dict[str, float] = {}
 
 _SHORT, _SHORT_ONES = 16, 12
 """Runs of a series that learns nothing, and how many of these come first."""
-_LONG = (256, 256, 512, 512, 1024)
+_LONG = (512, 512, 1024)
 """Runs of the series after them, where walks can build on each other. The last length stays."""
+_DEEPEST = 260
+"""Steps of the longest way that is kept."""
+_ENOUGH_SEEN = 150
+"""Episodes of a series after which most walks go on from earlier ones."""
 
 
 class Series(NamedTuple):
@@ -221,23 +224,19 @@ class _Ways:
     def note(self, state: Constellation, seed: int, steps: list[Step], length: int) -> None:
         """Note that the first `length` of some steps lead to a state."""
         self._visits[state] += 1
-        if length <= P.get("deepest", 200):
-            ways = [*self._ways[state], (length, seed, steps)]
-            self._ways[state] = sorted(ways, key=lambda way: way[0])[:4]
+        if length <= _DEEPEST:
+            ways = sorted([*self._ways[state], (length, seed, steps)], key=lambda way: way[0])
+            shortest = {way[1]: way for way in reversed(ways)}  # of each first run, for variety
+            self._ways[state] = sorted(shortest.values(), key=lambda way: way[0])[:8]
 
     def choose(self, luck: Random) -> tuple[int, list[Step]] | None:
         """Return the seed and the steps that lead to a rare state, or None to begin anew."""
-        if len(self._ways) < 3 or luck.random() < max(
-            P.get("anew", 0.3), 1 - self._visits.total() / P.get("warm", 400)
-        ):
+        is_new = max(0.2, 1 - self._visits.total() / _ENOUGH_SEEN)
+        if len(self._ways) < 2 or luck.random() < is_new:
             return None
         states = [*self._ways]
         (state,) = luck.choices(
-            states,
-            [
-                P.get("base", 6) ** state.discord / self._visits[state] ** P.get("power", 1)
-                for state in states
-            ],
+            states, [3**state.discord / self._visits[state] for state in states]
         )
         self._visits[state] += 1
         length, seed, steps = luck.choice(self._ways[state])

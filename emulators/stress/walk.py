@@ -19,7 +19,8 @@ from emulators.network.attack import Attack, Step
 from emulators.runs.config import RunConfig
 from emulators.stress.model import Model
 from emulators.stress.moves import ENDLESS, MOMENT, Channels
-from emulators.stress.novelty import Constellation, Constellations, kind_of, shape_of
+from emulators.stress.constellations import Constellation, ListHistory
+from emulators.stress.novelty import kind_of, shape_of
 from emulators.stress.survey import Survey
 from emulators.trace.events import Observer, RawEnvelope, RawEvent
 
@@ -79,7 +80,7 @@ class Walk(Observer):
         config = replace(model.config, max_time=ENDLESS, max_rounds=None)
         self.config: RunConfig = replace(config, seed=seed, attack=Attack(steps=()))
         self.taken: list[Step] = []
-        self._channels, self._constellations = Channels(model), Constellations()
+        self._channels, self._lists = Channels(model), ListHistory()
         self._fresh: deque[RawEnvelope] = deque()
         self._sends = self._turns = self._answers = 0
         self._devices = [*range(model.config.devices)]
@@ -87,6 +88,7 @@ class Walk(Observer):
         self._others = [device for device in self._devices if device not in self._victims]
         self._group, self._hero, self._is_deaf = {*self._devices}, -1, False
         self._role: object = None
+        self._was_robbed = False
         self._last_cast = dict.fromkeys(self._devices, 0)
         self._waiting: set[int] = set()
         self._witnesses: set[int] = set()
@@ -95,13 +97,17 @@ class Walk(Observer):
     def _draw_style(self) -> None:
         luck, faults = self._luck, self._model.faults
         may_crash = bool(faults & {"crash", "restart"})
-        self._episodes = luck.choice((2, 3, 4) if self._first else (4, 5, 7))
+        self._episodes = luck.choice((1, 1, 2) if self._first else (4, 5, 7))
         self._usual_plot = self._plot = _Plot.drawn(luck)
         self._haunt = luck.choice((0.4, 1, 1) if self._first else (0, 0, 0.4, 0.8))
-        self._nostalgia = 0.2
+        self._nostalgia, self._stays_calm = 0.2, False
         if not self._first and self._others and luck.random() < 0.25:  # much work, few changes
             self._usual_plot = _Plot(0, luck.choice((8, 14)), 0, _NEVER, 0, False)
             self._episodes, self._haunt, self._nostalgia = 2, 0.5, 0.8
+        if self._first and luck.random() < 0.7:  # what a hero is asked for stays with a minority
+            few = luck.randrange(max(1, len(self._victims) // 2))
+            self._usual_plot = _Plot(luck.choice((1, 1, 2)), 1, 0, 2, few, False)
+            self._stays_calm = True
         self._variety = luck.choice((0, 0.2, 0.5))
         is_duel = luck.random() < 0.6 and len(self._victims) > 2
         self._rivals = luck.sample(self._victims, 2) if is_duel else self._victims
@@ -114,6 +120,10 @@ class Walk(Observer):
         self._revival = luck.choice((0, 0, 0, 0.5))
         self._reboots = luck.choice((0, 0.2, 0.8)) * may_crash
         self._cuts_short = luck.choice((0, 0, 0, 0.1)) * may_crash
+        if self._stays_calm:
+            self._variety = self._lag = self._stinginess = self._rivalry = self._revival = 0
+            self._reboots, self._cuts_short, self._nostalgia = self._reboots / 4, 0, 0
+            self._haunt, self._echo = 1, "duplicate" in faults
 
     def on_send(self, event: RawEvent) -> None:
         """Note a new message."""
@@ -133,15 +143,17 @@ class Walk(Observer):
             self.taken.append(step)
             yield step
             if self._first and step.device in self._victims:
-                self._constellations.note(run.device_at(step.device))
+                self._lists.note(run.device_at(step.device))
         if self._first:
             self._fresh.clear()
         self._is_passive = bool(self._others) and not any(map(self._acts_by_itself, self._victims))
         for _ in range(self._episodes * (3 if self._is_passive else 1)):
             yield from self._episode()
+            if self._was_robbed and self._turns:  # what it has done shows when another takes over
+                yield from self._episode()
             if self._reached is not None:
                 victims = [run.device_at(victim) for victim in self._victims]
-                self._reached(self._constellations.of(victims), len(self.taken))
+                self._reached(self._lists.constellation(victims), len(self.taken))
 
     # -- an episode
 
@@ -199,14 +211,18 @@ class Walk(Observer):
         ready = [one for one in up if self._acts_by_itself(one) or self._requests_for(one)] or up
         new = [device for device in ready if device != self._hero and device in self._rivals]
         robbed = [device for device in ready if device != self._hero and self._is_robbed(device)]
-        likely = robbed if robbed and luck.random() < 0.7 else new
+        self._last_hero = self._hero
+        likely = robbed if robbed and not self._was_robbed and luck.random() < 0.8 else new
         self._hero = hero = luck.choice(likely if likely and luck.random() < 0.9 else ready)
+        self._was_robbed = hero in robbed and not self._was_robbed
         others = luck.sample(up, len(up))
         others.remove(hero)
         if self._is_passive:  # those who know most of the last episodes come first, or last
             others.sort(key=self._last_cast.__getitem__, reverse=luck.random() < 0.4)
         elif luck.random() < (0.4 if self._first else 0.8):
             others.sort(key=self._rivals.__contains__)
+        if self._first and self._last_hero in others and luck.random() < 0.7:
+            others.sort(key=self._last_hero.__eq__)
         self._peers = others
         self._last_cast[hero] = len(self.taken)
         size = len(self._victims) // 2 if luck.random() < 0.85 else len(others)
@@ -330,7 +346,7 @@ class Walk(Observer):
             yield from self._deliver(max(envelopes, key=lambda old: _number(old[5].get(name))))
 
     def _is_robbed(self, device: int) -> bool:
-        return bool(self._first) and self._constellations.has_lost(self._run.device_at(device))
+        return bool(self._first) and self._lists.has_lost(self._run.device_at(device))
 
     def _late_for(self, device: int) -> list[RawEnvelope]:
         return self._run.ports[device].arriving
@@ -360,7 +376,7 @@ class Walk(Observer):
             self.taken.append(Step("wake", device, MOMENT))
             yield self.taken[-1]
         if self._reached is not None and device in self._victims:
-            self._constellations.note(self._run.device_at(device))
+            self._lists.note(self._run.device_at(device))
         (self._waiting.add if self._sends else self._waiting.discard)(device)
         if device == self._hero:
             before, self._role = self._role, self._role_of(device)
