@@ -4,7 +4,7 @@ model        what the adversary may do, and in which runs
 trial        one run, and what is wrong with it
 survey       how fast an algorithm is, measured in runs without faults
 storm, lies  faults in a run with one clock, which heals in the end
-walk         steps of devices with clocks of their own, where delays have no bound
+walk         steps of devices with clocks of their own, where delays have no bound; `walk_style`
 novelty      which events are rare; `constellations`: which states are
 search       series of runs
 shorten      makes a failing run short; `draws` and `moves` are what it changes

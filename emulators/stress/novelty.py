@@ -7,9 +7,9 @@ whether it has grown or was rewritten; of a truth value or a word with few value
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Collection, Hashable, Sequence
+from collections.abc import Collection, Hashable
 from enum import Enum
-from typing import Any, NamedTuple
+from typing import Any
 
 from emulators.Device import Device
 from emulators.trace.events import RawEnvelope, is_of_framework

@@ -22,13 +22,12 @@ from emulators.runs.config import RunConfig
 from emulators.simulation.own_clocks import StepTiming
 from emulators.simulation.watchdog import OBJECTS_OF_MANY_RUNS, rare_garbage_collection
 from emulators.stdlib.loader import Program
-from emulators.stress.model import Model
 from emulators.stress.constellations import Constellation
+from emulators.stress.model import Model
 from emulators.stress.storm import Storm
 from emulators.stress.survey import Survey, survey
 from emulators.stress.trial import Flaw, Trial
 from emulators.stress.walk import Walk
-
 
 _SHORT, _SHORT_ONES = 16, 12
 """Runs of a series that learns nothing, and how many of these come first."""

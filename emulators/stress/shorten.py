@@ -206,7 +206,7 @@ def _is_without_rounds(config: RunConfig) -> bool:
 
 def _allowing(model: Model, size: Size) -> Model:
     """Return a model in which the faults that a run has had are allowed, too."""
-    had = {*size.faults, *(["loss"] if {"partition", "crash", "restart"} & {*size.faults} else [])}
+    had = {*size.faults, *(["loss"] if size.faults["partition"] else [])}
     return replace(
         model, faults=model.faults | had, most_crashes=max(model.most_crashes, size.faults["crash"])
     )

@@ -4,6 +4,7 @@ No time is spent on waiting for a timeout, so a run with many changes of roles i
 a row of episodes. In each, one victim is the hero: it times out, hears a majority, and gets what
 the devices that are no victims ask for. At a turning point, where it changes its role or tells
 everybody something, it may be cut off. What does not arrive stays on its way for a later episode.
+Where the victims never act by themselves, an episode is one request and what it takes to answer it.
 """
 
 from __future__ import annotations
@@ -12,51 +13,24 @@ from collections import defaultdict, deque
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from random import Random
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 from emulators.kernel.time_units import ticks
 from emulators.network.attack import Attack, Step
 from emulators.runs.config import RunConfig
+from emulators.stress.constellations import Constellation, ListHistory
 from emulators.stress.model import Model
 from emulators.stress.moves import ENDLESS, MOMENT, Channels
-from emulators.stress.constellations import Constellation, ListHistory
 from emulators.stress.novelty import kind_of, shape_of
 from emulators.stress.survey import Survey
+from emulators.stress.walk_style import NEVER, Plot, first_style, later_style
 from emulators.trace.events import Observer, RawEnvelope, RawEvent
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
 Steps = Iterator[Step]
-_NEVER = 1000
 _LONGEST_FLOW = 40
-
-
-class _Plot(NamedTuple):
-    """What happens in an episode, once its hero has had the first turning point.
-
-    The hero has `beats` more timeouts, then gets `requests`, and has `last_beats`. From its turning
-    point number `cut` on it reaches only `few` others, and if it `is_deaf` hears none of them.
-    """
-
-    beats: int
-    requests: int
-    last_beats: int
-    cut: int
-    few: int
-    is_deaf: bool
-
-    @classmethod
-    def drawn(cls, luck: Random) -> _Plot:
-        """Return a random plot."""
-        return cls(
-            luck.choice((0, 1, 2, 3)),
-            luck.choice((0, 1, 1, 1, 2, 3)),
-            luck.choice((0, 0, 1)),
-            luck.choice((1, 2, 2, 2, 3, _NEVER)),
-            luck.choice((0, 0, 0, 1)),
-            luck.random() < 0.5,
-        )
 
 
 class Walk(Observer):
@@ -88,42 +62,17 @@ class Walk(Observer):
         self._others = [device for device in self._devices if device not in self._victims]
         self._group, self._hero, self._is_deaf = {*self._devices}, -1, False
         self._role: object = None
-        self._was_robbed = False
+        self._hero_had_lost = False
         self._last_cast = dict.fromkeys(self._devices, 0)
         self._waiting: set[int] = set()
         self._witnesses: set[int] = set()
-        self._draw_style()
-
-    def _draw_style(self) -> None:
-        luck, faults = self._luck, self._model.faults
-        may_crash = bool(faults & {"crash", "restart"})
-        self._episodes = luck.choice((1, 1, 2) if self._first else (4, 5, 7))
-        self._usual_plot = self._plot = _Plot.drawn(luck)
-        self._haunt = luck.choice((0.4, 1, 1) if self._first else (0, 0, 0.4, 0.8))
-        self._nostalgia, self._stays_calm = 0.2, False
-        if not self._first and self._others and luck.random() < 0.25:  # much work, few changes
-            self._usual_plot = _Plot(0, luck.choice((8, 14)), 0, _NEVER, 0, False)
-            self._episodes, self._haunt, self._nostalgia = 2, 0.5, 0.8
-        if self._first and luck.random() < 0.7:  # what a hero is asked for stays with a minority
-            few = luck.randrange(max(1, len(self._victims) // 2))
-            self._usual_plot = _Plot(luck.choice((1, 1, 2)), 1, 0, 2, few, False)
-            self._stays_calm = True
-        self._variety = luck.choice((0, 0.2, 0.5))
-        is_duel = luck.random() < 0.6 and len(self._victims) > 2
-        self._rivals = luck.sample(self._victims, 2) if is_duel else self._victims
-        self._shuffle = luck.choice((0, 0, 0.3, 1))
-        self._lag = luck.choice((0, 0, 0, 0.1))
-        self._echo = luck.choice((0, 1, 1, 1)) * ("duplicate" in faults)
-        self._stinginess = luck.choice((0, 0, 0, 0, 0.8))
-        self._mercy = luck.choice((0, 0, 2, 12))
-        self._rivalry = luck.choice((0, 0, 0.3))
-        self._revival = luck.choice((0, 0, 0, 0.5))
-        self._reboots = luck.choice((0, 0.2, 0.8)) * may_crash
-        self._cuts_short = luck.choice((0, 0, 0, 0.1)) * may_crash
-        if self._stays_calm:
-            self._variety = self._lag = self._stinginess = self._rivalry = self._revival = 0
-            self._reboots, self._cuts_short, self._nostalgia = self._reboots / 4, 0, 0
-            self._haunt, self._echo = 1, "duplicate" in faults
+        victims, faults = self._victims, model.faults
+        self._style = (
+            later_style(luck, victims, faults)
+            if first
+            else first_style(luck, victims, faults, bool(self._others))
+        )
+        self._plot = self._style.plot
 
     def on_send(self, event: RawEvent) -> None:
         """Note a new message."""
@@ -147,9 +96,11 @@ class Walk(Observer):
         if self._first:
             self._fresh.clear()
         self._is_passive = bool(self._others) and not any(map(self._acts_by_itself, self._victims))
-        for _ in range(self._episodes * (3 if self._is_passive else 1)):
+        for _ in range(self._style.episodes * (3 if self._is_passive else 1)):
             yield from self._episode()
-            if self._was_robbed and self._turns:  # what it has done shows when another takes over
+            if (
+                self._hero_had_lost and self._turns
+            ):  # what it has done shows when another takes over
                 yield from self._episode()
             if self._reached is not None:
                 victims = [run.device_at(victim) for victim in self._victims]
@@ -164,7 +115,7 @@ class Walk(Observer):
             yield from self._await_request(self._victims)
         if not self._cast():
             return
-        if luck.random() < self._revival:
+        if luck.random() < self._style.revival:
             self._fresh += [
                 late for device in sorted(self._group) for late in self._late_for(device)
             ]
@@ -180,7 +131,9 @@ class Walk(Observer):
         luck = self._luck
         for device in self._victims:
             is_witness = device in self._witnesses and device != self._hero
-            if luck.random() < self._reboots / (1 if is_witness else 5) and self._may_crash(device):
+            if luck.random() < self._style.reboots / (1 if is_witness else 5) and self._may_crash(
+                device
+            ):
                 yield from self._take(Step("crash", device))
             if luck.random() < 0.9:
                 yield from self._restart(device)
@@ -194,41 +147,46 @@ class Walk(Observer):
         for number in range((1 if is_idle else plot.requests) if self._others else 0):
             yield from self._serve()
             yield from self._flow(reminds=not (self._first and number))
-            is_free = not self._requests_for(hero) and plot.cut == _NEVER and not is_idle
+            is_free = not self._requests_for(hero) and plot.cut == NEVER and not is_idle
             if is_free and luck.random() < 0.5:
                 yield from self._beat()
         for _ in range(0 if is_idle else plot.last_beats):
             yield from self._beat()
-        if luck.random() < self._haunt / (4 if self._first else 1):
+        if luck.random() < self._style.reminders / (4 if self._first else 1):
             yield from self._remind(luck.choice(sorted(self._witnesses)))
+
+    def _choose_hero(self, up: list[int]) -> None:
+        """Choose another rival, or better a victim that has lost part of a list."""
+        luck, last = self._luck, self._hero
+        ready = [who for who in up if self._acts_by_itself(who) or self._requests_for(who)] or up
+        likely = [device for device in ready if device != last and device in self._style.rivals]
+        losers = [device for device in ready if device != last and self._has_lost(device)]
+        if losers and not self._hero_had_lost and luck.random() < 0.8:
+            likely = losers
+        self._hero = luck.choice(likely if likely and luck.random() < 0.9 else ready)
+        self._hero_had_lost = self._hero in losers and not self._hero_had_lost
 
     def _cast(self) -> bool:
         """Choose the hero, whom it reaches, and the plot; return whether there is a hero."""
-        luck, ports = self._luck, self._run.ports
-        up = [device for device in self._victims if not ports[device].ended]
+        luck, last = self._luck, self._hero
+        up = [device for device in self._victims if not self._run.ports[device].ended]
         if not up:
             return False
-        ready = [one for one in up if self._acts_by_itself(one) or self._requests_for(one)] or up
-        new = [device for device in ready if device != self._hero and device in self._rivals]
-        robbed = [device for device in ready if device != self._hero and self._is_robbed(device)]
-        self._last_hero = self._hero
-        likely = robbed if robbed and not self._was_robbed and luck.random() < 0.8 else new
-        self._hero = hero = luck.choice(likely if likely and luck.random() < 0.9 else ready)
-        self._was_robbed = hero in robbed and not self._was_robbed
-        others = luck.sample(up, len(up))
+        self._choose_hero(up)
+        hero, others = self._hero, luck.sample(up, len(up))
         others.remove(hero)
         if self._is_passive:  # those who know most of the last episodes come first, or last
             others.sort(key=self._last_cast.__getitem__, reverse=luck.random() < 0.4)
         elif luck.random() < (0.4 if self._first else 0.8):
-            others.sort(key=self._rivals.__contains__)
-        if self._first and self._last_hero in others and luck.random() < 0.7:
-            others.sort(key=self._last_hero.__eq__)
+            others.sort(key=self._style.rivals.__contains__)
+        if self._first and last in others and luck.random() < 0.7:
+            others.sort(key=last.__eq__)
         self._peers = others
         self._last_cast[hero] = len(self.taken)
         size = len(self._victims) // 2 if luck.random() < 0.85 else len(others)
-        size -= size > 0 and luck.random() < self._stinginess
+        size -= size > 0 and luck.random() < self._style.minority
         self._witnesses = self._group = {hero, *others[:size]}
-        self._plot = _Plot.drawn(luck) if luck.random() < self._variety else self._usual_plot
+        self._plot = Plot.drawn(luck) if luck.random() < self._style.variety else self._style.plot
         if self._plot.requests < 4 and luck.random() < 0.4:
             self._plot = self._plot._replace(requests=luck.choice((1, 2, 3)))
         self._turns, self._is_deaf, self._role = 0, False, self._role_of(hero)
@@ -239,7 +197,7 @@ class Walk(Observer):
         luck, hero = self._luck, self._hero
         for _ in range(3 if self._acts_by_itself(hero) else luck.random() < 0.1):
             yield from self._wake(hero)
-            if luck.random() < self._rivalry:
+            if luck.random() < self._style.rivalry:
                 yield from self._wake(luck.choice(self._victims))
             yield from self._flow(reminds=not self._first or luck.random() < 0.2)
             if self._turns:
@@ -250,7 +208,9 @@ class Walk(Observer):
         """Give the hero a request, and let it reach one more victim after the other as needed."""
         luck, hero, before = self._luck, self._hero, self._run.sent
         self._fresh.clear()
-        self._plot = self._plot._replace(cut=luck.choice((2, 2, 2, 3, *[_NEVER] * self._mercy)))
+        self._plot = self._plot._replace(
+            cut=luck.choice((2, 2, 2, 3, *[NEVER] * self._style.mercy))
+        )
         self._group, self._answers = {hero}, 0
         yield from self._serve()
         yield from self._flow(reminds=True)
@@ -278,12 +238,12 @@ class Walk(Observer):
     def _flow(self, reminds: bool = False) -> Steps:
         """Deliver new messages within the group, and to the devices that are no victims."""
         luck, fresh = self._luck, self._fresh
-        if reminds and luck.random() < self._haunt:
+        if reminds and luck.random() < self._style.reminders:
             yield from self._remind(self._hero)
         for _ in range(_LONGEST_FLOW + len(self._devices) ** 2):
             if not fresh:
                 return
-            if self._shuffle and luck.random() < self._shuffle:
+            if self._style.shuffle and luck.random() < self._style.shuffle:
                 fresh.rotate(-luck.randrange(len(fresh)))
             envelope = fresh.popleft()
             if self._channels.is_new(envelope) and self._gets_through(envelope[2], envelope[3]):
@@ -295,7 +255,8 @@ class Walk(Observer):
         if sender not in self._group or destination not in self._group:
             return False
         return (
-            not (self._is_deaf and destination == self._hero) and self._luck.random() >= self._lag
+            not (self._is_deaf and destination == self._hero)
+            and self._luck.random() >= self._style.lag
         )
 
     def _serve(self) -> Steps:
@@ -331,8 +292,11 @@ class Walk(Observer):
     def _remind(self, device: int) -> Steps:
         """Deliver some late messages, or repeat old ones: one of each sender and kind at most."""
         luck, alike = self._luck, defaultdict(list)
-        senders = self._others if luck.random() < self._nostalgia else self._victims
-        for envelope in (*self._late_for(device), *self._channels.old[device] * self._echo):
+        senders = self._others if luck.random() < self._style.of_requests else self._victims
+        for envelope in (
+            *self._late_for(device),
+            *self._channels.old[device] * self._style.repeats,
+        ):
             if envelope[2] in senders and envelope not in self._fresh:
                 alike[envelope[2], kind_of(envelope)].append(envelope)
         for envelopes in luck.sample([*alike.values()], min(len(alike), 8 if self._first else 3)):
@@ -345,7 +309,7 @@ class Walk(Observer):
             luck.shuffle(envelopes)
             yield from self._deliver(max(envelopes, key=lambda old: _number(old[5].get(name))))
 
-    def _is_robbed(self, device: int) -> bool:
+    def _has_lost(self, device: int) -> bool:
         return bool(self._first) and self._lists.has_lost(self._run.device_at(device))
 
     def _late_for(self, device: int) -> list[RawEnvelope]:
@@ -401,7 +365,7 @@ class Walk(Observer):
 
     def _last_send(self, device: int) -> int:
         """Return after which send of its next step a device crashes; 0 if it does not."""
-        is_cut = self._cuts_short and self._luck.random() < self._cuts_short
+        is_cut = self._style.cuts_short and self._luck.random() < self._style.cuts_short
         return self._luck.choice((1, 1, 2, 3)) if is_cut and self._may_crash(device) else 0
 
     def _may_crash(self, device: int) -> bool:
