@@ -34,6 +34,7 @@ FORMER = {
     "cli.progress_bar cli.signal_handlers cli.stuck_run",
     "console.command_line": "cli.main",
     "console.screen": "cli.display_check",
+    "grading.batch.cluster": "processes.cluster",
     "grading.batch.gradebook": "grading.gradebook.class_results grading.gradebook.rows "
     "grading.gradebook.table",
     "grading.plugin": "grading.pytest_plugin",

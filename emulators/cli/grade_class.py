@@ -16,7 +16,7 @@ from emulators.cli.class_output import write_output
 from emulators.cli.parser import confirm
 from emulators.cli.progress_bar import progress_bar
 from emulators.course.catalog import current_course
-from emulators.grading.batch.isolated_process import Job, cores, end_all
+from emulators.grading.batch.isolated_process import Job, end_all
 from emulators.grading.batch.record import Record
 from emulators.grading.batch.sandbox import Limits, strongest, weakness
 from emulators.grading.batch.submitted_files import Entry
@@ -26,6 +26,7 @@ from emulators.grading.gradebook.rows import grade_of
 from emulators.grading.grades import Grade
 from emulators.grading.reports.class_page import Overview
 from emulators.grading.reports.html_page import for_student
+from emulators.processes.child_process import cores
 from emulators.start.required_packages import PACKAGES
 from emulators.usage_error import write_text
 

@@ -25,7 +25,7 @@ def interruptible(made: Made) -> Iterator[None]:
         if recorder is None or recorder.interrupt():
             raise KeyboardInterrupt
 
-    with handling({**dict.fromkeys(ENDINGS, interrupt), "SIGTSTP": _stop}):
+    with handling({**dict.fromkeys(ENDINGS, interrupt), "SIGTSTP": suspend}):
         yield
 
 
@@ -49,7 +49,7 @@ def handling(handlers: Mapping[str, Callable[[int, Any], Any]]) -> Iterator[None
             signal.signal(number, handler)
 
 
-def _stop(number: int, frame: Any) -> None:
+def suspend(number: int, frame: Any) -> None:
     """Suspend this process, as Ctrl-Z does, and tell the watchdog."""
     watchdog.suspend_alarm()
     os.kill(os.getpid(), signal.SIGSTOP)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import argparse
 import contextlib
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -14,21 +14,28 @@ from emulators.cli.last_line import print_last
 from emulators.cli.listing import print_if_asked
 from emulators.cli.options_to_config import config_from, prepare_data
 from emulators.cli.parser import write_json
+from emulators.cli.progress_bar import progress_bar
+from emulators.cli.signal_handlers import ENDINGS, handling, suspend
 from emulators.cli.stress_options import bounds_from, check_options, models_from, parser
+from emulators.cli.stuck_run import OutputOfOneThread, last_words
 from emulators.course.declaration import FAULTS
+from emulators.errors import SourceLocation
 from emulators.explore.answer import commands
+from emulators.processes.child_process import cores
 from emulators.runs.config import RunConfig
 from emulators.runs.recording_reader import read_recording
 from emulators.start.file_locations import command
 from emulators.stress import answer as words
-from emulators.stress.finds import Find, shorten
+from emulators.stress.finds import Find, made_short, shorten
 from emulators.stress.model import Model
 from emulators.stress.search import Answer, stress
+from emulators.stress.series import Attacker
 from emulators.stress.story import save, story_of
 from emulators.usage_error import UsageError
 
 _BUDGET = 30.0
 """Real seconds of a search that has no other limit."""
+_SHORTENING = "Making it short"
 _STATUSES = {words.UNBROKEN: 0, words.BROKEN: 1, words.UNKNOWN: 3}
 
 
@@ -39,12 +46,36 @@ def main(arguments: list[str]) -> int:
         return 0
     check_options(options)
     work = _Command(arguments, options)
-    do = work.shorten if options.shorten or options.replay else work.search
     if options.html is None:
-        return do()
+        return work.do()
     from emulators.cli.export import with_page
 
-    return with_page(options, options.html, do)
+    return with_page(options, options.html, work.do)
+
+
+class _Patience:
+    """Progress bars of long work, which Ctrl-C ends after the present run; a second one at once."""
+
+    def __init__(self, is_shown: bool) -> None:
+        self._is_shown = is_shown
+        self.is_over = False
+
+    def _interrupt(self, number: int, frame: object) -> None:
+        if self.is_over:
+            raise KeyboardInterrupt
+        self.is_over = True
+
+    @contextlib.contextmanager
+    def for_runs(self, title: str, total: int | None = None) -> Iterator[Callable[..., bool]]:
+        """Context manager: yield what counts runs (or one more), and says whether to go on."""
+        bar = progress_bar(self._is_shown, desc=title, total=total, unit=" runs", leave=False)
+
+        def go_on(runs: int | None = None) -> bool:
+            bar.update(1 if runs is None else min(runs, total or runs) - bar.n)
+            return not self.is_over
+
+        with bar, handling(dict.fromkeys(ENDINGS, self._interrupt)):
+            yield go_on
 
 
 class _Command:
@@ -54,19 +85,46 @@ class _Command:
         self._arguments, self._options = arguments, options
         self._is_kept = options.record is not None
         self._is_brief = options.quiet or options.json
+        self._patience, self._stdout = _Patience(not self._is_brief), sys.stdout
 
-    def search(self) -> int:
-        """Attack the algorithm, and print the answer."""
+    def do(self) -> int:
+        """Search, or make one run short; return the exit status."""
+        with last_words(self._give_up), handling({"SIGTSTP": suspend}):
+            return (
+                self._shorten() if self._options.shorten or self._options.replay else self._search()
+            )
+
+    def _give_up(self, place: SourceLocation) -> None:
+        """Print the last line for code that catches even what ends an endless loop."""
+        sys.stdout = OutputOfOneThread(self._stdout)
+        text = f"Broken: the code at {place} does not end, and cannot be interrupted."
+        self._end(text, BAD, {"verdict": words.BROKEN, "find": None})
+
+    def _answer(self, models: Sequence[Model]) -> Answer:
         options = self._options
-        models = models_from(options)
-        self._say(_heading(models, options))
         has_limit = options.runs is not None or options.budget is not None
-        answer = stress(
-            models,
-            seed=options.seed or 0,
-            runs=options.runs,
-            seconds=options.budget if has_limit else _BUDGET,
-        )
+        with self._patience.for_runs("Searching", options.runs) as go_on:
+            answer = stress(
+                models,
+                seed=options.seed or 0,
+                runs=options.runs,
+                seconds=options.budget if has_limit else _BUDGET,
+                effort=0,
+                jobs=options.jobs or cores(),
+                cluster=options.cluster or "",
+                go_on=go_on,
+            )
+        if answer.found is not None:
+            with self._patience.for_runs(_SHORTENING) as go_on:
+                answer.find = made_short(answer.found, Attacker(models), go_on=go_on)
+        return answer
+
+    def _search(self) -> int:
+        models = models_from(self._options)
+        self._say(_heading(models, self._options))
+        answer = self._answer(models)
+        if self._patience.is_over and not answer.tally.runs:
+            raise KeyboardInterrupt
         verdict = words.verdict_of(answer)
         result = {"verdict": verdict, **words.as_dict(answer), "find": None}
         if answer.find is not None:
@@ -82,15 +140,16 @@ class _Command:
                 ]
             )
         self._end(words.last_line(answer), words.tone_of(answer), result)
-        return _STATUSES[verdict]
+        return 130 if self._patience.is_over and answer.found is None else _STATUSES[verdict]
 
-    def shorten(self) -> int:
+    def _shorten(self) -> int:
         """Make the run of a seed or a recording short, and print it."""
         options = self._options
         config = self._given_run()
         prepare_data(config)
         self._say([f"{config.heading}: making a run of {config.devices} devices short"])
-        find = shorten(config, **bounds_from(options))
+        with self._patience.for_runs(_SHORTENING) as go_on:
+            find = shorten(config, go_on=go_on, **bounds_from(options))
         if find is None:
             text = "That run does not fail, so there is nothing to make short."
             self._end(text, OPEN, {"verdict": words.UNBROKEN, "find": None})
@@ -135,7 +194,7 @@ class _Command:
     def _again(self, answer: Answer) -> list[str]:
         """Return the words of the command that makes the same runs."""
         limits = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
-        limits.add_argument("--budget", "--time", "--runs", "--seed")
+        limits.add_argument("--budget", "--time", "--runs", "--seed", "--jobs", "--cluster")
         _, others = limits.parse_known_args(self._arguments)
         runs = answer.found.number if answer.found else answer.tally.runs
         return ["stress", *others, "--seed", str(answer.seed), "--runs", str(runs)]
@@ -145,9 +204,12 @@ class _Command:
             print(*lines, sep="\n", flush=True)
 
     def _end(self, text: str, tone: str, result: dict[str, Any]) -> None:
+        is_early = self._patience.is_over
+        if is_early:
+            print("Interrupted: this is the answer so far", file=sys.stderr)
         if not self._options.json:
             print_last(text, tone)
-        write_json(self._options, {**result, "text": text, "tone": tone})
+        write_json(self._options, {**result, "interrupted": is_early, "text": text, "tone": tone})
 
 
 _NOT_DETERMINISTIC = (

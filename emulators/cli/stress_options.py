@@ -118,7 +118,7 @@ def _faults(text: str) -> tuple[str, ...]:
 
 
 def check_options(options: argparse.Namespace) -> None:
-    """Raise `UsageError` for options that do not go together, or name a file that cannot be made."""
+    """Raise `UsageError` for options that do not go together, or a file that cannot be written."""
     check_options_of_many(options, "stress", _REFUSED, _IGNORED)
     if options.type not in (None, *_TYPES):
         raise UsageError(f"stress runs in the simulator: --type async or sync, not {options.type}")

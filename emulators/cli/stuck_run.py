@@ -36,7 +36,7 @@ class Made(Protocol):
         """Return the result of the run so far."""
 
 
-class _OutputOfOneThread(io.TextIOBase):
+class OutputOfOneThread(io.TextIOBase):
     """Output stream that accepts text of one thread and discards that of all others."""
 
     def __init__(self, stream: TextIO) -> None:
@@ -92,7 +92,7 @@ def speaking(made: Made, finish: Callable[[Result], None]) -> AbstractContextMan
     def speak(place: SourceLocation) -> None:
         if isinstance(sys.stdout, FoldedOutput):
             sys.stdout.end()
-        sys.stdout = _OutputOfOneThread(sys.stdout)
+        sys.stdout = OutputOfOneThread(sys.stdout)
         made.emulator.findings.report(_hopeless(made, place))
         finish(made.result())
 

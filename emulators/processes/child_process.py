@@ -360,20 +360,31 @@ Reports = queue.SimpleQueue["tuple[ChildProcess | None, Any]"]
 without a process for Ctrl-C."""
 
 
-def launch(module: str, index: int, life: int, reports: Reports) -> ChildProcess:
-    """Start the process of a device: `main` of `module`, which waits for its `Job`.
+def cores() -> int:
+    """Return the number of processor cores that this process may use."""
+    affinity = getattr(os, "sched_getaffinity", None)
+    return len(affinity(0)) if affinity else os.cpu_count() or 1
 
-    A thread reads its reports.
-    """
+
+def start(module: str) -> subprocess.Popen[bytes]:
+    """Start a process that calls `main` of a module, with pipes to and from it."""
     environment = {**os.environ, "PYTHONHASHSEED": "0", "PYTHONIOENCODING": "utf-8"}
     with _without_ctrl_c():
-        process = subprocess.Popen(
+        return subprocess.Popen(
             [sys.executable, "-c", f"{CHILD} from {module} import main; main()", str(PROJECT)],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             env=environment,
             creationflags=_FLAGS,
         )
+
+
+def launch(module: str, index: int, life: int, reports: Reports) -> ChildProcess:
+    """Start the process of a device: `main` of `module`, which waits for its `Job`.
+
+    A thread reads its reports.
+    """
+    process = start(module)
     assert process.stdin is not None
     child = ChildProcess(index, life, process, PipeWriter(process.stdin))
     threading.Thread(target=child.read, args=(reports,), daemon=True).start()

@@ -98,7 +98,7 @@ def tried_lines(answer: Answer) -> Iterator[str]:
     yield "Tried:"
     yield f"  {_runs(tally.runs)} of {span(tally.sizes)} devices, with {tally.messages:,} messages"
     if tally.own_clocks:
-        yield f"  in {tally.own_clocks:,} of them each device had its own clock, and delays no bound"
+        yield f"  in {tally.own_clocks:,} of them each device had its own clock"
     if model.faults:
         yield f"  faults: {', '.join(faults_in_words(tally.faults)) or 'none has happened'}"
     if bounds := "; ".join(_bounds(model)):

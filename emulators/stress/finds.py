@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -16,6 +16,8 @@ from emulators.usage_error import UsageError
 _READABLE = 25
 """Messages and faults of a run that is short enough: no other one is looked for."""
 _MOST_OTHERS = 2
+GoOn = Callable[[], bool]
+"""Is asked before each run; once it says no, the shortest run so far is taken."""
 
 
 class Find(NamedTuple):
@@ -36,12 +38,14 @@ class Find(NamedTuple):
         return only(self.run.config.checks, self.run.flaw)
 
 
-def made_short(found: Found, attacker: Attacker, effort: int = EFFORT) -> Find | None:
+def made_short(
+    found: Found, attacker: Attacker, effort: int = EFFORT, go_on: GoOn = lambda: True
+) -> Find | None:
     """Return a short run that fails as a found one does; None if that does not fail again.
 
     Other runs that fail in the same way are looked for, in the models that come before its own.
     """
-    shortener = Shortener(found.model, attacker.program, effort)
+    shortener = Shortener(found.model, attacker.program, effort, go_on)
     first = shortener.measured(found.config)
     if first is None:
         return None
@@ -53,7 +57,7 @@ def made_short(found: Found, attacker: Attacker, effort: int = EFFORT) -> Find |
     for number, models in enumerate(looks):
         is_small = runs[-1].size.total <= _READABLE
         if models and not (is_small and (not smaller or len(runs) > 1)):
-            runs += _others(first, models, attacker, number, effort)
+            runs += _others(first, models, attacker, number, effort, go_on)
             runs.sort(key=lambda run: (run.size.total, run.size.devices), reverse=True)
     replays = (_replayed(run, shortener) for run in (*reversed(runs), first))
     return next((Find(run, first.size) for run in replays if run is not None), None)
@@ -64,19 +68,24 @@ def _is_smaller(model: Model, other: Model) -> bool:
 
 
 def _others(
-    first: FailingRun, models: Sequence[Model], attacker: Attacker, seed: int, effort: int
+    first: FailingRun,
+    models: Sequence[Model],
+    attacker: Attacker,
+    seed: int,
+    effort: int,
+    go_on: GoOn,
 ) -> Iterator[FailingRun]:
     """Return the shortest of the runs that fail as the first one does, made shorter."""
     finds: list[tuple[int, Model, RunConfig]] = []
     left = effort // 2
-    for _, model, trial, flaw in attacker.runs(Series(models, -1 - seed, 0, 150), Tally()):
+    for _, model, trial, flaw in attacker.runs(Series(models, -1 - seed, 0, 150), Tally(), go_on):
         if flaw is not None and flaw.kind == first.flaw.kind:
             finds.append((trial.emulator.sent, model, trial.config))
         left -= 40 + trial.scheduler.steps
         if left < 0 or len(finds) > 5 * _MOST_OTHERS:
             break
     for _, model, config in sorted(finds, key=lambda find: find[0])[:_MOST_OTHERS]:
-        shortener = Shortener(model, attacker.program, effort // 3)
+        shortener = Shortener(model, attacker.program, effort // 3, go_on)
         if (failing := shortener.measured(config)) and failing.flaw.kind == first.flaw.kind:
             yield shortener.shortened(failing)
 
@@ -89,7 +98,9 @@ def _replayed(run: FailingRun, shortener: Shortener) -> FailingRun | None:
     return again._replace(config=replace(again.config, checks=run.config.checks))
 
 
-def shorten(config: RunConfig, effort: int = EFFORT, **bounds: object) -> Find | None:
+def shorten(
+    config: RunConfig, effort: int = EFFORT, go_on: GoOn = lambda: True, **bounds: object
+) -> Find | None:
     """Return a short run that fails as that of a configuration does; None if it does not fail.
 
     `bounds` are as for `models_of`. The short run has no kind of fault that the long one has not
@@ -114,4 +125,6 @@ def shorten(config: RunConfig, effort: int = EFFORT, **bounds: object) -> Find |
         except UsageError:  # its scenario needs all its devices
             others = []
         models[:0] = [other for other in others if other.config.devices <= config.devices]
-    return made_short(Found(0, models[-1], config, first.flaw.kind), Attacker(models), effort)
+    return made_short(
+        Found(0, models[-1], config, first.flaw.kind), Attacker(models), effort, go_on
+    )

@@ -61,9 +61,19 @@ class _Outcome(NamedTuple):
 
 
 class Shortener:
-    """Makes runs short that are possible in a `model`; `effort` is what each may cost."""
+    """Makes runs short that are possible in a `model`; `effort` is what each may cost.
 
-    def __init__(self, model: Model, program: Program, effort: int = EFFORT) -> None:
+    `go_on` is asked before each variant.
+    """
+
+    def __init__(
+        self,
+        model: Model,
+        program: Program,
+        effort: int = EFFORT,
+        go_on: Callable[[], bool] = lambda: True,
+    ) -> None:
+        self._go_on = go_on
         self._model, self._program, self._effort = model, program, effort
         self._left = 0
         self._kind: tuple[str, ...] | None = None
@@ -124,7 +134,9 @@ class Shortener:
         return self._run(config, KeptDraws(config.choices(Seeded(config.seed or 0))), None, moves)
 
     def _affordable(self, change: Callable[[Any], Iterator[Any]]) -> Callable[[Any], Iterator[Any]]:
-        return lambda best: takewhile(lambda variant: self._left > 0, change(best))
+        return lambda best: takewhile(
+            lambda variant: self._left > 0 and self._go_on(), change(best)
+        )
 
     # -- with a clock for each device
 

@@ -119,7 +119,8 @@ class _Narrator(Observer):
     def _state_of(self, device: int) -> str:
         assert self._run is not None
         try:
-            looks = {} if self._is_mute else self._run.device_at(device).appearance()
+            subject = self._run.device_at(device)
+            looks = {} if self._is_mute or subject is None else subject.appearance()
             return _one_line(safe_str(looks.get("text") or ""))
         except (Exception, Unresponsive) as error:  # the window says what is wrong with it
             self._is_mute = isinstance(error, Unresponsive)
@@ -184,7 +185,7 @@ class _Narrator(Observer):
         return f"receives {text}" + f" ({'; '.join(notes)})" * bool(notes)
 
     def _is_held(self, envelope: RawEnvelope) -> bool:
-        injector = self._run and self._run.attack_injector
+        injector = self._run.attack_injector if self._run else None
         if injector is None:
             return False
         name = injector.names.get(envelope[1])

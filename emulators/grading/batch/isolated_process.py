@@ -28,7 +28,6 @@ from typing import Any
 from emulators.course.catalog import LECTURES, Course, current_course
 from emulators.course.mistakes import mistake_in_course
 from emulators.errors import describe, legible
-from emulators.grading.batch.cluster import on_cluster
 from emulators.grading.batch.record import Record
 from emulators.grading.batch.sandbox import (
     Limits,
@@ -41,6 +40,7 @@ from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.batch.versions import version_that_counts
 from emulators.grading.batch.worker import STUCK
 from emulators.grading.verdict import Outcome
+from emulators.processes.cluster import Purpose, on_cluster
 from emulators.start.bootstrap import CHILD
 from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS, PACKAGE
 from emulators.usage_error import UsageError
@@ -59,6 +59,7 @@ _MOST_ANSWER = 30_000_000
 _MOST_RECORDING = 20_000_000
 _CLEARING = 5.0
 """Seconds that folders may take to be removed after an interruption."""
+_PURPOSE = Purpose("grade", comfort="what is graded is kept, and the same command goes on from it")
 _running: set[subprocess.Popen[bytes]] = set()
 _at_work: set[object] = set()
 
@@ -425,12 +426,6 @@ def _recordings(folder: Path, record: Record) -> Iterator[tuple[str, str]]:
             yield name, path.read_text("utf-8", "replace")
 
 
-def cores() -> int:
-    """Return the number of processor cores that this process may use."""
-    affinity = getattr(os, "sched_getaffinity", None)
-    return len(affinity(0)) if affinity else os.cpu_count() or 1
-
-
 def judged(jobs: Iterable[Job], count: int, cluster: str = "") -> Generator[Record]:
     """Grade many submissions in parallel; return each result when it is ready.
 
@@ -438,7 +433,7 @@ def judged(jobs: Iterable[Job], count: int, cluster: str = "") -> Generator[Reco
     its workers have threads. Raises `UsageError` where the cluster is not there, or lost.
     """
     if cluster:
-        yield from on_cluster(judge, jobs, cluster)
+        yield from on_cluster(judge, jobs, cluster, _PURPOSE)
         return
     with _here(count) as executor:
         waiting = iter(jobs)  # taken as they are needed: each has all files of a submission

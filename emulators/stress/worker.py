@@ -1,0 +1,158 @@
+"""Worker processes that do series of runs, and the `Crew` that they form on one machine.
+
+A worker reads orders from its standard input, and ends with it. Each has fixed hashes of texts and
+the process to itself, which a thread of Dask has not.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import pickle
+import queue
+import sys
+import threading
+import time
+from typing import IO, Any
+
+from emulators.errors import describe
+from emulators.processes import child_process
+from emulators.simulation import watchdog
+from emulators.stress.luggage import Luggage
+from emulators.stress.series import Attacker, Report, Series
+
+_NEWS = 0.2
+"""Seconds after which a worker says how many runs it has done."""
+_LONGEST_IDLE = 60.0
+"""Seconds without an order after which a worker ends: on a cluster, its search may be gone."""
+
+
+class Crew:
+    """The worker processes of one search on this machine. `runs` counts what they have done.
+
+    It has as many as there are threads that call `do` at one time.
+    """
+
+    def __init__(self) -> None:
+        self.runs = 0
+        self._limit = sys.maxsize
+        self._lock = threading.Lock()
+        self._all: list[_Worker] = []
+        self._idle: list[_Worker] = []
+
+    def do(self, series: Series, luggage: Luggage) -> Report | str:
+        """Return the report of a series, or else in words why there is none."""
+        with self._lock:
+            if series.first >= self._limit:
+                return "it is not wanted any more"
+            self._idle = [worker for worker in self._idle if worker.process.poll() is None]
+            if is_new := not self._idle:
+                self._all.append(_Worker())
+            worker = self._all[-1] if is_new else self._idle.pop()
+        worker.tell(*[luggage] * is_new, self._limit, series)
+        while type(news := worker.hear()) is int:
+            self.runs += news
+        if isinstance(news, Report):
+            self._idle.append(worker)
+            return news
+        return str(news)
+
+    def stop_from(self, first: int) -> None:
+        """Let all series that follow so many runs, or more, report after their present run."""
+        with self._lock:
+            self._limit = min(self._limit, first)
+        for worker in self._all:
+            worker.tell(self._limit)
+
+    def close(self) -> None:
+        """End all processes."""
+        with self._lock:
+            self._limit = 0
+        for worker in self._all:
+            worker.close()
+
+
+class _Worker:
+    """A worker process, as its crew sees it."""
+
+    def __init__(self) -> None:
+        self.process = child_process.start(__name__)
+        self._lock = threading.Lock()
+
+    def tell(self, *orders: object) -> None:
+        with self._lock, contextlib.suppress(OSError, ValueError):  # `hear` says that it is gone
+            _write(self.process.stdin, *orders)
+
+    def hear(self) -> object:
+        assert self.process.stdout is not None
+        try:
+            return pickle.load(self.process.stdout)
+        except (EOFError, OSError, ValueError, pickle.UnpicklingError):
+            return f"a process has ended with status {self.process.wait()}"
+
+    def close(self) -> None:
+        self.process.kill()
+        with contextlib.suppress(OSError), self.process:  # closes its pipes, and waits
+            pass
+
+
+def _write(pipe: IO[bytes] | None, *things: object) -> None:
+    assert pipe is not None
+    pipe.write(b"".join(map(pickle.dumps, things)))
+    pipe.flush()
+
+
+class _Work:
+    """What a worker process does. It reports numbers of runs, and then a `Report` or a problem."""
+
+    def __init__(self, orders: IO[bytes], reports: IO[bytes]) -> None:
+        self._orders, self._reports = orders, reports
+        self._waiting: queue.SimpleQueue[Any] = queue.SimpleQueue()
+        self._limit, self._first = sys.maxsize, 0
+        self._runs, self._told = 0, time.monotonic()
+
+    def listen(self) -> None:
+        """Read orders for as long as they come, and then end the process."""
+        try:
+            while True:
+                if type(order := pickle.load(self._orders)) is int:
+                    self._limit = min(self._limit, order)
+                else:
+                    self._waiting.put(order)
+        finally:
+            os._exit(0)
+
+    def work(self) -> None:
+        """Do one series after the other."""
+        watchdog.on_unresponsive = lambda place: _write(self._reports, f"{place} does not end")
+        attacker = None
+        try:
+            with self._waiting.get().unpacked() as here:
+                while True:
+                    series = self._waiting.get(timeout=_LONGEST_IDLE)
+                    own, self._first = here.series(series), series.first
+                    attacker = attacker or Attacker(own.models)
+                    report = here.report(attacker.do(own, self._go_on), own, series)
+                    _write(self._reports, self._runs, report)
+                    self._runs = 0
+        except Exception as error:
+            _write(self._reports, describe(error))
+
+    def _go_on(self) -> bool:
+        self._runs += 1
+        if time.monotonic() > self._told + _NEWS:
+            _write(self._reports, self._runs)
+            self._runs, self._told = 0, time.monotonic()
+        return self._first < self._limit
+
+
+def main() -> None:
+    """Be a worker, until the crew ends this process."""
+    child_process.ignore_interrupts()
+    child_process.die_with_parent()
+    work = _Work(child_process.take_standard_input(), child_process.take_standard_output())
+    threading.Thread(target=work.listen, name="orders", daemon=True).start()
+    try:
+        work.work()
+    finally:
+        os._exit(0)
