@@ -162,8 +162,8 @@ class AttackInjector:
             self._begin(number)
             self._simulation.lifecycle.restart(port)
         elif fault.kind == "cut":
+            self._begin(number, lambda: self._network.heal(split))
             split = self._network.split([[*group] for group in fault.groups])
-            self._begin(number, partial(self._network.heal, split))
         elif fault.kind == "repeat" and fault.message in self._sent:
             self._begin(number)
             self._repeat(self._sent[fault.message])

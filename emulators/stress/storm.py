@@ -229,7 +229,7 @@ class Storm(Adversary):
     def _strike(self, device: int, fault: str) -> None:
         """Crash a device or cut it off, unless the last fault has had no time to show an effect."""
         luck, model, now = self._luck, self._model, seconds(self.run.scheduler.now)
-        if now < self._struck + self._respite:
+        if now < self._struck + self._respite or device not in model.victims:
             return
         longest = 1.5 * self._scale if model.longest_outage is None else model.longest_outage
         if fault == "partition":
