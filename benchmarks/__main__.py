@@ -29,6 +29,7 @@ NAMES = (
     "transports",
     "explore",
     "explore_planted",
+    "stress_raft",
     "false_alarms",
     "mechanical_mutants",
 )

@@ -1,0 +1,82 @@
+"""A quick snapshot shows a device as it was, and notices every change."""
+
+import copy
+import threading
+from collections import defaultdict, deque
+from dataclasses import dataclass
+
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from emulators.check.plain_snapshot import Lens, PlainSnapshot
+from emulators.Device import Device
+from emulators.EmulatorStub import EmulatorStub
+from emulators.Medium import Medium
+
+
+@dataclass
+class Box:
+    content: object
+
+
+def holding(**attributes):
+    device = type("Holder", (Device,), {})(0, 2, Medium(0, object.__new__(EmulatorStub)))
+    vars(device).update(attributes)
+    return device
+
+
+VALUES = st.recursive(
+    st.integers(0, 3) | st.sets(st.integers(0, 3)),
+    lambda parts: st.one_of(
+        st.lists(parts, max_size=3),
+        st.tuples(parts, parts),
+        st.builds(Box, parts),
+        st.builds(deque, st.lists(parts, max_size=2)),
+        st.dictionaries(st.text(max_size=1), parts, max_size=2).map(lambda t: defaultdict(list, t)),
+    ),
+    max_leaves=8,
+)
+
+
+def changeable(value):
+    """Return a function for each part of a value that changes it in place."""
+    if isinstance(value, Box):
+        return [lambda: setattr(value, "content", "new"), *changeable(value.content)]
+    if isinstance(value, set):
+        return [lambda: value.add("new")]
+    if isinstance(value, dict):
+        return [lambda: value.update(new=1), *changeable(tuple(value.values()))]
+    own = [lambda: value.append("new")] if isinstance(value, (list, deque)) else []
+    return (
+        own + [change for part in value for change in changeable(part)]
+        if value not in range(4)
+        else []
+    )
+
+
+@settings(max_examples=25, deadline=None, derandomize=True)
+@given(VALUES, st.integers(0, 20))
+def test_a_change_at_any_depth_is_noticed_and_leaves_earlier_snapshots_alone(value, place):
+    lens, device = Lens(), holding(kept=[value])
+    before, first = copy.deepcopy(device.kept), lens.snapshot(0, device)
+    assert isinstance(first, PlainSnapshot)
+    assert lens.snapshot(0, device) is first
+    changes = changeable(device.kept)
+    changes[place % len(changes)]()
+    second = lens.snapshot(0, device)
+    assert second.key != first.key
+    assert (first.copy().kept, second.copy().kept) == (before, device.kept)
+
+
+def test_to_change_a_copy_changes_neither_the_device_nor_the_next_copy():
+    device = holding(log=[Box([1])])
+    snapshot = Lens().snapshot(0, device)
+    snapshot.copy().log[0].content.append(2)
+    assert device.log == snapshot.copy().log == [Box([1])]
+
+
+def test_a_device_that_is_no_tree_of_plain_data_is_copied_all_the_same():
+    device = holding(lock=threading.Lock(), part=Box(None))
+    device.part.content = device
+    copied = Lens().snapshot(0, device).copy()
+    assert copied.part.content is copied

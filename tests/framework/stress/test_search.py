@@ -1,0 +1,175 @@
+"""The adversary of `stress` finds mistakes, stays within its model, and makes its finds short."""
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from benchmarks.stress_raft import MISTAKES, raft_models
+from emulators.course.declaration import NO_LECTURE
+from emulators.errors import UsageError
+from emulators.network.scenario import Network
+from emulators.runs.recording_reader import read_recording
+from emulators.runs.run import RunConfig, config_of, open_recording, prepared
+from emulators.stdlib.loader import Program
+from emulators.stress.finds import shorten
+from emulators.stress.model import models_of
+from emulators.stress.search import stress
+from emulators.stress.series import Attacker, Series, Tally
+from emulators.stress.trial import Trial
+from emulators.trace.events import Trace
+
+PROGRAMS = Path(__file__).with_name("programs.py")
+QUICK = 3_000  # effort for making a run short
+
+
+def config(algorithm, check="none", right=False, **options):
+    checks = (check if check == "none" else f"{PROGRAMS}:{check}",)
+    options = {"type": "async", "max_time": 4, "settings": {"IS_RIGHT": right}, **options}
+    return RunConfig(NO_LECTURE, algorithm, exercises=PROGRAMS, checks=checks, **options)
+
+
+def search(run, faults, runs=60, effort=QUICK, **bounds):
+    models = models_of(run, faults=faults, **{"devices": [3], **bounds})
+    return stress(models, runs=runs, effort=effort)
+
+
+def traces(run, faults, runs=25, **bounds):
+    """The events of the first runs of a search, each repeated from its configuration."""
+    models = models_of(run, faults=faults, **{"devices": [4], **bounds})
+    for _, _, trial, _ in Attacker(models).runs(Series(models, 0, 0, runs), Tally()):
+        Trial(trial.config, Program(), observers=[trace := Trace()]).build().run()
+        yield trace
+
+
+def test_what_is_announced_before_it_is_stored_is_found_and_made_short():
+    find = search(config("Tickets", "tickets_differ"), ["restart", "delay"], victims=[0]).find
+    assert str(find.run.size) == "4 messages and a restart"
+
+
+def test_what_is_stored_first_is_not_broken():
+    answer = search(config("Tickets", "tickets_differ", True), ["restart", "delay"], victims=[0])
+    assert (answer.found, answer.tally.runs) == (None, 60)
+    assert answer.tally.faults["restart"] > 20
+
+
+def test_a_run_of_threads_and_polling_loops_is_made_short():
+    long = config("Stream", "never_backwards", seed=2, network=Network.parse({"latency": "0:0.3"}))
+    find = shorten(replace(long, devices=4), QUICK, faults=["delay"])
+    assert find.before.messages > 10
+    assert (find.run.size.messages, find.run.config.has_own_clocks) == (2, True)
+
+
+def test_a_seed_that_does_not_fail_is_not_made_short():
+    assert shorten(config("Stream", "never_backwards", seed=1), QUICK) is None
+
+
+def test_a_bounded_delay_keeps_one_clock_and_its_bound():
+    find = search(config("Stream", "never_backwards"), ["delay"], longest_delay=0.4).find
+    (hold,) = find.run.config.attack.faults
+    assert not find.run.config.has_own_clocks
+    assert hold.lasts <= 400_000
+
+
+def test_a_delay_below_the_gap_between_messages_breaks_nothing():
+    assert not search(config("Stream", "never_backwards"), ["delay"], 20, longest_delay=0.05).found
+
+
+def test_a_find_has_fewer_devices_where_fewer_show_it():
+    long = config("Stream", "never_backwards")
+    assert search(long, ["delay"], devices=range(2, 6), effort=20_000).find.run.size.devices == 2
+
+
+@pytest.mark.parametrize("right", [False, True])
+def test_progress_is_judged_after_the_network_has_healed(right):
+    answer = search(config("Insisting", "all_know", right), ["loss", "partition"], 30)
+    assert bool(answer.found) != right
+    assert answer.found or answer.tally.judged.total() == 30
+
+
+@pytest.mark.parametrize("kind", ["sync", "async"])
+def test_fifo_channels_are_never_reordered(kind):
+    faults = ["delay", "duplicate", "loss", "partition"]
+    run = config("Trusting", "InOrder", max_time=1)
+    assert search(run, faults, types=[kind], effort=0).found
+    assert not search(replace(run, fifo=True), faults, types=[kind]).found
+
+
+def test_only_victims_crash_and_no_more_than_allowed():
+    most = 0
+    for trace in traces(
+        config("Insisting", right=True),
+        ["crash", "restart", "delay"],
+        victims=[1, 2, 3],
+        most_crashes=2,
+    ):
+        down = set()
+        for event in trace.of("crash", "restart"):
+            down ^= {event.device}
+            most = max(most, len(down))
+            assert 0 not in down
+    assert most == 2
+
+
+@pytest.mark.parametrize(
+    ("fault", "kinds"),
+    [
+        ("delay", set()),
+        ("loss", {"lose"}),
+        ("duplicate", {"duplicate"}),
+        ("crash", {"crash", "lose"}),
+    ],
+)
+def test_no_other_fault_happens_than_the_one_that_is_allowed(fault, kinds):
+    faults = ("lose", "duplicate", "corrupt", "crash", "restart", "partition")
+    runs = traces(config("Insisting", right=True), [fault], 15)
+    assert {event.kind for trace in runs for event in trace.of(*faults)} == kinds
+
+
+def test_one_liar_of_four_changes_omits_and_repeats_its_messages():
+    lies = set()
+    for trace in traces(config("Trusting"), ["byzantine"]):
+        events = [*trace.of("lose", "duplicate", "corrupt")]
+        assert len({event.envelope.sender for event in events}) <= 1
+        lies |= {(event.kind, event.message.is_answer) for event in events}
+    assert lies >= {("lose", False), ("duplicate", False), ("corrupt", False), ("corrupt", True)}
+
+
+@pytest.mark.parametrize("faults", [["restart"], ["restart", "delay"]], ids=["one clock", "own"])
+def test_a_find_is_a_recording_that_replays_and_steps_to_the_same_violation(faults, tmp_path):
+    short = search(config("Tickets", "tickets_differ"), faults, victims=[0]).find.run
+    with prepared(short.config, quiet=True, record=tmp_path / "run") as run:
+        run.save()
+    recorded = read_recording(tmp_path / "run", PROGRAMS)
+    again = replace(config_of(recorded.header, PROGRAMS), checks=short.config.checks)
+    with prepared(again, quiet=True, replay=recorded) as run:
+        result = run.go()
+    recorded.close()
+    _, stepper = open_recording(tmp_path / "run", PROGRAMS, checks=again.checks)
+    stepped = stepper.emulator.properties[0].violation
+    stepper.emulator.close()
+    assert (result.departure, result.violations) == ("", [short.flaw.violation])
+    assert stepped.reason == short.flaw.violation.reason
+
+
+def test_an_unknown_fault_is_refused_with_what_was_meant():
+    with pytest.raises(UsageError, match="did you mean partition"):
+        models_of(config("Tickets"), faults=["partitions"])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", [*MISTAKES["classic"]][:8])
+def test_a_classic_mistake_of_raft_is_found(name, tmp_path):
+    assert stress(raft_models(tmp_path, **MISTAKES["classic"][name]), runs=150, effort=0).found
+
+
+@pytest.mark.slow
+def test_figure_8_is_made_as_short_as_in_the_paper(tmp_path):
+    find = stress(raft_models(tmp_path, **MISTAKES["classic"]["figure 8"]), runs=150).find
+    assert find.run.size.messages <= 25
+
+
+@pytest.mark.slow
+def test_the_right_raft_is_not_broken_also_by_walks_that_go_on_from_others(tmp_path):
+    models = raft_models(tmp_path)
+    assert Attacker(models).do(Series(models, 0, 192, 80)).found is None
