@@ -20,6 +20,13 @@ _FAULT_WORDS = {
     "restart": "restarts",
     "byzantine": "liars",
 }
+_OF_ATTACK = {
+    "lose": "loss",
+    "repeat": "duplicate",
+    "hold": "delay",
+    "cut": "partition",
+    "restart": "restart",
+}
 
 
 def unpromised(config: RunConfig, statistics: Statistics, liars: Collection[int]) -> str:
@@ -28,6 +35,7 @@ def unpromised(config: RunConfig, statistics: Statistics, liars: Collection[int]
         return ""
     declared, actions = config.declared, {action.kind for action in config.actions}
     happened = {*_faults(config, actions, statistics), *(["byzantine"] if liars else [])}
+    happened |= {*_faults_of_attack(config, statistics, liars)}
     happened -= {*(declared.survives or ())}
     words = [plural for fault, plural in _FAULT_WORDS.items() if fault in happened]
     parts = [f"is not meant to survive {listed(words)}"] if words else []
@@ -58,3 +66,26 @@ def _faults(config: RunConfig, actions: set[str], counted: Statistics) -> Iterat
         "byzantine": counted.corrupted,
     }
     return (fault for fault, has_happened in found.items() if has_happened)
+
+
+def _faults_of_attack(
+    config: RunConfig, counted: Statistics, liars: Collection[int]
+) -> Iterator[str]:
+    """Return the faults of an adversary. What it does to the messages of a liar is a lie."""
+    if config.attack is None:
+        return
+    for fault in config.attack.faults:
+        if fault.kind == "crash":
+            yield "crash" if fault.lasts is None else "restart"
+        elif fault.message is None or fault.message.sender not in liars:
+            yield _OF_ATTACK.get(fault.kind, "byzantine")
+    if config.has_own_clocks:  # such a run may end before a device is back
+        may_return = "restart" in (config.declared.survives or ())
+        found = {
+            "delay": True,
+            "loss": counted.lost and not counted.crashes,
+            "duplicate": counted.duplicated,
+            "crash": counted.crashes > counted.restarts and not may_return,
+            "restart": counted.restarts,
+        }
+        yield from (fault for fault, has_happened in found.items() if has_happened)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator
 from typing import Any
 
@@ -62,7 +63,9 @@ def last_line(answer: Answer) -> str:
 
 def find_line(find: Find, beginning: str = "Broken") -> str:
     """Return in one line what is wrong with a run, and how much shorter it was made."""
-    first, _, _ = find.run.flaw.violation.reason.strip().partition("\n")
+    violation = find.run.flaw.violation
+    first, _, _ = violation.reason.strip().partition("\n")
+    first = re.sub("^it(?= )", lambda _: violation.property, first)  # no name stands before it
     size, before = find.run.size, find.before
     length = f"Made shorter: from {before} to" if find.shortening else "The run has"
     return f"{beginning}: {first.rstrip('.:; ')}. {length} {size}."

@@ -13,9 +13,11 @@ from emulators.check.describe_violations import describe_event, describe_message
 from emulators.errors import Unresponsive, listed, safe_str
 from emulators.kernel.scheduler import Resumable, Task
 from emulators.kernel.time_units import seconds
+from emulators.network.attack import Attack
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
 from emulators.stdlib.loader import Program, capture_output
+from emulators.stress.moves import MOMENT
 from emulators.stress.trial import MOST_SECONDS, Trial
 from emulators.trace.console_and_log_files import marked
 from emulators.trace.events import Observer, RawEnvelope, RawEvent
@@ -26,6 +28,8 @@ if TYPE_CHECKING:
 _FIRST, _LAST = 20, 50
 """Lines that are shown of a long story."""
 _LONGEST_MESSAGE = 140
+_AT_ONCE = 5 * MOMENT
+"""Ticks that still belong to a step: reading the clock takes a moment."""
 _DEEDS = frozenset({"ask", "enter", "leave", "cut", "invoke", "respond", "undeliverable", "end"})
 _OF_NETWORK = frozenset({"partition", "heal", "pause", "resume", "restart"})
 
@@ -63,7 +67,7 @@ class Story(NamedTuple):
 
 def story_of(config: RunConfig) -> Story:
     """Do a run as far as its first flaw, and return its story. Raises `UsageError`."""
-    narrator = _Narrator(config.has_own_clocks)
+    narrator = _Narrator(config.attack or Attack())
     trial = Trial(config, Program(), observers=[narrator]).build()
     narrator.watch(trial.emulator)
     trial.run()
@@ -97,18 +101,19 @@ class _Step:
 class _Narrator(Observer):
     """Observer that puts the events of a run together into steps."""
 
-    def __init__(self, has_own_clocks: bool) -> None:
-        self._has_own_clocks = has_own_clocks
+    def __init__(self, attack: Attack) -> None:
+        self._has_own_clocks = attack.steps is not None
         self._run: Simulation | None = None
         self._steps: list[_Step] = []
         self._round = 0
         self._begun: set[int] = set()
         self._states: dict[int, str] = {}
         self._is_mute = False
-        self._sent: dict[int, RawEnvelope] = {}
+        self._sent: dict[int, tuple[RawEnvelope, str]] = {}
         self._originals: dict[int, int] = {}
         self._received: set[int] = set()
         self._lost: dict[int, str] = {}
+        self._held = {fault.message for fault in attack.faults if fault.kind == "hold"}
 
     def watch(self, run: Simulation) -> None:
         """Set the run, once its devices are constructed."""
@@ -128,24 +133,24 @@ class _Narrator(Observer):
 
     def _after_step(self, item: Resumable | None) -> None:
         if isinstance(item, Task) and self._run is not None:
-            device, state = item.owner.index, self._state_of(item.owner.index)
-            if state != self._states[device]:
-                self._states[device] = self._step_of(device, self._run.scheduler.now).state = state
-            self._begun.add(device)
+            self._note_state(item.owner.index, self._run.scheduler.now)
+            self._begun.add(item.owner.index)
+
+    def _note_state(self, device: int, time: int) -> None:
+        if (state := self._state_of(device)) != self._states[device]:
+            self._states[device] = self._step_of(device, time).state = state
 
     def _begin(self, device: int | None, time: int, *deeds: str) -> _Step:
         when = f"round {self._round}" if self._round else f"{seconds(time):.3f} s"
         self._steps.append(_Step(time, "" if self._has_own_clocks else when, device, [*deeds]))
         return self._steps[-1]
 
-    def _is_at_work(self, device: int, time: int) -> bool:
-        return any((step.device, step.time) == (device, time) for step in self._steps[-1:])
-
     def _step_of(self, device: int, time: int) -> _Step:
         """Return the present step of a device; without one, the device has acted by itself."""
-        if self._is_at_work(device, time):
-            return self._steps[-1]
-        cause = "ends a wait" if device in self._begun else "begins"
+        for last in self._steps[-1:]:
+            if last.device == device and time - last.time <= _AT_ONCE:
+                return last
+        cause = "times out" if device in self._begun else "begins"
         return self._begin(device, time, *([] if self._round else [cause]))
 
     def on_event(self, event: RawEvent) -> None:
@@ -154,10 +159,12 @@ class _Narrator(Observer):
         if kind == "round":
             self._round = subject
         elif kind == "receive":
+            self._note_state(device, time)
             self._begin(device, time, self._reception(subject))
         elif kind == "send":
-            self._sent[subject[1]] = subject
-            self._step_of(device, time).deeds.append(subject)
+            step = self._step_of(device, time)
+            step.deeds.append(subject)
+            self._sent[subject[1]] = subject, step.when
         elif kind == "duplicate":
             self._originals[subject[1]] = self._original(subject.original)
         elif kind == "lose":
@@ -175,26 +182,19 @@ class _Narrator(Observer):
         return self._originals.get(serial, serial)
 
     def _reception(self, envelope: RawEnvelope) -> str:
-        assert self._run is not None
         serial, text = self._original(envelope[1]), _one_line(describe_message(envelope))
-        is_again, sent = serial in self._received, self._sent.get(serial, envelope)
+        sent, when = self._sent[serial]
+        notes = [
+            *["again"] * (serial in self._received),
+            *_lies(sent[5], envelope[5]),
+            *[f"late: sent {'in' if self._round else 'at'} {when}"] * self._is_held(serial),
+        ]
         self._received.add(serial)
-        notes = ["again"] * is_again + [*_lies(sent[5], envelope[5])]
-        if self._is_held(envelope):
-            notes.append(f"late: sent {self._ago(sent)}")
         return f"receives {text}" + f" ({'; '.join(notes)})" * bool(notes)
 
-    def _is_held(self, envelope: RawEnvelope) -> bool:
+    def _is_held(self, serial: int) -> bool:
         injector = self._run.attack_injector if self._run else None
-        if injector is None:
-            return False
-        name = injector.names.get(envelope[1])
-        return any(fault.kind == "hold" and fault.message == name for fault in injector.faults)
-
-    def _ago(self, envelope: RawEnvelope) -> str:
-        steps = (step for step in reversed(self._steps) if step.time == envelope[7])
-        when = next(steps).when
-        return f"in {when}" if self._round else f"at {when}"
+        return injector is not None and injector.names[serial] in self._held
 
     def story(self) -> Story:
         """Return the story of the run, which is over."""
@@ -211,12 +211,19 @@ class _Narrator(Observer):
             row: list[Any] = [*alike]
             yield from row if is_text else [f"sends {listed(self._sends(row))}"]
 
+    def _fate(self, serial: int) -> str | None:
+        """Return what to say of a message where it is sent; None if it is only counted."""
+        if serial in self._received:
+            return ""
+        if (reason := self._lost.get(serial)) is not None:
+            return " (lost)" if reason in ("", "on its way") else f" (lost: {reason})"
+        return " (held back)" if self._is_held(serial) else None
+
     def _sends(self, envelopes: list[RawEnvelope]) -> Iterator[str]:
-        """Return who gets which kind of message; those that nobody loses or gets are counted."""
+        """Return who gets which kind of message."""
         groups: dict[tuple[str, str], list[int]] = {}
         for _, serial, _, destination, kind, *_ in envelopes:
-            if serial in self._received or serial in self._lost:
-                fate = "" if serial in self._received else _loss(self._lost[serial])
+            if (fate := self._fate(serial)) is not None:
                 groups.setdefault((kind.__name__, fate), []).append(int(destination))
         for (name, fate), destinations in groups.items():
             yield f"{name} to {', '.join(map(str, destinations))}{fate}"
@@ -227,10 +234,6 @@ class _Narrator(Observer):
 
 def _deed(event: RawEvent) -> str:
     return _one_line(describe_event(event).removeprefix(f"device {event[2]} "))
-
-
-def _loss(reason: str) -> str:
-    return " (lost)" if reason in ("", "on its way") else f" (lost: {reason})"
 
 
 def _lies(sent: dict[str, Any], arrived: dict[str, Any]) -> Iterator[str]:
