@@ -45,6 +45,7 @@ _ENTRANCES = ("Device.py", "Medium.py", "simulation/port.py")
 
 _Function = TypeVar("_Function", bound=Callable[..., Any])
 _callers_of_programs: set[CodeType] = {Scheduler._body.__code__}
+_OF_OBSERVER = "a fault of the observer"
 
 
 class FrameworkFault(Exception):
@@ -53,6 +54,11 @@ class FrameworkFault(Exception):
     def __init__(self, failure: Failure) -> None:
         super().__init__(failure.problem + (f", at {failure.place}" if failure.place else ""))
         self.failure = failure
+
+    @property
+    def is_of_observer(self) -> bool:
+        """Whether the fault is in an observer from outside the framework."""
+        return self.failure.problem.startswith(_OF_OBSERVER)
 
 
 def calls_program(function: _Function) -> _Function:
@@ -82,7 +88,7 @@ def fault_of_observer(
         return None
     if kind.__module__.startswith("emulators."):
         return fault(error, when)
-    problem = f"a fault of the observer {kind.__name__}, not of a device: {describe(error)}"
+    problem = f"{_OF_OBSERVER} {kind.__name__}, not of a device: {describe(error)}"
     return Failure(None, when, problem, location_of_error(error), ours=True)
 
 

@@ -259,6 +259,8 @@ def _verdict_of_error(case: Case, submission: Submission, error: Exception) -> V
         part = part_of_course(error.file)
         words = located(part, error.file, error.line, error.problem) if part else str(error)
         return Verdict(case, Outcome.SUITE_ERROR, words)
+    if isinstance(error, FrameworkFault) and error.is_of_observer:  # as the suite's adversary
+        return Verdict(case, Outcome.SUITE_ERROR, f"{error.failure.place}: {error.failure.problem}")
     suite = getattr(getattr(case.judge, "__code__", None), "co_filename", "")
     is_suites = not _is_ours(error)
     if is_suites and (mistake := mistake_in_course(error, "" if is_engine_file(suite) else suite)):

@@ -54,7 +54,9 @@ def test_what_is_stored_first_is_not_broken():
 
 
 def test_a_run_of_threads_and_polling_loops_is_made_short():
-    long = config("Stream", "never_backwards", seed=2, network=Network.parse({"latency": "0:0.3"}))
+    seldom_late = {"model": "sometimes", "delay": 0.5, "probability": 0.04, "otherwise": 0.01}
+    network = Network.parse({"latency": seldom_late})
+    long = config("Stream", "never_backwards", seed=2, network=network)
     find = shorten(replace(long, devices=4), QUICK, faults=["delay"])
     assert find.before.messages > 10
     assert (find.run.size.messages, find.run.config.has_own_clocks) == (2, True)

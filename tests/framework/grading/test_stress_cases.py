@@ -1,0 +1,71 @@
+"""A case can attack a submission, and the evidence of a broken promise is short."""
+
+from pathlib import Path
+
+import pytest
+
+from emulators.grading import case
+from emulators.grading.grader import judged
+from emulators.grading.submission import Submission
+from emulators.grading.suites import cases_of
+from emulators.grading.verdict import Outcome
+from emulators.simulation.adversary import Adversary
+from emulators.start.file_locations import ORIGINALS
+
+SOLUTIONS = Path(ORIGINALS, "tests", "solutions")
+
+
+def verdict(lecture, algorithm, judge, folder=SOLUTIONS, **options):
+    def test_it(submission):
+        """It holds."""
+        judge(submission)
+
+    (made,) = cases_of(case(algorithm)(test_it))
+    return judged(made, Submission(lecture, folder, **options))
+
+
+def test_a_passed_case_says_against_which_faults():
+    found = verdict(13, "Bank", lambda submission: submission.stress(runs=4).satisfy())
+    assert found.outcome is Outcome.PASSED
+    assert "4 runs of" in found.looked_at
+    assert "against an adversary (delay)" in found.looked_at
+
+
+def test_an_untouched_template_is_not_yet_implemented():
+    found = verdict(13, "Bank", lambda it: it.stress(runs=4).satisfy(), Path(ORIGINALS, "exercises"))
+    assert found.outcome is Outcome.NOT_YET_IMPLEMENTED
+
+
+def test_the_evidence_of_a_find_is_short_and_recorded(tmp_path):
+    def judge(submission):
+        submission.stress(runs=40, settings={"FIFO": False}).satisfy("channel_states")
+
+    evidence = verdict(13, "Bank", judge, out=tmp_path).evidence
+    assert "against an adversary fails; made shorter from" in evidence.run
+    assert evidence.recording.is_file()
+
+
+def test_the_evidence_of_a_failing_seed_is_made_short():
+    def judge(submission):
+        lossy = {"loss": 0.3}
+        submission.runs(devices=(6,), seeds=1, network=lossy).satisfy("all_secrets_known")
+
+    assert "made shorter" in verdict(1, "Gossip", judge).evidence.run
+
+
+class Deaf(Adversary):
+    def on_send(self, event):
+        self.lose(event)
+
+
+class Clumsy(Adversary):
+    def on_send(self, event):
+        self.crash(99)
+
+
+@pytest.mark.parametrize(("kind", "outcome"), [(Deaf, "FAILED"), (Clumsy, "SUITE_ERROR")])
+def test_a_case_has_an_adversary_of_its_own_whose_mistakes_are_not_the_students(kind, outcome):
+    def judge(submission):
+        submission.runs(devices=(3,), seeds=1, adversary=kind).satisfy("all_secrets_known")
+
+    assert verdict(1, "Gossip", judge).outcome.name == outcome
