@@ -27,6 +27,7 @@ class Ballot(Device):
         self.leads = False
 
     def run(self):
+        """Ask for the vote, and handle messages until none has come for a while."""
         if self.index < VOTER:
             self.medium.send(Ask(self.index, VOTER))
         while (message := self.medium.wait_for_message(timeout=5)) is not None:
@@ -36,11 +37,13 @@ class Ballot(Device):
                 self.leads = message.granted
 
     def answer(self, candidate):
+        """Give the vote to the first who asks."""
         if self.voted_for is None:
             self.voted_for = candidate
         self.medium.send(Vote(self.index, candidate, self.voted_for == candidate))
 
     def appearance(self):
+        """Return the text beside a device: its role, or its vote."""
         if self.index == VOTER:
             return {"text": f"voted for {self.voted_for}"}
         return {"text": "leader" if self.leads else "candidate"}

@@ -15,7 +15,7 @@ from emulators.cli.last_line import print_last
 from emulators.cli.parser import write_json
 from emulators.course.declaration import NO_LECTURE
 from emulators.errors import devices, group_reports
-from emulators.runs.config import REAL
+from emulators.runs.config import OWN_CLOCKS, REAL
 from emulators.runs.results import print_results
 from emulators.runs.run import Result, RunConfig
 from emulators.runs.verdict import Verdict, untouched_parts, verdict_of
@@ -75,6 +75,7 @@ def _print_properties(result: Result, verdict: Verdict) -> None:
 def announce(config: RunConfig, recorded: Recorded | None) -> None:
     """Print which algorithm is going to run, and how."""
     kind = _KINDS.get(config.type, f"{config.type} network")
+    kind = OWN_CLOCKS if config.has_own_clocks else kind
     print(f"{config.heading}: {config.devices} devices, {kind}")
     if recorded is not None:
         print(f"Seed {config.seed}, replayed from {recorded.path}", flush=True)

@@ -17,6 +17,7 @@ from emulators.course.declaration import NO_LECTURE
 from emulators.course.layout import Layout
 from emulators.errors import Failure, legible, safe_str
 from emulators.network.topology import circle
+from emulators.runs.config import OWN_CLOCKS
 from emulators.runs.run import Result
 from emulators.runs.stepper import fields, format_value
 from emulators.runs.verdict import Verdict, is_stuck, verdict_of
@@ -161,9 +162,10 @@ class RunRecorder(Observer):
             places = Layout(lecture.picture).declared_places(emulator.devices)
         is_script = config.lecture == NO_LECTURE and not config.exercises.is_file()
         title = "" if is_script else f"{config.declaration.title}, "
+        kind = OWN_CLOCKS if config.has_own_clocks else f"{config.type} network"
         return {
             "title": config.algorithm,
-            "about": f"{title}{config.devices} devices, {config.type} network, seed {result.seed}",
+            "about": f"{title}{config.devices} devices, {kind}, seed {result.seed}",
             "devices": config.devices,
             "places": [(round(x, 4), round(y, 4)) for x, y in places or circle(config.devices)],
             "edges": None if network is None else [tuple(edge) for edge in network.edges],

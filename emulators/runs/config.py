@@ -65,6 +65,8 @@ NO_CHECKS = "none"
 """As the only one of `RunConfig.checks`: a run is not judged, not even by a command."""
 UNASKED = "(promises)"
 """As the only one of `RunConfig.checks`: a run is judged by its promises, though nobody asked."""
+OWN_CLOCKS = "each with its own clock"
+"""What a heading says of the devices, in place of the type of the network."""
 RELEASES = ("first_release", "second_release")
 """Options for recordings that need the rules of an earlier release; `EmulatorStub` has those."""
 

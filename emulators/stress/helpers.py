@@ -63,7 +63,7 @@ def helpers_for(config: RunConfig, jobs: int, address: str) -> Iterator[Helpers]
 
 
 class _OfMachine:
-    """Processes of this machine, each with a thread that waits for it."""
+    """Processes of this machine, each with a thread that waits for it. A lost one stays lost."""
 
     instead = False
 
@@ -84,13 +84,14 @@ class _OfMachine:
 
     def report(self, promised: Promised) -> Report | str:
         try:
-            return promised.result()
+            report = promised.result()
         except OSError as error:  # no process can be started
-            return str(error)
+            report = str(error)
+        self._count -= isinstance(report, str)
+        return report
 
     def complain(self, problem: str) -> None:
-        """Go on with one process less: this one was killed, or the machine has no room for it."""
-        self._count -= 1
+        """Let it be: the process was killed, or the machine has no room for it."""
 
     def close(self) -> None:
         self._crew.close()

@@ -209,7 +209,7 @@ class _Narrator(Observer):
     def _words(self, deeds: list[str | RawEnvelope]) -> Iterator[str]:
         for is_text, alike in groupby(deeds, key=lambda deed: isinstance(deed, str)):
             row: list[Any] = [*alike]
-            yield from row if is_text else [f"sends {listed(self._sends(row))}"]
+            yield from row if is_text else [self._sends(row)]
 
     def _fate(self, serial: int) -> str | None:
         """Return what to say of a message where it is sent; None if it is only counted."""
@@ -219,17 +219,19 @@ class _Narrator(Observer):
             return " (lost)" if reason in ("", "on its way") else f" (lost: {reason})"
         return " (held back)" if self._is_held(serial) else None
 
-    def _sends(self, envelopes: list[RawEnvelope]) -> Iterator[str]:
+    def _sends(self, envelopes: list[RawEnvelope]) -> str:
         """Return who gets which kind of message."""
         groups: dict[tuple[str, str], list[int]] = {}
         for _, serial, _, destination, kind, *_ in envelopes:
             if (fate := self._fate(serial)) is not None:
                 groups.setdefault((kind.__name__, fate), []).append(int(destination))
-        for (name, fate), destinations in groups.items():
-            yield f"{name} to {', '.join(map(str, destinations))}{fate}"
-        if rest := len(envelopes) - sum(map(len, groups.values())):
-            what = "more" if groups else "message" if rest == 1 else "messages"
-            yield f"{rest} {what} (not received)"
+        named = (
+            f"{name} to {', '.join(map(str, to))}{fate}" for (name, fate), to in groups.items()
+        )
+        rest = len(envelopes) - sum(map(len, groups.values()))
+        if not groups:
+            return f"sends {rest} message{'s' * (rest > 1)} (not received)"
+        return f"sends {listed(named)}" + f" (+{rest} not received)" * bool(rest)
 
 
 def _deed(event: RawEvent) -> str:

@@ -12,6 +12,7 @@ from PyQt6.QtGui import QFontMetricsF, QPainter, QPainterPath, QPaintEvent
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QToolTip, QWidget
 
 from emulators.check.judgement import BAD, OPEN
+from emulators.runs.config import OWN_CLOCKS
 from emulators.window.session import Session
 from emulators.window.shapes import short_texts
 from emulators.window.snapshot import STEPS, Content, EventRow, Light, Part, Snapshot, name_of
@@ -257,6 +258,7 @@ class Header(QWidget):
         if snapshot is None:
             return
         kind = "sync" if snapshot.synchronous else "async"
+        kind = OWN_CLOCKS if config.has_own_clocks else kind
         about = f"{len(snapshot.devices)} devices, {kind}, seed {snapshot.seed}  ·  "
         about += config.declaration.title
         self.title.setText(

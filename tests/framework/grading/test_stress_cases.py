@@ -32,7 +32,9 @@ def test_a_passed_case_says_against_which_faults():
 
 
 def test_an_untouched_template_is_not_yet_implemented():
-    found = verdict(13, "Bank", lambda it: it.stress(runs=4).satisfy(), Path(ORIGINALS, "exercises"))
+    found = verdict(
+        13, "Bank", lambda it: it.stress(runs=4).satisfy(), Path(ORIGINALS, "exercises")
+    )
     assert found.outcome is Outcome.NOT_YET_IMPLEMENTED
 
 

@@ -1,0 +1,336 @@
+"""The command `stress`: its answers, its recordings, and the same of both on all cores."""
+
+import io
+import json
+import re
+import shutil
+import signal
+
+import pytest
+
+from emulators.processes import child_process
+from emulators.stress.series import Attacker
+from emulators.stress.shorten import Shortener
+from emulators.stress.story import Line, Story
+from tests.framework.commands import ROOT, command, refusal
+
+VARIANTS = '''
+import os
+import random
+
+from ballot import VOTER, Ask, Ballot, StableBallot, Vote
+from emulators.todo import todo
+
+
+class Hasty(StableBallot):
+    def answer(self, candidate):
+        granted = self.voted_for in (None, candidate)
+        self.medium.send(Vote(self.index, candidate, granted))
+        self.voted_for = candidate if granted else self.voted_for
+
+
+class Impatient(StableBallot):
+    def run(self):
+        if self.index >= VOTER:
+            return super().run()
+        self.medium.send(Ask(self.index, VOTER))
+        vote = self.medium.wait_for_message(timeout=3)
+        self.leads = vote is None or vote.granted
+
+
+class Toggling(StableBallot):
+    def answer(self, candidate):
+        if self.voted_for == candidate:
+            self.voted_for = None
+        else:
+            super().answer(candidate)
+
+
+class Endless(Ballot):
+    def answer(self, candidate):
+        while True:
+            pass
+
+
+class Unfinished(Ballot):
+    def answer(self, candidate):
+        todo("answer")
+
+
+class Unlucky(StableBallot):
+    """Fails in one run of about fifty."""
+
+    def answer(self, candidate):
+        assert random.randrange(100), "bad luck"
+        super().answer(candidate)
+
+
+class Moody(StableBallot):
+    """Fails in the first run with a duplicate only."""
+
+    def answer(self, candidate):
+        if self.voted_for == candidate and not os.path.exists("mood"):
+            os.mkdir("mood")
+            raise ValueError
+        super().answer(candidate)
+'''
+CHECK = ("--check", "ballot.py:one_leader")
+RUN = ("--file", "variants.py", "--algorithm")
+FINDS = {
+    "Ballot --faults delay,restart": "each device has its own clock",
+    "Hasty --faults restart": "crashes right after that",
+    "Impatient --faults partition": "(lost: partition)",
+    "Impatient --faults delay --longest-delay 5": "(held back)",
+    "Toggling --faults duplicate": "(again)",
+    "StableBallot --faults byzantine --most-liars 1 --victims 2": "(a lie: granted was False)",
+    "Hasty --faults restart --type sync": "round 2  device 2",
+}
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    shutil.copy(ROOT / "docs" / "examples" / "ballot.py", tmp_path)
+    (tmp_path / "variants.py").write_text(VARIANTS, encoding="utf-8")
+    monkeypatch.chdir(tmp_path)
+    return tmp_path
+
+
+def stress(words, *more):
+    return command("stress", "--devices", 3, "--jobs", 1, *CHECK, *RUN, *words.split(), *more)
+
+
+def last(answer):
+    return answer.out.splitlines()[-1]
+
+
+# -- a find
+
+
+@pytest.mark.slow
+def test_the_last_line_says_what_is_broken_and_how_short_the_run_is():
+    answer = stress("Ballot --faults loss,duplicate,delay,restart --runs 500")
+    assert answer.status == 1
+    assert re.fullmatch(
+        r"Broken after \d+ runs?: ballot.py:one_leader is false .*\. "
+        r"(Made shorter: from .* to|The run has) 4 messages and a restart\.",
+        last(answer),
+    )
+    assert "device 2 receives Ask 1 -> 2, sends Vote to 1  [voted for 1]" in answer.out
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("words", FINDS)
+def test_a_find_is_told_and_replays_steps_and_opens_as_a_page(words, folder, monkeypatch):
+    answer = stress(words, "--runs", 1000, "--save", "run.jsonl", "--html", "run.html")
+    assert (answer.status, answer.err) == (1, "")
+    assert FINDS[words] in answer.out
+    reason = last(answer).partition(" is false ")[2].partition(". ")[0]
+    replay = ("--file", "variants.py", "--replay", "run.jsonl", *CHECK)
+    monkeypatch.setattr("sys.stdin", io.StringIO("back\ngoto 1\n\nexit\n"))
+    for again in command(*replay), command(*replay, "--type", "stepping", "--no-gui"):
+        assert (again.status, again.err) == (1, "")
+        assert last(again).endswith(reason)
+    assert (folder / "run.html").is_file()
+
+
+def test_without_a_file_the_answer_says_how_to_get_the_recording(folder):
+    answer = stress("Toggling --faults duplicate --budget 60")
+    typed = answer.out.splitlines()[-2].split()
+    assert last(command(*typed[typed.index("stress") :], "--jobs", 1)) == last(answer)
+    assert (folder / "run.jsonl").is_file()
+
+
+def test_json_has_the_steps_of_a_find():
+    answer = json.loads(stress("Toggling --faults duplicate --runs 500 --json").out)
+    assert (answer["verdict"], answer["find"]["size"]["faults"]) == ("broken", {"duplicate": 1})
+    assert answer["find"]["steps"][-1]["state"] == "leader"
+
+
+def test_a_long_story_is_folded():
+    story = Story([Line("", 0, f"step {number}") for number in range(1, 301)], 0)
+    lines = [*story.told()]
+    assert (len(lines), lines[-1].split()[-1]) == (71, "300")
+    assert "230 more steps" in lines[20]
+    assert len([*story.told(in_full=True)]) == 300
+
+
+def test_a_find_that_does_not_come_again_is_blamed_on_the_program():
+    answer = stress("Moody --faults duplicate --runs 500")
+    assert answer.status == 1
+    assert last(answer).endswith("the program is not deterministic.")
+
+
+@pytest.mark.slow
+def test_an_endless_loop_is_a_find(monkeypatch):
+    monkeypatch.setattr("emulators.simulation.watchdog.PATIENCE", 0.3)
+    monkeypatch.setattr("emulators.simulation.watchdog._LEAST_CPU", 0.1)
+    answer = stress("Endless --faults loss --runs 5")
+    assert answer.status == 1
+    assert "endless loop" in last(answer)
+
+
+def test_a_replay_says_which_faults_of_an_adversary_are_not_to_be_survived():
+    bully = ("--lecture", 7, "--algorithm", "Bully", "--exercises", ROOT / "tests" / "solutions")
+    command(
+        "stress", *bully, "--faults", "loss", "--devices", 2, "--jobs", 1, "--save", "run.jsonl"
+    )
+    assert "not meant to survive lost messages" in last(command(*bully, "--replay", "run.jsonl"))
+
+
+# -- a seed or a recording
+
+
+@pytest.mark.slow
+def test_a_failing_seed_and_its_recording_are_made_short():
+    run = (*RUN, "Toggling", "--type", "async", "--duplicate", 0.5, *CHECK)
+    seed = next(seed for seed in range(99) if command(*run, "--seed", seed).status)
+    command(*run, "--seed", seed, "--record", "long.jsonl")
+    for given in (*run, "--shorten", "--seed", seed), (*RUN[:2], *CHECK, "--replay", "long.jsonl"):
+        answer = command("stress", *given)
+        assert answer.status == 1
+        assert re.fullmatch(r"Broken: .* messages and a duplicate\.", last(answer))
+
+
+def test_a_seed_that_does_not_fail_is_one_line():
+    status, out, _ = command("stress", "--shorten", "--seed", 1, *RUN, "Ballot", *CHECK, "--quiet")
+    assert (status, out) == (0, "That run does not fail, so there is nothing to make short.\n")
+
+
+# -- no find
+
+
+def test_without_a_find_the_answer_says_what_was_tried():
+    status, out, _ = stress("StableBallot --faults loss,restart --victims 2 --runs 20")
+    assert status == 0
+    for words in (
+        r"20 runs of 3 devices",
+        r"faults: .*lost message.*restart",
+        r"victims 2; at most 1 down",
+        r"one_leader: held in 20 runs",
+        r"--seed 0 --runs 20\nNot broken in 20 runs\. That proves nothing",
+    ):
+        assert re.search(words, out)
+
+
+def test_without_faults_and_promises_the_answer_says_so():
+    status, out, _ = command("stress", *RUN, "Ballot", "--runs", 2)
+    assert status == 0
+    assert "not declared to survive any fault" in out
+    assert "promises nothing" in out
+    assert out.endswith("Only failures and deadlocks were looked for.\n")
+
+
+def test_a_missing_part_has_status_3():
+    answer = stress("Unfinished --runs 5")
+    assert (answer.status, last(answer)) == (3, "Not implemented yet: answer")
+
+
+def test_properties_that_had_nothing_to_judge_have_status_3():
+    answer = command("stress", *RUN, "Ballot", "--check", "mutual_exclusion", "--runs", 2)
+    assert answer.status == 3
+    assert "mutual_exclusion: never judged: " in answer.out
+
+
+@pytest.mark.parametrize(
+    ("words", "problem"),
+    [
+        ("--faults los", "did you mean loss?"),
+        ("--faults none,loss", "none cannot be combined"),
+        ("--victims 1,7", "there is no device 7"),
+        ("--devices 5:3", "the lowest comes first"),
+        ("--type process", "--type async or sync"),
+        ("--save nowhere/run.jsonl", "there is no folder nowhere"),
+        ("--save ballot.py", "is no recording"),
+        ("--json .", "it is a folder"),
+        ("--shorten", "needs the --seed"),
+        ("--gui", "is for one run"),
+    ],
+)
+def test_bad_input_is_refused_before_the_search(words, problem):
+    assert problem in refusal("stress", *RUN, "Ballot", *words.split())
+
+
+# -- Ctrl-C
+
+
+def interrupt_in(monkeypatch, owner, name):
+    method = getattr(owner, name)
+
+    def interrupted(*arguments):
+        result = method(*arguments)
+        monkeypatch.setattr(owner, name, method)
+        signal.raise_signal(signal.SIGINT)
+        return result
+
+    monkeypatch.setattr(owner, name, interrupted)
+
+
+def test_ctrl_c_gives_the_answer_so_far(monkeypatch):
+    interrupt_in(monkeypatch, Attacker, "do")
+    answer = stress("StableBallot --faults loss --runs 100000")
+    assert answer.status == 130
+    assert last(answer).startswith("Not broken in 16 runs")
+
+
+def test_ctrl_c_while_a_find_is_made_short_gives_the_find(monkeypatch):
+    interrupt_in(monkeypatch, Shortener, "measured")
+    answer = stress("Toggling --faults duplicate --runs 500")
+    assert answer.status == 1
+    assert "The run has" in last(answer)
+
+
+# -- several processes
+
+SPREAD = (
+    "Unlucky --faults loss --runs 3000",
+    "StableBallot --faults loss,restart --runs 100",
+)
+
+
+@pytest.fixture
+def workers(monkeypatch):
+    """The processes that a search starts, which it does at once."""
+    started, start = [], child_process.start
+    monkeypatch.setattr("emulators.stress.helpers.HEAD_START", 0)
+    monkeypatch.setattr(
+        child_process, "start", lambda name: started.append(start(name)) or started[-1]
+    )
+    return started
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("words", SPREAD)
+def test_the_answer_is_the_same_with_any_number_of_processes(words, workers):
+    assert stress(words, "--jobs", 3) == stress(words)
+    assert len(workers) == 2
+    assert None not in [worker.poll() for worker in workers]
+
+
+@pytest.mark.slow
+def test_the_runs_within_a_budget_are_those_of_their_number(workers):
+    words = "StableBallot --faults loss,delay --json"
+    answer = json.loads(stress(words, "--jobs", 2, "--budget", 1).out)
+    assert not answer["runs"] or json.loads(stress(words, "--runs", answer["runs"]).out) == answer
+
+
+@pytest.mark.slow
+def test_a_worker_that_is_killed_changes_nothing(workers, monkeypatch):
+    monkeypatch.setattr(child_process, "CHILD", "import os; os._exit(9);")
+    words = "StableBallot --faults loss --runs 50"
+    assert stress(words, "--jobs", 2) == stress(words)
+    assert [worker.returncode for worker in workers] == [9]
+
+
+@pytest.mark.slow
+@pytest.mark.filterwarnings("ignore")
+def test_a_cluster_gives_the_same_answer_and_needs_no_files(folder, monkeypatch):
+    distributed = pytest.importorskip("distributed")
+    monkeypatch.chdir(ROOT)  # where its workers begin
+    options = {"dashboard_address": None, "silence_logs": 50, "host": "127.0.0.1"}
+    with distributed.LocalCluster(n_workers=1, threads_per_worker=2, **options) as cluster:
+        monkeypatch.chdir(folder)
+        for words in SPREAD:
+            assert (
+                stress(words, "--jobs", 1, "--cluster", cluster.scheduler_address).out
+                == stress(words).out
+            )
