@@ -22,6 +22,7 @@ MANUAL = {
     "real-networks": "does it work in real processes, on several machines?",
     "properties": "was the run right?",
     "exploring": "is it right in every order of messages?",
+    "stress": "can an adversary break it? why does this long run fail?",
     "scripting": "how do I run it from my own script, or measure it?",
     "notebooks-and-debuggers": "how do I stop in a line of a device?",
     "grading": "would it pass?",

@@ -28,6 +28,7 @@ _SUITES = "tests/lectures"
 _OF_THE_PROJECT = (
     *(SCRIPT, "exercise_runner_overlay.py", "requirements.txt"),
     *("exercises/__init__.py", "exercises/emulators.py", "docs/examples/properties/*.py"),
+    "docs/examples/ballot.py",
     *(f"docs/{page}.md" for page in MANUAL),
 )
 _OF_THE_FRAMEWORK = (".py", ".toml", ".css", ".html", ".js", ".txt")

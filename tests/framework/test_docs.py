@@ -162,7 +162,7 @@ def done_as_told(one, scratch):
     assert done.status == one.status, f"{one}\n{done.out}{done.err}"
 
 
-LONG = ("docs/lectures/04.md", "docs/lectures/15.md", "docs/lectures/16.md")
+LONG = ("docs/stress.md", "docs/lectures/04.md", "docs/lectures/15.md", "docs/lectures/16.md")
 
 
 @pytest.mark.parametrize(

@@ -22,6 +22,7 @@ DOCUMENTS = (
     "docs/properties.md",
     "docs/exploring.md",
     "docs/stepping.md",
+    "docs/stress.md",
 )
 EXAMPLE = re.compile(
     r"^```python\n(?P<code>.*?)^```\n(?:\n*```text\n(?P<shown>.*?)^```$)?", re.MULTILINE | re.DOTALL
