@@ -199,7 +199,6 @@ def _show_the_way() -> int:
         "Watch it step by step": command(*task, "--type", "stepping"),
         "Would my solution pass?": command("grade", *task[:2]),
         "Try all orders of messages": command("explore", *task),
-        "Try to break it": command("stress", *task),
         "Lectures and algorithms": command("--list"),
     }
     print(f"{current_course().title or 'Distributed algorithms in a simulated network'}\n")
