@@ -177,7 +177,7 @@ class Attacker:
             yield number, model, trial, flaw
             trial.emulator.observers.clear()
             if not number % 8:
-                gc.collect(0)
+                gc.collect(0 if number % 128 else 2)  # what was in use then has become old
 
     def storms(self, series: Series) -> Iterator[Callable[[], Storm]]:
         """Return for each run of a series what makes its storm, which goes on to the end."""
