@@ -65,6 +65,10 @@ class _Patience:
             raise KeyboardInterrupt
         self.is_over = True
 
+    def deferring(self) -> contextlib.AbstractContextManager[None]:
+        """Return a context manager in which the first Ctrl-C is only noted."""
+        return handling(dict.fromkeys(ENDINGS, self._interrupt))
+
     @contextlib.contextmanager
     def for_runs(self, title: str, total: int | None = None) -> Iterator[Callable[..., bool]]:
         """Context manager: yield what counts runs (or one more), and says whether to go on."""
@@ -74,7 +78,7 @@ class _Patience:
             bar.update(1 if runs is None else min(runs, total or runs) - bar.n)
             return not self.is_over
 
-        with bar, handling(dict.fromkeys(ENDINGS, self._interrupt)):
+        with bar, self.deferring():
             yield go_on
 
 
@@ -168,9 +172,10 @@ class _Command:
     def _show(self, find: Find, again: Sequence[str]) -> dict[str, Any]:
         """Print a find, and record it; return it for JSON. `again` finds it once more."""
         options, config = self._options, find.run.config
-        story = story_of(config)
         options.checks = [*find.checks]  # for the page
-        is_saved = options.record is not None and self._saved(replace(config, checks=find.checks))
+        with self._patience.deferring():
+            story = story_of(config)
+            is_saved = bool(options.record) and self._saved(replace(config, checks=find.checks))
         if not options.json:
             print(
                 *words.find_lines(find, None if options.quiet else story, options.show_all),
