@@ -10,8 +10,6 @@ import pytest
 
 from emulators.processes import child_process
 from emulators.stress.series import Attacker
-from emulators.stress.shorten import Shortener
-from emulators.stress.story import Line, Story
 from tests.framework.commands import ROOT, command, refusal
 
 VARIANTS = '''
@@ -50,6 +48,15 @@ class Endless(Ballot):
     def answer(self, candidate):
         while True:
             pass
+
+
+class Late(Ballot):
+    left = 100
+
+    def answer(self, candidate):
+        self.left -= 1
+        assert self.left
+        self.medium.send(Ask(self.index, VOTER))
 
 
 class Unfinished(Ballot):
@@ -147,11 +154,10 @@ def test_json_has_the_steps_of_a_find():
 
 
 def test_a_long_story_is_folded():
-    story = Story([Line("", 0, f"step {number}") for number in range(1, 301)], 0)
-    lines = [*story.told()]
-    assert (len(lines), lines[-1].split()[-1]) == (71, "300")
-    assert "230 more steps" in lines[20]
-    assert len([*story.told(in_full=True)]) == 300
+    folded, whole = (stress("Late --runs 1", *more).out for more in ([], ["--show-all"]))
+    assert re.search(r"\n +20 .*\n +\.\.\. \d+ more steps", folded)
+    assert folded.splitlines()[-10:-2] == whole.splitlines()[-10:-2]
+    assert folded.count("\n") < 90 < whole.count("\n")
 
 
 def test_a_find_that_does_not_come_again_is_blamed_on_the_program():
@@ -253,27 +259,20 @@ def test_bad_input_is_refused_before_the_search(words, problem):
 # -- Ctrl-C
 
 
-def interrupt_in(monkeypatch, owner, name):
-    method = getattr(owner, name)
-
-    def interrupted(*arguments):
-        result = method(*arguments)
-        monkeypatch.setattr(owner, name, method)
-        signal.raise_signal(signal.SIGINT)
-        return result
-
-    monkeypatch.setattr(owner, name, interrupted)
+def interrupted(function):
+    """Return a function after which somebody presses Ctrl-C."""
+    return lambda *arguments: (function(*arguments), signal.raise_signal(signal.SIGINT))[0]
 
 
 def test_ctrl_c_gives_the_answer_so_far(monkeypatch):
-    interrupt_in(monkeypatch, Attacker, "do")
+    monkeypatch.setattr(Attacker, "do", interrupted(Attacker.do))
     answer = stress("StableBallot --faults loss --runs 100000")
     assert answer.status == 130
     assert last(answer).startswith("Not broken in 16 runs")
 
 
 def test_ctrl_c_while_a_find_is_made_short_gives_the_find(monkeypatch):
-    interrupt_in(monkeypatch, Shortener, "measured")
+    monkeypatch.setattr("emulators.cli.stress.Attacker", interrupted(Attacker))
     answer = stress("Toggling --faults duplicate --runs 500")
     assert answer.status == 1
     assert "The run has" in last(answer)
