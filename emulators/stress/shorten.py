@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 
 from emulators.explore.shorten_counterexample import grouped_by_device, minimize, with_fewer
 from emulators.kernel.decisions import Seeded
-from emulators.network.attack import Attack, Fault, MessageName
+from emulators.network.attack import Attack, MessageName
 from emulators.network.scenario import Network
 from emulators.runs.config import RunConfig
 from emulators.simulation.own_clocks import StepTiming
@@ -287,7 +287,7 @@ def _causes(outcome: _Outcome) -> list[_Cause]:
     return [
         _Cause(-1, "", None),
         *(_Cause(0, table, item) for table in _TABLES for item in getattr(network, table)),
-        *(_Cause(1, "faults", fault) for fault in faults if fault.kind != "restart"),
+        *(_Cause(1, "faults", at) for at, fault in enumerate(faults) if fault.kind != "restart"),
         *(_Cause(2, "luck", name) for name in outcome.unlucky if name not in planned),
         *(_Cause(3, "actions", action) for action in config.actions),
     ]
@@ -298,9 +298,9 @@ def _with_causes(config: RunConfig, causes: list[_Cause]) -> RunConfig:
         return tuple(cause.item for cause in causes if cause.table == table)
 
     attack, network = config.attack or Attack(), config.network
-    kept: set[int] = {*map(id, left("faults"))}
-    faults: list[Fault] = [
-        fault for fault in attack.faults if id(fault) in kept or fault.kind == "restart"
+    kept = {*left("faults")}
+    faults = [
+        fault for at, fault in enumerate(attack.faults) if at in kept or fault.kind == "restart"
     ]
     if network is not None:
         network = replace(network, **{table: left(table) for table in _TABLES})  # type: ignore[arg-type]

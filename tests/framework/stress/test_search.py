@@ -137,6 +137,12 @@ def test_one_liar_of_four_changes_omits_and_repeats_its_messages():
     assert lies >= {("lose", False), ("duplicate", False), ("corrupt", False), ("corrupt", True)}
 
 
+def test_only_the_lie_that_matters_is_left():
+    liar = {"victims": [0], "most_liars": 1}
+    find = search(config("Tickets", "tickets_differ", right=True), ["byzantine"], **liar).find
+    assert find.run.size.faults == {"byzantine": 1}
+
+
 @pytest.mark.parametrize("faults", [["restart"], ["restart", "delay"]], ids=["one clock", "own"])
 def test_a_find_is_a_recording_that_replays_and_steps_to_the_same_violation(faults, tmp_path):
     short = search(config("Tickets", "tickets_differ"), faults, victims=[0]).find.run
