@@ -75,10 +75,10 @@ def used_parts(classes: dict[str, ast.ClassDef], algorithm: str) -> Iterator[tup
         yield name, made
         own = {part.name: part for part in methods_of(made) if part.name not in replaced}
         yield from ((f"{name}.{part}", function) for part, function in own.items())
-        inherited = replaced | own.keys()
-        waiting += [(base.id, inherited) for base in made.bases if isinstance(base, ast.Name)]
         named = (node for part in own.values() for node in ast.walk(part))
         waiting += [(node.id, frozenset()) for node in named if isinstance(node, ast.Name)]
+        inherited = replaced | own.keys()  # a base class comes first, also if it is named
+        waiting += [(base.id, inherited) for base in made.bases if isinstance(base, ast.Name)]
 
 
 def defines(file: Path, name: str) -> bool:

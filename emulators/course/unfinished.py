@@ -64,7 +64,8 @@ def is_open(file: Path, algorithm: str) -> bool:
         return False
     earlier = _earlier(file)
     return any(
-        _calls_todo(part) or _state(name, part, set(), earlier) for name, part in parts.items()
+        (isinstance(part, Function) and _calls_todo(part)) or _state(name, part, set(), earlier)
+        for name, part in parts.items()
     )
 
 

@@ -86,6 +86,27 @@ def test_a_class_that_earns_nothing_stands_in_only_if_no_other_is_left(
     assert (dict(submission.found), submission.others) == (found, others)
 
 
+OVERRIDES = """
+class Gossip(Base):
+    def run(self): raise ValueError({})
+
+class StandIn(Base):
+    def run(self):
+        for other in self.medium.ids:
+            self.medium.send(GossipMessage(self.index, other, self._secrets))
+        while len(self._secrets) < self.number_of_devices:
+            self._secrets |= self.medium.wait_for_message().secrets
+"""
+
+
+@pytest.mark.parametrize("argument", ["", "Base.__name__"])
+def test_a_class_that_overrides_a_todo_of_its_base_is_judged_itself(argument, tmp_path):
+    base = (EXERCISES / "exercise1.py").read_text("utf-8").replace("class Gossip(", "class Base(")
+    (tmp_path / "exercise1.py").write_text(base + OVERRIDES.format(argument), encoding="utf-8")
+    made = judging(1, tmp_path, seeds=1, evidence=False)
+    assert "ValueError" in made.verdict(made.cases["everybody_knows_everything"]).happened
+
+
 @pytest.mark.parametrize(
     ("call", "outcome"), [("self.run_on()", Outcome.NOT_YET_IMPLEMENTED), ("", Outcome.FAILED)]
 )
