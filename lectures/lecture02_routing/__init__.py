@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Lecture, Limits
+from emulators.course import Algorithm, Assumptions, Lecture, Limits
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -17,6 +17,7 @@ def _properties() -> Sequence[Declared]:
 
     return (
         plain(properties.ShortestRoutes, properties.network_of, True),
+        properties.AllRoutes,
         properties.Delivery,
         plain(properties.NoLoops, properties.routed, properties.next_hops),
     )
@@ -29,14 +30,22 @@ def _after_a_failure() -> Sequence[Declared]:
     return (plain(ShortestRoutes, links_in_use, True),)
 
 
+# Any delay is allowed. Long ones in a run that goes on to its end show who stops too soon.
+_RINGS = Assumptions(longest_delay=20.0, devices=(3, 8))
+
 LECTURE = Lecture(
     "Routing with RIP",
     algorithms={
         "RipCommunication": Algorithm(("shortest_routes",)),
         "RoutingRip": Algorithm(("shortest_routes", "delivery")),
-        "TerminatingRip": Algorithm(("shortest_routes", "delivery", "termination")),
-        "LinkFailureRip": Algorithm(("shortest_routes",), properties=_after_a_failure),
+        "TerminatingRip": Algorithm(("all_routes", "delivery", "termination"), assumes=_RINGS),
+        # It counts rounds, and brings its own fault.
+        "LinkFailureRip": Algorithm(
+            ("shortest_routes",), survives=(), properties=_after_a_failure, assumes=_RINGS
+        ),
     },
+    survives=("delay",),
+    assumes=_RINGS._replace(limits=Limits(rounds=100, time=10.0, messages=4_000)),
     devices=(3, 10),
     limits=Limits(rounds=200, time=20.0, messages=100_000),
     properties=_properties,

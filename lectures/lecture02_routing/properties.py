@@ -17,6 +17,7 @@ from emulators.check.property import (
     required_field,
     table,
 )
+from emulators.kernel.time_units import seconds
 from emulators.trace.events import RawEnvelope, RawEvent
 
 if TYPE_CHECKING:
@@ -272,6 +273,36 @@ def _flaw(reach: Callable[[int], dict[int, int]], start: int, to: int, row: Any)
     if not isinstance(hop, int) or reach(start).get(hop) != 1:
         return f"{by} no neighbor"
     return "" if reach(hop).get(to) == far - 1 else f"{by} on no shortest way"
+
+
+class AllRoutes(Property):
+    """Property that a device does not stop before it has a row for every other device."""
+
+    name = "all_routes"
+    sentence = "A device goes on until it knows all others."
+    vacuous = ("ended", "no device has stopped")
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.ended: set[int] = set()
+        self._events: dict[int, RawEvent] = {}
+
+    def on_end(self, event: RawEvent) -> None:
+        """Note that a device has stopped."""
+        self.ended.add(event[2])
+        self._events[event[2]] = event
+
+    def end(self, run: Simulation) -> None:
+        """Report the first device that has stopped with a row missing."""
+        devices = {device._id: device for device in run.devices}
+        for index, event in self._events.items():
+            if unknown := set(run.ids) - {index, *table(devices[index], "routing_table")}:
+                self.violated(
+                    f"device {index} ended at {seconds(event[1]):.3g} s, "
+                    f"before it knew device {min(unknown)}",
+                    event,
+                    hint="`run` has to go on while tables may still change",
+                )
 
 
 def routed(envelope: RawEnvelope) -> Hashable:

@@ -11,9 +11,15 @@ from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading import case
 from emulators.grading.graded_run import graded_run
 from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
-from emulators.kernel.time_units import seconds, ticks
+from emulators.kernel.time_units import ticks
 from lectures.lecture02_routing import original
-from lectures.lecture02_routing.properties import ShortestRoutes, distances, ring_of, table_reader
+from lectures.lecture02_routing.properties import (
+    AllRoutes,
+    ShortestRoutes,
+    distances,
+    ring_of,
+    table_reader,
+)
 
 SHORT = {"max_rounds": 100, "max_time": 10, "max_messages": 4_000}
 LONG = {"max_rounds": 1000, "max_time": 100, "max_messages": 50_000}
@@ -327,22 +333,6 @@ def all_arrive(run):
     return None
 
 
-def nobody_returns_too_early(run):
-    """A device goes on until it knows all others."""
-    for event in run.trace.of("end"):
-        rows = table(run.devices[event.device], "routing_table")
-        unknown = [other for other in range(run.config.devices) if other not in rows]
-        missing = [other for other in unknown if other != event.device]
-        if missing:
-            return run.wrong(
-                f"device {event.device} ended at {seconds(event.time):.3g} s, "
-                f"before it knew device {missing[0]}",
-                event,
-                hint="`run` has to go on while tables may still change",
-            )
-    return None
-
-
 def the_link_has_worked(run):
     """Before the link between device 0 and the last device fails, tables go over it."""
     ends = {0, run.config.devices - 1}
@@ -389,7 +379,7 @@ def test_the_devices_form_a_ring(submission):
 )
 def test_the_tables_are_right(submission):
     """In the end every table has the shortest ways, as breadth-first search finds them."""
-    right = (nobody_returns_too_early, ShortestRoutes(ring_of))
+    right = (AllRoutes, ShortestRoutes(ring_of))
     usual = ring_runs(submission, devices=(3, 4, 7, 10), seeds=5)
     late = ring_runs(submission, types=("async",), devices=(10,), seeds=5, latency=(0, 0.5))
     try:
@@ -486,9 +476,12 @@ def test_messages_reach_far_devices(submission):
 )
 def test_all_stop_and_no_message_is_stranded(submission):
     """TerminatingRip: every device stops, and every RoutableMessage has arrived before."""
-    stops = (nobody_returns_too_early, the_network_is_used, all_arrive, Termination)
+    stops = (AllRoutes, the_network_is_used, all_arrive, Termination)
     own = submission.or_improved("RipCommunication", *stops, devices=(4,), seeds=2, **BRIEF)
-    runs(own, devices=(3, 4, 10), seeds=8, **LONG).satisfy(tables_go_around_the_ring, *stops)
+    seeds = 8 if own.is_original else 2
+    runs(own, devices=(3, 4, 10), seeds=seeds, **LONG).satisfy(tables_go_around_the_ring, *stops)
+    if not own.is_original:
+        own.stress(runs=40, devices=(3, 4, 5)).satisfy(*stops)
 
 
 @case(
@@ -503,5 +496,5 @@ def test_a_failed_link_is_routed_around(submission):
 
     The tables are those of a line in the end.
     """
-    made = runs(submission, devices=(4, 6, 10), seeds=5, **LONG)
+    made = runs(submission, devices=(3, 4, 6, 10), seeds=4, **LONG)
     made.satisfy(ShortestRoutes(line_of), the_link_has_worked)
