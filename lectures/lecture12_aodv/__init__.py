@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Lecture, Limits
+from emulators.course import Algorithm, Assumptions, Lecture, Limits
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -14,19 +14,29 @@ if TYPE_CHECKING:
 def _properties() -> Sequence[Declared]:
     from emulators.check.factories import plain
     from lectures.lecture02_routing.properties import NeighborsOnly, NoLoops
-    from lectures.lecture12_aodv.properties import DataArrives
+    from lectures.lecture12_aodv.properties import DataArrives, SavedOnce
 
-    return NeighborsOnly, NoLoops, plain(DataArrives, True)
+    return NeighborsOnly, NoLoops, plain(DataArrives, True), plain(SavedOnce, True)
 
+
+_NETWORKS = Assumptions(
+    most_crashes=1,
+    devices=(3, 12),
+    constants={"probability_arc": (0.4, 0.3)},  # so that there are several ways, and long ones
+    limits=Limits(rounds=400, time=40.0, messages=20_000),
+)
 
 LECTURE = Lecture(
     "Routing in wireless networks with AODV",
     algorithms={
         # The run ends when all data has arrived, which a crash may prevent.
-        "RepairingAodvNode": Algorithm(("neighbors_only", "delivery"), survives=("delay", "crash")),
+        "RepairingAodvNode": Algorithm(
+            ("neighbors_only", "delivery", "saved_once"), survives=("delay", "crash")
+        ),
     },
     promises=("neighbors_only", "no_loops", "delivery", "termination"),
     survives=("delay",),
+    assumes=_NETWORKS,
     devices=(2, 50),
     limits=Limits(rounds=500, time=50.0, messages=1_000_000),
     properties=_properties,

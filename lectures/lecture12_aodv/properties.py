@@ -1,12 +1,13 @@
-"""Property of AODV: the data of every device arrives."""
+"""Properties of AODV: the data of every device arrives, and is saved once."""
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Hashable
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from emulators.check.describe_violations import devices
-from emulators.check.property import is_a, required_field
+from emulators.check.property import frozen, is_a, required, required_field
 from emulators.trace.events import RawEvent
 from lectures.lecture02_routing.properties import Delivery, distances, network_of, routed, under_way
 
@@ -119,3 +120,34 @@ class DataArrives(Delivery):
     def exempt(self) -> dict[int, str]:
         """Return the devices whose data had no way."""
         return self._exempt
+
+
+class SavedOnce(DataArrives):
+    """Property that a device saves the data that has arrived for it, and none of it twice.
+
+    Equal data of several devices is saved for each of them. After a crash, what has arrived may be
+    a mere confirmation: then nothing has to be saved.
+    """
+
+    name = "saved_once"
+    sentence = "Data that arrives is saved once."
+
+    def end(self, run: Simulation) -> None:
+        """Compare what the devices have saved with what was sent to them."""
+        saved = {
+            device._id: [*map(frozen, required(device, "saved_data") or ())]
+            for device in run.devices
+        }
+        pieces: Counter[Any] = Counter(self.pieces.values())
+        for (last, data), senders in pieces.items():
+            if (times := saved.get(last, []).count(data)) > senders:
+                self.violated(
+                    f"device {last} has saved {data!r} {times} times",
+                    self._last_hop[last, data],
+                    hint="data that is sent again may come twice",
+                )
+            if not self.missing[last, data]:
+                self._arrived += senders
+                if not saved[last] and not self.crashed and not under_way(run):
+                    reason = f"device {last} has received {data!r}, and has saved nothing"
+                    self.violated(reason, self._last_hop[last, data])

@@ -6,26 +6,27 @@ Judged are the messages: who asks whom, where data goes, and whether it arrives.
 from collections import Counter, defaultdict
 from dataclasses import replace
 from functools import wraps
-from itertools import combinations
+from itertools import combinations, product
 
 from emulators.check.describe_violations import devices as named
-from emulators.check.property import attribute, frozen, is_a, required
+from emulators.check.property import attribute, field, frozen, is_a
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading import case
 from emulators.grading.verdict import CouldNotRun, Failed
 from emulators.network.byzantine import Liar
-from lectures.lecture02_routing.properties import routed
+from emulators.simulation.adversary import Adversary
 from lectures.lecture12_aodv import original
 from lectures.lecture12_aodv.hops import hops, neighbors, requests, returned
-from lectures.lecture12_aodv.properties import DataArrives
+from lectures.lecture12_aodv.properties import DataArrives, SavedOnce
 
 LONG = {"max_rounds": 3000, "max_time": 300}  # one message a round is enough
 SHORT = {"max_rounds": 300, "max_time": 30}
 SMALL = {"max_messages": 20_000, **LONG}
 LARGE = {"max_messages": 200_000, **LONG}
 SLOW = {"types": ("async",), "latency": (0, 2), "max_messages": 20_000, "max_time": 200}
+SLOW["settings"] = {"probability_arc": 0.3}
+VERY_SLOW = {**SLOW, "latency": (0, 10), "settings": {"probability_arc": 0.2}}  # long ways
 REQUEST = ("send_route_request", "handle_route_request")
-VERY_SLOW = {**SLOW, "latency": (0, 10)}
 COPIES = 5  # of one request, over one link: nobody has to look so often
 
 
@@ -303,28 +304,41 @@ def test_the_run_ends_by_itself(submission):
 # -- bonus
 
 
-def triangles(devices, seed):
-    """The draws for a network in which device 0 has all as neighbors, and 1-2, 3-4, … are pairs."""
-    pairs = combinations(range(devices), 2)
-    return [0.0 if low == 0 or (low % 2 and high == low + 1) else 0.9 for low, high in pairs]
+KITE = {(0, 1), (1, 2), (1, 3), (2, 3)}  # a triangle with a tail
+DESTINATIONS = [*product(range(3), repeat=4)]  # each device draws one of the three others
 
 
-def first_copies_miss_the_middle(devices, seed):
-    """A scenario: device 0 is out of range in the first round."""
-    return {"partition": [{"groups": [[0], [*range(1, devices)]], "heal": 2}]}
+def kite(devices, seed):
+    """The draws for the links of the kite, and then for the destinations of the data."""
+    links = [0.0 if pair in KITE else 0.9 for pair in combinations(range(devices), 2)]
+    return [*links, *DESTINATIONS[seed % len(DESTINATIONS)]]
 
 
-def crossing_replies(submission):
-    """Runs in which the two of a pair ask through each other: their replies cross on the way."""
+class Detour(Adversary):
+    """Lets devices 2 and 3 ask through each other, and their replies cross before any data goes."""
+
+    def on_send(self, event):
+        """Hold back data, the requests that take no detour, and the replies between the two."""
+        sent = event.envelope
+        is_between = {sent.sender, sent.destination} == {2, 3}
+        if is_a(sent, "AodvRrepMessage"):
+            if is_between:
+                self.hold(event, 0.5)
+        elif is_a(sent, "DataMessage") or (field(sent, "first") == sent.sender and not is_between):
+            self.hold(event, 1.5)
+
+
+def crossing_replies(submission, seeds):
+    """Runs of four devices with a detour; each seed is another choice of their destinations."""
     return submission.runs(
         types=("sync",),
-        devices=(7,),
-        seeds=20,
-        decisions=triangles,
-        network=first_copies_miss_the_middle,
+        devices=(4,),
+        seeds=seeds,
+        decisions=kite,
+        adversary=Detour,
         settings={"probability_arc": 0.5},
-        max_rounds=40,
-        max_messages=5_000,
+        max_rounds=50,
+        max_messages=1_000,
     )
 
 
@@ -338,10 +352,11 @@ def crossing_replies(submission):
 )
 def test_no_route_leads_in_a_circle(submission):
     """Also when replies overtake each other, no data goes around in a circle."""
-    arcs = {"settings": {"probability_arc": 0.3}}
-    if not submission.is_original:
-        crossing_replies(submission).satisfy("no_loops")
-    submission.runs(devices=(12, 16), seeds=20, **arcs, **SLOW).satisfy("no_loops")
+    if submission.is_original:
+        submission.runs(devices=(12, 16), seeds=20, **SLOW).satisfy("no_loops")
+    else:
+        crossing_replies(submission, seeds=len(DESTINATIONS)).satisfy("no_loops")
+        submission.stress(runs=30).satisfy("no_loops")
 
 
 @case(
@@ -352,9 +367,9 @@ def test_no_route_leads_in_a_circle(submission):
 )
 def test_others_may_answer(submission):
     """ImprovedAodvNode: who knows a route answers, and all data arrives as before."""
-    submission.runs(devices=(2, 5, 10, 20), seeds=4, **SMALL).satisfy(
-        "neighbors_only", arrival(submission), the_run_ends
-    )
+    right = "neighbors_only", arrival(submission), the_run_ends
+    submission.runs(devices=(2, 5, 10, 20), seeds=2, **SMALL).satisfy(*right)
+    submission.stress(runs=16).satisfy(*right)
     slow = submission.runs(types=("async",), devices=(20,), seeds=8, latency=(0, 0.5), **SMALL)
     answered = [somebody_else_answers(run) for run in slow]
     if not any(answered):
@@ -373,39 +388,23 @@ def test_others_may_answer(submission):
 )
 def test_answers_of_others_lead_in_no_circle(submission):
     """ImprovedAodvNode: no data goes around in a circle."""
-    arcs = {"settings": {"probability_arc": 0.3}}
-    submission.runs(devices=(12, 16), seeds=25, **arcs, **SLOW).satisfy("no_loops")
-    few = {"settings": {"probability_arc": 0.2}}  # so that the ways are long, and differ much
-    submission.runs(devices=(12,), seeds=50, **few, **VERY_SLOW).satisfy("no_loops")
-    crossing_replies(submission).satisfy("no_loops")
+    crossing_replies(submission, seeds=27).satisfy("no_loops")
+    submission.runs(devices=(12, 16), seeds=25, **SLOW).satisfy("no_loops")
+    submission.runs(devices=(12,), seeds=50, **VERY_SLOW).satisfy("no_loops")
 
 
 REPAIRING = "RepairingAodvNode"
 
 
-def one_goes_offline(devices, seed):
-    """A scenario: a device stops while data is on its way, another one on every seed."""
-    return {"crash": [{"device": seed % devices, "at": f"{0.3 + seed % 10 / 10:.1f}s"}]}
+def one_goes_offline(submission, slowness, **options):
+    """Runs in which a device stops while data is on its way, another one on every seed."""
 
+    def crash(devices, seed):
+        return {"crash": [{"device": seed % devices, "at": f"{slowness * (3 + seed % 10):.1f}s"}]}
 
-def saved_once(run):
-    """Data that arrives twice is saved once."""
-    senders = defaultdict(set)  # equal data of several devices is saved for each
-    had, arrived = set(), defaultdict(list)
-    for event in run.trace.of("send", "receive"):
-        if is_a(event.subject, "DataMessage"):
-            key = routed(event.subject)
-            if event.kind == "send" and (key, event.device) not in had:
-                senders[key].add(event.device)
-            elif event.kind == "receive" and event.device == key[0]:
-                arrived[key].append(event)
-            had.add((key, event.device))
-    for (last, data), events in arrived.items():
-        saved = [*map(frozen, required(run.devices[last], "saved_data"))].count(data)
-        if saved > len(senders[last, data]):
-            reason = f"device {last} has saved {data!r} {saved} times"
-            return run.wrong(reason, *events[:2], hint="data that is sent again may come twice")
-    return None
+    options |= {"types": ("async",), "latency": (slowness / 10, slowness), "max_time": 40}
+    options["settings"] = {"probability_arc": 0.4}  # so that there are other ways
+    return submission.runs(network=crash, **options)
 
 
 @case(
@@ -417,11 +416,8 @@ def saved_once(run):
 )
 def test_data_takes_another_way(submission):
     """RepairingAodvNode: a device goes offline, and all data that has another way arrives once."""
-    options = {"types": ("async",), "devices": (10, 12), "max_time": 40}
-    options["settings"] = {"probability_arc": 0.4}  # so that there are other ways
-    submission.runs(seeds=20, network=one_goes_offline, **options).satisfy(
-        DataArrives, "neighbors_only", saved_once
-    )
-    slow = submission.runs(seeds=4, network=one_goes_offline, latency=(0, 0.5), **options)
-    slow.satisfy(DataArrives, saved_once)  # requests and replies are lost, too
-    submission.runs(seeds=2, latency=(0, 2), **options).satisfy(saved_once)
+    right = DataArrives, "neighbors_only", SavedOnce
+    one_goes_offline(submission, 0.1, devices=(10, 12), seeds=14).satisfy(*right)
+    submission.stress(runs=12).satisfy(*right)
+    slow = one_goes_offline(submission, 1, devices=(12,), seeds=10)  # the second try fails, too
+    slow.satisfy(DataArrives(patient=True), SavedOnce)
