@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Lecture, Limits, Picture
+from emulators.course import Algorithm, Assumptions, Lecture, Limits, Picture
 from emulators.usage_error import UsageError
 
 if TYPE_CHECKING:
@@ -54,6 +54,12 @@ LECTURE = Lecture(
     algorithms={"ChordNetwork": Algorithm(roles=("ChordNode", "ChordClient"), requires=_requires)},
     promises=("keys_at_owners", "right_ring", "few_hops", "data_found", "termination"),
     survives=("delay",),
+    assumes=Assumptions(
+        longest_delay=1.0,  # the client gives up in the end
+        devices=(4, 10),
+        constants={"patience": (100,)},
+        limits=Limits(rounds=2_000, time=200.0, messages=20_000),
+    ),
     limits=Limits(rounds=10_000, time=1000.0, messages=1_000_000),
     properties=_properties,
     reads=(

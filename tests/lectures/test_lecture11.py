@@ -82,6 +82,9 @@ def everything_is_stored(run):
     return None if last_hops else "the client sends no PutMessage"
 
 
+STORED = ("keys_at_owners", everything_is_stored)
+
+
 def first_unanswered(run, since=-1):
     """The violation if the client does not get back all that it has stored, from some time on."""
     stored = {
@@ -147,12 +150,8 @@ def about_the_join(submission):
 )
 def test_a_put_ends_at_the_owner(submission):
     """What the client stores is saved by the node that owns its guid."""
-    runs(submission, devices=(4, 5, 10), seeds=8, **ALONE).satisfy(
-        "keys_at_owners", everything_is_stored
-    )
-    runs(submission, devices=(30,), seeds=3, **ALONE).satisfy(
-        "keys_at_owners", everything_is_stored
-    )
+    for devices, seeds in ((4, 5, 10), 8), ((30,), 3):
+        runs(submission, devices, seeds=seeds, **ALONE).satisfy(*STORED)
 
 
 @case(
@@ -212,9 +211,7 @@ def test_device_1_joins(submission):
 )
 def test_data_moves_to_the_new_node(submission):
     """JOIN: the data that device 1 owns moves to it, all other data stays."""
-    runs(submission, devices=(4, 5, 10), seeds=8, **LIMITS).satisfy(
-        "keys_at_owners", everything_is_stored
-    )
+    runs(submission, devices=(4, 5, 10), seeds=8, **LIMITS).satisfy(*STORED)
 
 
 @case(
@@ -239,6 +236,8 @@ def test_the_ring_is_right_after_the_join(submission):
 )
 def test_a_slow_network_breaks_no_join(submission):
     """JOIN: ring and data are right also when messages are slow and overtake each other."""
-    runs(submission, devices=(4, 10), seeds=10, **SLOW).satisfy(
-        "right_ring", "keys_at_owners", *about_the_join(submission)
-    )
+    if submission.is_original or not submission.constant("patience", 0):  # it would not wait
+        slow = runs(submission, devices=(4, 10), seeds=10, **SLOW)
+    else:
+        slow = submission.stress(runs=20, devices=(4, 5, 6))
+    slow.satisfy("right_ring", "keys_at_owners", *about_the_join(submission))
