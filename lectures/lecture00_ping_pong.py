@@ -24,6 +24,7 @@ LECTURE = Lecture(
     "A first look: ping and pong",
     algorithms={"PingPong": _PINGS, "PingRing": _PINGS},
     promises=("termination",),
+    survives=("delay",),
     properties=_properties,
     reads=("PingMessage",),
     file="demo",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Lecture
+from emulators.course import Algorithm, Assumptions, Lecture
 
 if TYPE_CHECKING:
     from emulators.check.factories import Constants, Declared
@@ -43,6 +43,9 @@ LECTURE = Lecture(
         "ImprovedRingGossip": Algorithm((*_GOSSIP, "neighbors_only", "message_budget")),
     },
     promises=_GOSSIP,
+    survives=("delay",),
+    # Any delay is allowed. Long ones in a run that goes on to its end show who gives up too soon.
+    assumes=Assumptions(longest_delay=20.0, devices=(2, 8)),
     devices=(2, 13),
     properties=_properties,
     reads=("secrets",),

@@ -7,7 +7,7 @@ from emulators.check.describe_violations import devices
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading import case
 from emulators.grading.verdict import Failed
-from emulators.kernel.time_units import ticks
+from emulators.kernel.time_units import Limits, ticks
 from lectures.lecture01_gossip import original
 from lectures.lecture01_gossip.properties import NothingInvented, required_secrets, told
 
@@ -22,15 +22,27 @@ def trial(submission):
     return next(iter(submission.runs(devices=(7,), seeds=1, types=("async",), max_time=20)))
 
 
-def runs(submission, **options):
-    """Runs in async, which the tasks are for; shorter ones where all is told soon but some stay."""
+def time_for(submission):
+    """The virtual seconds of a run: fewer where all is told soon, but some devices stay."""
     try:
         run = trial(replace(submission, evidence=False))
-        is_quick = all(event.time < ticks(2) for event in run.trace.of("send"))
-        stays = run.ended != "done" and is_quick and not everybody_learns_everything(run)
     except Failed:  # the case says so
-        stays = False
-    return submission.runs(types=("async",), max_time=20 if stays else 200, **options)
+        return 200
+    is_quick = all(event.time < ticks(2) for event in run.trace.of("send"))
+    return 20 if run.ended != "done" and is_quick and not everybody_learns_everything(run) else 200
+
+
+def runs(submission, **options):
+    """Runs in async, which the tasks are for."""
+    return submission.runs(types=("async",), max_time=time_for(submission), **options)
+
+
+def attacked(submission, devices, seeds=10, **options):
+    """Runs against the adversary; plain ones for the original course, which asks for less."""
+    if submission.is_original:
+        return runs(submission, devices=devices, seeds=seeds, **options)
+    limits = Limits(rounds=1000, time=time_for(submission), messages=100_000)
+    return submission.stress(runs=2 * seeds, devices=devices, limits=limits)
 
 
 def termination(submission, *before):
@@ -162,9 +174,7 @@ def tasks_done(submission):
 def test_everybody_knows_everything(submission):
     """Every device learns every secret."""
     runs(submission, devices=(2, 3, 5, 10), seeds=10).satisfy(everybody_learns_everything)
-    runs(submission, devices=(3, 7), seeds=10, latency=(0, 1.0)).satisfy(
-        everybody_learns_everything
-    )
+    attacked(submission, (3, 7), latency=(0, 1.0)).satisfy(everybody_learns_everything)
 
 
 @case(
@@ -186,7 +196,7 @@ def test_no_secret_comes_from_nowhere(submission):
 )
 def test_every_run_returns(submission):
     """Every `run` returns, and nobody is left waiting."""
-    runs(submission, devices=(2, 3, 5, 10), seeds=10).satisfy(Termination)
+    attacked(submission, (2, 3, 5, 10)).satisfy(Termination)
 
 
 @case(
@@ -207,7 +217,7 @@ def test_fifty_devices(submission):
 @case("ImprovedGossip", task="2", hint="one device could collect all secrets first")
 def test_improved_everybody_knows_everything(submission):
     """ImprovedGossip: every device learns every secret, and returns."""
-    runs(submission, devices=(2, 3, 5, 10), seeds=10).satisfy(
+    attacked(submission, (2, 3, 5, 10)).satisfy(
         everybody_learns_everything, NothingInvented, *termination(submission, "Gossip")
     )
 
@@ -255,7 +265,7 @@ def test_the_ring_is_respected(submission):
 def test_everybody_on_the_ring_knows_everything(submission):
     """RingGossip: every device learns every secret, and returns."""
     ends = termination(submission, "Gossip", "ImprovedGossip")
-    runs(submission, devices=(2, 3, 4, 7, 12), seeds=10).satisfy(
+    attacked(submission, (2, 3, 4, 7, 12)).satisfy(
         everybody_learns_everything, NothingInvented, *ends
     )
 
@@ -271,6 +281,6 @@ def test_everybody_on_the_ring_knows_everything(submission):
 )
 def test_the_ring_is_optimal(submission):
     """ImprovedRingGossip: on the ring as well, no more messages than are needed."""
-    runs(submission, devices=(2, 3, 4, 5, 9), seeds=5).satisfy(
+    attacked(submission, (2, 3, 4, 5, 9), seeds=5).satisfy(
         only_neighbors_talk, everybody_learns_everything, NothingInvented, the_fewest(submission)
     )
