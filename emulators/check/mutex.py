@@ -174,18 +174,21 @@ class EveryoneEnters(Waiting):
 class Fairness(Waiting):
     """Bounded bypass ([Lynch] 10.2): while one waits, each other enters at most `most` times.
 
-    Nobody can respect a request that has not arrived: entries count from then on, and anew after a
-    message of the waiting device is lost.
+    Nobody can respect a request that it has not received: entries count while no message of the
+    waiting device is on its way, and none was lost since it last entered. A device that stands
+    still before it sends its request can be passed any number of times.
     """
 
     name = "fairness"
+    needs_pace = True
     sentence = "While a device waits for the critical section, no other enters again and again."
 
     def __init__(self, most: int = 3) -> None:
         super().__init__()
         self._most = most
         self.overtaken: dict[int, dict[int, int]] = {}
-        self._known_at: dict[int, int] = {}
+        self._on_their_way: dict[int, set[int]] = {}  # sender -> numbers of its messages
+        self._unheard: set[int] = set()
 
     def hears(self, kind: str) -> bool:
         """Return whether events of a kind can matter in a search."""
@@ -197,23 +200,26 @@ class Fairness(Waiting):
         self.overtaken.setdefault(event[2], {})
 
     def on_send(self, event: RawEvent) -> None:
-        """Note when a request arrives: a message that is sent at the moment of asking."""
-        device = event[2]
-        if device in self._asked and self._asked[device][1] == event[1]:
-            self._known_at[device] = max(self._known_at.get(device, 0), event[3][0])
+        """Note that a message is on its way."""
+        self._on_their_way.setdefault(event[2], set()).add(event[3][1])
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Note that a message is on its way no more."""
+        self._on_their_way.get(event[3][2], set()).discard(event[3][1])
 
     def on_lose(self, event: RawEvent) -> None:
-        """Count anew for a device whose request may have been lost."""
-        if event[3][2] in self.overtaken:
-            self.overtaken[event[3][2]] = {}
+        """Note a device whose request may have been lost."""
+        self.on_receive(event)
+        self._unheard.add(event[3][2])
 
     def on_enter(self, event: RawEvent) -> None:
         """Count this entry for all devices that wait; report a violation above the limit."""
         super().on_enter(event)
         device = event[2]
         self.overtaken.pop(device, None)
+        self._unheard.discard(device)
         for waiting, entered in self.overtaken.items():
-            if event[1] < self._known_at.get(waiting, 0):
+            if waiting in self._unheard or self._on_their_way.get(waiting):
                 continue
             entered[device] = entered.get(device, 0) + 1
             if entered[device] > self._most:

@@ -98,6 +98,8 @@ class Property(Observer):
 
     needs_clock = False
     """Whether it looks at the times of events. A search has none, and says that it left it out."""
+    needs_pace = False
+    """Whether it holds only if devices are about equally fast, so not with a clock for each."""
 
     vacuous = ("", "")
     """An attribute that stays empty where there was nothing to judge, and the words for that."""

@@ -3,8 +3,8 @@
 Contents are what applications hand down by ``send`` and are handed up by ``deliver``. `members`
 says who shall deliver a content, by default all devices. `ADDRESSED` is for groups: all to whom a
 message with the content is sent. What is promised for the end is asked of contents that are older
-than `patience` rounds, more in a slow network, and not of devices that are merely slow: who sends
-faster than the network can order is right to queue.
+than `patience` rounds, more while the network is slow, and not of devices that are merely slow: who
+sends faster than the network can order is right to queue.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ class Multicast(Property):
         self._events: dict[tuple[Hashable, int], RawEvent] = {}
         self._heard: dict[int, int] = {}
         self._received: list[RawEvent] = []
-        self._slowest = _QUICK
+        self._slowest, self._slow_until = _QUICK, 0
         self._is_busy = False
 
     def begin(self, number_of_devices: int) -> None:
@@ -89,14 +89,15 @@ class Multicast(Property):
         return kind in self._view.kinds or (kind not in SENDING and super().hears(kind))
 
     def _note_message(self, event: RawEvent) -> None:
+        if event[0] in ("send", "receive") and (way := longest_way((event[3],))) > _QUICK:
+            self._slowest = max(self._slowest, way)  # of one that is held back, only on arrival
+            self._slow_until = max(self._slow_until, event[3][0])
         if event[0] == "receive":
             self._heard[event[2]] = event[1]
             if len(self._received) < _KEPT:
                 self._received.append(event)
-        elif event[0] == "send":
-            self._slowest = longest_way((event[3],), self._slowest)
-            if self._members == ADDRESSED:
-                self._note_addressed(event)
+        elif event[0] == "send" and self._members == ADDRESSED:
+            self._note_addressed(event)
 
     def _note_addressed(self, event: RawEvent) -> None:
         """Note which devices a content is sent to."""
@@ -126,7 +127,9 @@ class Multicast(Property):
 
     def is_old(self, run: Simulation, event: RawEvent) -> bool:
         """Return whether an event was so long ago that its message should have arrived."""
-        return run.scheduler.now - event[1] >= self._patience * ROUND * self._slowest / _QUICK
+        patience = self._patience * ROUND
+        while_slow = event[1] + patience * self._slowest / _QUICK
+        return run.scheduler.now >= min(while_slow, max(event[1], self._slow_until) + patience)
 
     def is_busy(self, run: Simulation) -> bool:
         """Return whether a device still handles old messages: then it is slow, not wrong."""

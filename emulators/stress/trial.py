@@ -22,6 +22,7 @@ from emulators.stress.size import Measure, Size
 from emulators.trace.events import QUIET
 
 if TYPE_CHECKING:
+    from emulators.check.property import Property
     from emulators.simulation.adversary import Adversary
 
 NO_FAILURE = "no_failure"
@@ -128,7 +129,7 @@ class Trial:
             yield Flaw((EFFORT,), Violation(EFFORT, _REASONABLE, reason, hint=hint), False)
         violated = [(judge, judge.violation) for judge in self._judges if judge.violation]
         for judge, violation in violated:
-            has_clock = judge.needs_clock or not judge.final or handlers(judge, QUIET)
+            has_clock = _needs_one_clock(judge) or not judge.final
             if not violation.at_end and judge.final and not (has_clock and self._has_own_clocks):
                 yield Flaw((judge.name,), violation, not has_clock)
         yield from (
@@ -159,19 +160,19 @@ class Trial:
         """Whether a property needs a run that heals and goes on to its end."""
         return not self._judges or any(
             (has_end(judge) and not judge.prefix_closed)
-            or judge.needs_clock
+            or _needs_one_clock(judge)
             or not judge.final
-            or handlers(judge, QUIET)
             for judge in self._judges
         )
 
     @property
     def judges_safety(self) -> bool:
         """Whether a property can be violated in the middle of any run."""
-        return any(
-            not (judge.is_of_the_end() or judge.needs_clock or handlers(judge, QUIET))
-            for judge in self._judges
-        )
+        return any(not (judge.is_of_the_end() or _needs_one_clock(judge)) for judge in self._judges)
+
+
+def _needs_one_clock(judge: Property) -> bool:
+    return judge.needs_clock or judge.needs_pace or bool(handlers(judge, QUIET))
 
 
 _REASONABLE = "A run gets to its end, or to its limit, with a reasonable effort."

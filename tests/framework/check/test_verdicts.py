@@ -55,6 +55,8 @@ EveryoneEnters(rounds=11): ask 1; VISIT VISIT VISIT VISIT VISIT enter 1
 EveryoneEnters(rounds=0): ask 1; end 1; enter 1
 EveryoneEnters(rounds=0): ask 1; crash 1; enter 1
 Fairness(most=1): ask 0; enter 1; leave 1; enter 2; leave 2; enter 0
+Fairness(most=1): ask 1; send 1 0 1; VISIT VISIT receive 1 0 1; VISIT
+Fairness(most=1): ask 1; send 1 0 1; lose 1 0 1; VISIT VISIT
 EntryOrder(): KNOWN crash 0; enter 1
 EntryOrder(): ask 0; send 0 1 1; ask 1; receive 0 1 1; enter 1
 EntryOrder(): send 0 1 7; ask 0; send 0 1 7; receive 0 1 7; ask 1; enter 1
@@ -98,6 +100,8 @@ MutualExclusion(): enter 0*; enter 2*
 EveryoneEnters(rounds=10): ask 1*; VISIT VISIT VISIT VISIT VISIT enter 1*
     device 1 asks for the critical section and enters only at 1.1 virtual seconds,
     11 rounds later; 10 are allowed
+Fairness(most=1): ask 1*; send 1 0 1; VISIT receive 1 0 1; VISIT enter 0*
+    device 0 enters 2 times while device 1 waits
 Fairness(most=2): ask 1*; VISIT VISIT enter 0*
     device 0 enters 3 times while device 1 waits; 2 times are allowed
 EntryOrder(): ask 0*; send 0 1 1; receive 0 1 1; ask 1*; enter 1*
