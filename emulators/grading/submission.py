@@ -23,7 +23,7 @@ from emulators.grading.stress_case import Stress
 from emulators.grading.suites import Case
 from emulators.grading.verdict import CouldNotRun, NotPassed, NotYetImplemented
 from emulators.network.scenario import Network
-from emulators.runs.config import check_options, constant_of, exercise_file
+from emulators.runs.config import UnknownAlgorithm, check_options, constant_of, exercise_file
 from emulators.runs.run import RunConfig, check
 from emulators.simulation.adversary import Adversary
 from emulators.stress.model import models_of
@@ -245,6 +245,8 @@ class Submission(FormerMethods):
         config = replace(plain.configs[0], network=_network(network, 0, 0))
         try:
             models = models_of(config, **bounds)
+        except UnknownAlgorithm:  # a star import could have brought it
+            raise NotYetImplemented(no_class(self.file, config.algorithm)) from None
         except UsageError as error:
             raise CouldNotRun(str(error)) from None
         return Stress(models, self.first - 1, self.seeds or runs, replace(plain, configs=[]))
