@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Lecture, Limits, Picture
+from emulators.course import Algorithm, Assumptions, Lecture, Limits, Picture
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -17,6 +17,12 @@ def _properties() -> Sequence[Declared]:
     from emulators.check.factories import plain
 
     return [plain(kind, leader_of, ()) for kind in (EveryoneKnows, OneLeader, RightLeader)]
+
+
+def _of_ring() -> Sequence[Declared]:
+    from lectures.lecture04_mutual_exclusion.properties import CarriesOn
+
+    return (CarriesOn,)
 
 
 def _voting_set(device: Device) -> Iterable[int] | None:
@@ -32,24 +38,36 @@ def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
 _ENTRY = ("mutual_exclusion", "deadlock", "everyone_enters", "fairness")
 _LEADER = ("leader_known", "one_leader", "largest_leads", "termination")
 _CAN_DEADLOCK = Algorithm(breaks=_ENTRY[1:])
+_ELECTION = Assumptions(devices=(2, 6), constants={"STARTER": (-1, 0), "RING_STEP": (1, -1)})
 
 LECTURE = Lecture(
     "Mutual exclusion and election",
     algorithms={
-        "Device": Algorithm(promises=()),  # only a WorkerDevice has a critical section
+        "Device": Algorithm(promises=(), survives=()),  # it has no critical section
         "WorkerDevice": Algorithm(),
         "Pinger": Algorithm(("termination",)),
         "Centralised": Algorithm(roles=("Coordinator", "Requester")),
         "Coordinator": Algorithm(),
-        "HeartbeatTokenRing": Algorithm(("mutual_exclusion", "deadlock"), survives=("crash",)),
+        "HeartbeatTokenRing": Algorithm(
+            ("mutual_exclusion", "deadlock", "carries_on"),
+            survives=("crash",),
+            properties=_of_ring,
+            assumes=Assumptions(
+                most_crashes=lambda devices: devices // 2,
+                devices=(3, 5),
+                limits=Limits(rounds=320, time=32.0, messages=100_000),
+            ),
+        ),
         "RicartAgrawala": Algorithm((*_ENTRY, "entry_order")),
         "AsyncRicartAgrawala": Algorithm((*_ENTRY, "entry_order")),
         "Maekawa": _CAN_DEADLOCK,
         "AsyncMaekawa": _CAN_DEADLOCK,
-        "ChangRoberts": Algorithm(_LEADER),
-        "Bully": Algorithm(_LEADER),
+        "ChangRoberts": Algorithm(_LEADER, assumes=_ELECTION),
+        "Bully": Algorithm(_LEADER, survives=(), in_rounds=True, assumes=_ELECTION),
     },
     promises=_ENTRY,
+    survives=("delay",),
+    assumes=Assumptions(devices=(2, 5), limits=Limits(rounds=100, time=8.0, messages=10_000)),
     devices=(2, 8),
     limits=Limits(rounds=200, time=20.0, messages=100_000),
     properties=_properties,

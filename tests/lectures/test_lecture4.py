@@ -14,17 +14,18 @@ from emulators.check.property import Missing, attribute
 from emulators.Device import WorkerDevice
 from emulators.grading import case
 from emulators.grading.graded_run import graded_run
+from emulators.grading.submission import BOTH
 from emulators.grading.verdict import Failed, NotAsked, NotYetImplemented
 from emulators.kernel.time_units import ticks
 from emulators.simulation.untimed import Bounds
 from lectures.lecture04_mutual_exclusion import original
+from lectures.lecture04_mutual_exclusion.properties import REPAIR
 
 LIVE = ("Centralised", "TokenRing", "RicartAgrawala", "SuzukiKasami")  # Maekawa can deadlock
 MUTEX = (*LIVE, "Maekawa")
-ELECTIONS = {"ChangRoberts": ("sync", "async"), "Bully": ("sync",)}  # the textbook counts rounds
+ELECTIONS = {"ChangRoberts": BOTH, "Bully": ("sync",)}  # the textbook counts rounds
 BESIDE = tuple(f"Async{name}" for name in LIVE)
 LONG = {"max_rounds": 200, "max_time": 20}
-SLOW = {"latency": (0, 0.6), **LONG}  # messages overtake each other all the time
 VERY_LATE = {"model": "sometimes", "delay": "2s", "probability": 0.3, "otherwise": "0.03s"}
 
 
@@ -138,8 +139,8 @@ def unless_it_depends_on_time(judge):
 @unless_it_depends_on_time
 def test_never_two_are_inside(submission):
     """{algorithm}: at most one device is in the critical section (ME1)."""
-    submission.runs(devices=(2, 3, 5), seeds=5, **LONG).satisfy(MutualExclusion)
-    submission.runs(types=("async",), devices=(3, 6), seeds=5, **SLOW).satisfy(MutualExclusion)
+    submission.runs(devices=(2, 3, 5), seeds=2, **LONG).satisfy(MutualExclusion)
+    submission.stress(runs=24, devices=(3, 4, 6)).satisfy("mutual_exclusion")
     submission.schedules(devices=2, states=2_000).satisfy("mutual_exclusion")
 
 
@@ -229,7 +230,6 @@ def test_the_largest_that_is_alive_leads(submission):
 
 RING = "HeartbeatTokenRing"
 ENDS = ("_source", "_destination")
-LATE = 30  # virtual seconds after which everything has to be repaired
 MINUTE = {"max_time": 60, "max_messages": 100_000}
 
 
@@ -264,10 +264,10 @@ def those_that_live_go_on(run):
         return run.nothing_to_judge("all devices have failed or ended")
     entries = {event.device: event for event in run.trace.of("enter")}
     for index in sorted({*range(run.config.devices)} - gone):
-        if index not in entries or entries[index].time <= ticks(LATE):
+        if index not in entries or entries[index].time <= ticks(REPAIR):
             failed = f"; failed: {sorted(gone)}" if gone else ""
             shown = sorted(filter(None, [*last.values(), entries.get(index)]), key=lambda e: e.time)
-            reason = f"device {index} does not enter any more after {LATE} s{failed}"
+            reason = f"device {index} does not enter any more after {REPAIR} s{failed}"
             return run.wrong(reason, *shown, at_end=True)
     return None
 
@@ -315,7 +315,7 @@ def speaks_unasked(submission):
     for alone in range(3):
         others = {"crash": [{"device": other, "at": "0s"} for other in {0, 1, 2} - {alone}]}
         runs = replace(submission, seeds=1, in_turns=False).runs(
-            devices=(3,), network=others, max_time=LATE, max_messages=200
+            devices=(3,), network=others, max_time=REPAIR, max_messages=200
         )
         for config in runs.configs:  # whatever else a device does that is left alone
             sent = graded_run(config).trace.of("send")
@@ -361,28 +361,16 @@ def test_the_ring_survives_a_failure(submission):
 )
 def test_a_lost_token_is_replaced_by_one_only(submission):
     """After failures there is one new token: never are two devices inside."""
-    ring_satisfies(
-        submission,
-        MutualExclusion,
-        those_that_live_go_on,
-        devices=(4, 6),
-        seeds=6,
-        network=crash(1, 8),
-    )
+    twice = {"devices": (4, 6), "seeds": 6 if submission.is_original else 2, "network": crash(1, 8)}
+    ring_satisfies(submission, MutualExclusion, those_that_live_go_on, **twice)
+    if not submission.is_original:  # whose ring need work in one type of network only
+        ring_of(submission).stress(runs=24, types=BOTH).satisfy("mutual_exclusion", "carries_on")
 
 
 def late_start(devices, seed):
     """The last device is not there before the eighth second."""
-    return {
-        "crash": [
-            {
-                "device": devices - 1,
-                "at": "0s",
-                "recovery": f"{8 + 0.17 * (seed % 12):.2f}s",
-                "inbox": "lost",
-            }
-        ]
-    }
+    start = f"{8 + 0.17 * (seed % 12):.2f}s"
+    return {"crash": [{"device": devices - 1, "at": "0s", "recovery": start, "inbox": "lost"}]}
 
 
 @case(
@@ -399,14 +387,8 @@ def test_a_new_device_joins_the_ring(submission):
         runs = partial(ring_of(submission).runs, devices=(5,), seeds=2, **MINUTE)
         if original.brings_a_newcomer(runs):
             return  # and the runs of the case before were all right
-    ring_satisfies(
-        submission,
-        MutualExclusion,
-        those_that_live_go_on,
-        devices=(3, 5),
-        seeds=4,
-        network=late_start,
-    )
+    late = {"devices": (3, 5), "seeds": 4, "network": late_start}
+    ring_satisfies(submission, MutualExclusion, those_that_live_go_on, **late)
 
 
 # -- extracurricular: work that goes on beside
@@ -470,7 +452,8 @@ def beside(submission):
 def test_work_beside_lets_never_two_in(submission):
     """{algorithm}: work goes on in a thread, and at most one device is inside."""
     submission = beside(submission)
-    submission.runs(devices=(2, 3, 5), seeds=5, **LONG).satisfy(MutualExclusion)
+    submission.runs(devices=(2, 3, 5), seeds=2, **LONG).satisfy(MutualExclusion)
+    submission.stress(runs=16).satisfy("mutual_exclusion")
     if reason := why_not_beside(submission):
         raise Failed(reason, hint="do_work() starts a thread, and returns at once")
 
@@ -485,6 +468,6 @@ def test_work_beside_lets_never_two_in(submission):
 )
 def test_work_beside_lets_everyone_in(submission):
     """{algorithm}: every device gets in, again and again."""
-    beside(submission).runs(devices=(2, 3, 5), seeds=5, **LONG).satisfy(
-        EveryoneEnters, everyone_works
-    )
+    submission = beside(submission)
+    submission.runs(devices=(2, 3, 5), seeds=3, **LONG).satisfy(EveryoneEnters, everyone_works)
+    submission.stress(runs=12).satisfy("deadlock", "everyone_enters")

@@ -194,7 +194,7 @@ SHARED_LIST -> UNKNOWN
 SHARED_VARIABLE -> VIOLATED
     an update was lost$
 ChangRoberts --check leader_known,one_leader,largest_leads -> HOLDS
-Bully --check one_leader --set ANSWER_ROUNDS=2 -> VIOLATED
+Bully --type async --check one_leader --set ANSWER_ROUNDS=2 -> VIOLATED
 CIRCLE -> HOLDS
 Maekawa --check fairness,mutual_exclusion,deadlock --devices 2 --entries 1 -> VIOLATED
     devices 0 and 1 wait for each other$
