@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.course import Algorithm, Lecture, Limits, Picture
+from emulators.course import Algorithm, Assumptions, Lecture, Limits, Picture
 from emulators.course.declaration import Constant
 
 if TYPE_CHECKING:
@@ -70,6 +70,7 @@ LECTURE = Lecture(
     },
     promises=(*_ENTRY, "coteries", "oldest_first"),
     survives=("delay",),
+    assumes=Assumptions(devices=(3, 6), limits=Limits(rounds=100, time=10.0, messages=10_000)),
     devices=(2, 64),
     limits=Limits(rounds=200, time=20.0, messages=100_000),
     properties=_properties,

@@ -7,7 +7,6 @@ channel below: the algorithm goes on although messages are lost.
 from collections import Counter
 from dataclasses import replace
 
-from emulators.check.mutex import EveryoneEnters, Fairness
 from emulators.check.property import is_a
 from emulators.grading import case
 from emulators.grading.verdict import NotYetImplemented
@@ -15,6 +14,7 @@ from emulators.grading.verdict import NotYetImplemented
 LONG = {"max_rounds": 400, "max_time": 40, "max_messages": 10_000}
 LOSSY = {"max_rounds": 1000, "max_time": 100, "max_messages": 20_000}
 RELIABLE = "ReliableSanders"
+GOES_ON = ("mutual_exclusion", "deadlock", "everyone_enters")
 
 
 def everyone_enters_again_and_again(run):
@@ -123,9 +123,9 @@ def test_never_two_are_inside(submission):
 )
 def test_everyone_gets_in(submission):
     """Sanders: every device gets in, again and again (ME2)."""
-    submission.runs(devices=(2, 4, 7, 9), seeds=4, **LONG).satisfy(
-        EveryoneEnters, Fairness, everyone_enters_again_and_again
-    )
+    runs = submission.runs(devices=(2, 4, 7, 9), seeds=2, **LONG)
+    runs.satisfy("everyone_enters", "fairness", everyone_enters_again_and_again)
+    submission.stress(runs=40).satisfy()
 
 
 @case("Sanders", given=True, hint="the queue of a voter is ordered by (timestamp, index)")
@@ -177,10 +177,10 @@ def test_what_is_answered_is_not_sent_again(submission):
     hint="one copy may be lost, the next one too, and the answer as well",
 )
 def test_it_goes_on_when_messages_are_lost(submission):
-    """ReliableSanders: with every tenth or every fifth message lost, every device gets in."""
-    for loss in (0.1, 0.2):  # who waits longer after each loss is slow, and right
-        runs = submission.runs(devices=(4, 9), seeds=4, network={"loss": loss}, **LOSSY)
-        runs.satisfy("mutual_exclusion", everyone_enters_again_and_again)
+    """ReliableSanders: however many messages are lost for a while, every device gets in."""
+    runs = submission.runs(devices=(4, 9), seeds=2, network={"loss": 0.2}, **LOSSY)
+    runs.satisfy("mutual_exclusion", everyone_enters_again_and_again)
+    submission.stress(runs=40, faults=("delay", "loss")).satisfy(*GOES_ON)
 
 
 @case(
@@ -192,6 +192,4 @@ def test_it_goes_on_when_messages_are_lost(submission):
 )
 def test_a_second_copy_changes_nothing(submission):
     """ReliableSanders: a message that comes twice is handled once; never are two inside."""
-    twice = {"duplicate": 0.4, "loss": 0.05}
-    runs = submission.runs(devices=(4, 9), seeds=5, network=twice, **LOSSY)
-    runs.satisfy("mutual_exclusion", everyone_enters_again_and_again)
+    submission.stress(runs=60).satisfy(*GOES_ON)
