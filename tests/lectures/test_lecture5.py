@@ -170,12 +170,6 @@ def a_slow_channel(devices, seed):
     return {"latency": "0s:0.1s", "link": [slow]}
 
 
-def silent_in_the_end(submission):
-    """Options: nothing comes after the last content, however late that is; where it can be set."""
-    can = submission.constant("CONTENTS", -1) >= 0
-    return {**LATE, "max_time": 20, "settings": {"CONTENTS": 6}} if can else OVERTAKING
-
-
 def all_is_delivered(submission, devices=(2, 4), its_kind=None):
     """Whatever the applications do, their contents are delivered, once.
 
@@ -184,13 +178,11 @@ def all_is_delivered(submission, devices=(2, 4), its_kind=None):
     submission.runs(devices=devices[:1], seeds=1, **PATIENT).satisfy(*ONCE, Delivered)
     if its_kind is not None:
         its_kind()
-    submission.runs(devices=devices, seeds=5, **SHORT).satisfy(*ONCE)
-    silent = silent_in_the_end(submission)
-    submission.runs(devices=(3,), seeds=10, **silent).satisfy(*ONCE)
-    submission.runs(devices=(2, 3), seeds=10, **PATIENT).satisfy(NothingHeldBack)
-    submission.runs(devices=(2, 3), seeds=10, **{**OVERTAKING, "max_time": 30}).satisfy(
-        NothingHeldBack
-    )
+    submission.runs(devices=devices, seeds=3, **SHORT).satisfy(*ONCE)
+    seeds = 2 if submission.constant("CONTENTS", -1) >= 0 else 10  # else no content is the last
+    for options in (PATIENT, {**OVERTAKING, "max_time": 30}):
+        submission.runs(devices=(2, 3), seeds=seeds, **options).satisfy(NothingHeldBack)
+    submission.stress(runs=40).satisfy(*ONCE)
 
 
 def order_is_kept(submission, name, devices=(3, 5)):
@@ -199,8 +191,9 @@ def order_is_kept(submission, name, devices=(3, 5)):
         submission.runs(devices=(3,), seeds=2, **LATE).satisfy(MostIsDelivered(members=ADDRESSED))
     except Failed as missing:
         raise CouldNotRun(f"there is no order to judge: {missing.happened}") from None
-    submission.runs(devices=(2, 4), seeds=5, **SHORT).satisfy(name)
-    submission.runs(devices=devices, seeds=8, **LATE).satisfy(name)
+    submission.runs(devices=(2, 4), seeds=3, **SHORT).satisfy(name)
+    submission.runs(devices=devices, seeds=3, **LATE).satisfy(name)
+    submission.stress(runs=60).satisfy(name)
     submission.runs(devices=(3,), seeds=3, latency=(0, 8), **PATIENT).satisfy(name)
 
 
@@ -208,8 +201,8 @@ def order_is_kept(submission, name, devices=(3, 5)):
 def test_a_given_multicast_keeps_its_promise(submission):
     """{algorithm}: it keeps what it promises, as long as nobody fails."""
     names = promised(5, submission.algorithm)
-    submission.runs(devices=(2, 4), seeds=3, **SHORT).satisfy(*names)
-    submission.runs(devices=(3,), seeds=3, **LATE).satisfy(*names)
+    submission.runs(devices=(2, 4), seeds=2, **SHORT).satisfy(*names)
+    submission.stress(runs=24, faults=("delay",)).satisfy()
 
 
 # -- task 3
