@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Lecture, Limits
+from emulators.course import Algorithm, Assumptions, Lecture, Limits
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
 
 
 def _properties() -> Sequence[Declared]:
-    from lectures.lecture14_monitor.properties import AllCounted, OneToken
+    from lectures.lecture14_monitor.properties import AllCounted, NoStarvation, OneToken
 
-    return OneToken, AllCounted
+    return OneToken, AllCounted, NoStarvation
 
 
 def _of_buffer() -> Sequence[Declared]:
@@ -23,8 +23,30 @@ def _of_buffer() -> Sequence[Declared]:
     return (AllInBuffer,)
 
 
-_OF_ANY_STATE = ("mutual_exclusion", "one_token", "termination")
-_SAFE = Algorithm(("mutual_exclusion", "termination"), ("delay", "loss", "crash"))
+def _of_readers() -> Sequence[Declared]:
+    from lectures.lecture14_monitor.properties import WriterAlone
+
+    return (WriterAlone,)
+
+
+_OF_ANY_STATE = ("mutual_exclusion", "one_token", "no_starvation", "termination")
+_LATE = Assumptions(
+    longest_delay=2.0,  # a device that is done keeps the token for FINISH_ROUNDS only
+    devices=(2, 5),
+    constants={"ENTRIES": (3, 8), "ITEMS": (8,), "THINKING": (0, 5, 20), "FINISH_ROUNDS": (120,)},
+)
+_SAFE = Algorithm(
+    ("mutual_exclusion", "termination"),
+    ("delay", "loss", "crash"),
+    assumes=Assumptions(
+        most_crashes=1,
+        most_losses=3,
+        longest_delay=0.5,
+        devices=(3, 5),
+        constants={"ENTRIES": (3,), "ITEMS": (8,)},
+        limits=Limits(rounds=3000, time=300.0, messages=1_000_000),
+    ),
+)
 """It may send a token again, or make a new one."""
 
 LECTURE = Lecture(
@@ -32,11 +54,14 @@ LECTURE = Lecture(
     algorithms={
         "BoundedBuffer": Algorithm(properties=_of_buffer),
         "SafeMonitorDevice": _SAFE,
-        "SafeBoundedBuffer": _SAFE._replace(properties=_of_buffer),
-        "ReadersWriters": Algorithm(_OF_ANY_STATE),
+        "SafeBoundedBuffer": _SAFE._replace(  # the others wait for the items of one that crashes
+            survives=("delay", "loss"), properties=_of_buffer
+        ),
+        "ReadersWriters": Algorithm((*_OF_ANY_STATE, "writer_alone"), properties=_of_readers),
     },
-    promises=("mutual_exclusion", "one_token", "no_task_lost", "termination"),
+    promises=("mutual_exclusion", "one_token", "no_task_lost", "no_starvation", "termination"),
     survives=("delay",),
+    assumes=_LATE,
     devices=(2, 12),
     limits=Limits(rounds=2000, time=200.0, messages=1_000_000),
     properties=_properties,

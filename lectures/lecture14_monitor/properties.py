@@ -1,9 +1,12 @@
-"""Properties of a distributed monitor: there is one token, and its state loses no change."""
+"""Properties of a distributed monitor: one token, whose state loses no change, and who gets it."""
 
 from __future__ import annotations
 
 from emulators.check.property import Property, is_a, required_field
 from emulators.trace.events import RawEvent
+
+MOST_ENTRIES = 2
+"""So often may a device enter while all know that another one waits. A queue allows it once."""
 
 
 class OneToken(Property):
@@ -48,6 +51,101 @@ class OneToken(Property):
 
 def _times(number: int) -> str:
     return "once" if number == 1 else f"{number:,} times"
+
+
+class NoStarvation(Property):
+    """Property that no device enters again and again before a request that all have heard.
+
+    Whoever has not heard it yet may hand the token back, unless the token has a queue.
+    """
+
+    name = "no_starvation"
+    sentence = "Once all have heard a request, no other device enters again and again before it."
+    vacuous = ("_events", "no MonitorRequest was sent")
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.numbers: dict[int, int] = {}  # device -> the number of its last request
+        self.unaware: dict[int, set[int]] = {}  # waiting device -> who has not heard its request
+        self.passed: dict[int, dict[int, int]] = {}  # waiting device -> other one -> its entries
+        self.gone: set[int] = set()
+        self._events: dict[int, list[RawEvent]] = {}
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note that a device waits for the token."""
+        _, _, device, envelope = event
+        if is_a(envelope, "MonitorRequest"):
+            number = required_field(envelope, "number")
+            if number != self.numbers.get(device):
+                self.numbers[device], self.passed[device] = number, {}
+                self.unaware[device] = {*range(self.number_of_devices)} - {device}
+                self._events[device] = [event]
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Note who has heard an open request, and who waits no more."""
+        _, _, device, envelope = event
+        if is_a(envelope, "MonitorToken"):
+            self._forget(device)
+        elif is_a(envelope, "MonitorRequest") and envelope[2] in self.unaware:
+            is_open = required_field(envelope, "number") == self.numbers[envelope[2]]
+            if is_open:
+                self.unaware[envelope[2]].discard(device)
+
+    def on_end(self, event: RawEvent) -> None:
+        """Note a device that neither waits nor hears any more."""
+        self.gone.add(event[2])
+        self._forget(event[2])
+
+    on_crash = on_end
+
+    def _forget(self, device: int) -> None:
+        self.unaware.pop(device, None)
+        self.passed.pop(device, None)
+
+    def on_enter(self, event: RawEvent) -> None:
+        """Report a device that enters too often before one whose request all have heard."""
+        device = event[2]
+        for other, entries in self.passed.items():
+            if other != device and self.unaware[other] <= self.gone:
+                entries[device] = entries.get(device, 0) + 1
+                self._events[other] = [*self._events[other], event]
+                if entries[device] > MOST_ENTRIES:
+                    self.violated(
+                        f"device {other} starves: all have heard its request, and device {device} "
+                        f"enters {entries[device]} times while it still waits",
+                        *(past for past in self._events[other] if past[2] in (other, device)),
+                        hint="who has waited longest goes first: append to the queue of the "
+                        "token, and take its head",
+                    )
+
+
+class WriterAlone(Property):
+    """Property that a writer is alone, by what the devices log about reading and writing."""
+
+    name = "writer_alone"
+    sentence = "While a device writes, no other one reads or writes."
+    vacuous = ("_began", "no device logs that it reads or writes")
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.at_work: dict[int, str] = {}
+        self._began: dict[int, RawEvent] = {}
+
+    def on_log(self, event: RawEvent) -> None:
+        """Report a device that begins beside a writer, or writes beside anybody."""
+        device, said = event[2], str(event[3])
+        if said in ("has read", "has written"):
+            self.on_crash(event)
+        elif said in ("reads", "writes"):
+            for other, work in sorted(self.at_work.items()):
+                if other != device and "writes" in (said, work):
+                    reason = f"device {device} {said} while device {other} {work}"
+                    self.violated(reason, self._began[other], event)
+            self.at_work[device], self._began[device] = said, event
+
+    def on_crash(self, event: RawEvent) -> None:
+        """Note that a device reads or writes no more."""
+        self.at_work.pop(event[2], None)
 
 
 class StateOfAll(Property):

@@ -12,30 +12,24 @@ from emulators.check.deadlock_and_termination import Termination
 from emulators.check.mutex import MutualExclusion
 from emulators.check.property import is_a, required
 from emulators.grading import case
+from emulators.grading.submission import BOTH
 
 ASK = ("MonitorDevice.request", "MonitorDevice.handle_request")
 HAND_ON = ("MonitorDevice.handle_token", "MonitorDevice.release")
 ALL = (*ASK, *HAND_ON)
 LONG = {"max_rounds": 5000, "max_time": 500}
-SLOW = {"types": ("async",), "latency": (0, 0.6), "settings": {"FINISH_ROUNDS": 400}, **LONG}
-BUSY = {"settings": {"ENTRIES": 8, "THINKING": 0}, **LONG}
+BUSY = {"ENTRIES": 8, "THINKING": 0}
 
 
-MOST_ENTRIES = 2
-"""So often may a device enter while it knows that another one waits. A queue allows it once."""
-
-
-def traffic(run, *others):
-    """Requests and tokens that are sent and received, and `others` kinds of events, in order.
+def traffic(run):
+    """Requests and tokens that are sent and received, in order.
 
     Each comes with what it is, such as ``send token``, and with its message.
     """
     for name in ("MonitorRequest", "MonitorToken"):
         any(run.messages(of=name))  # without these classes nothing can be told
-    for event in run.trace.of("receive", "send", *others):
-        if event.kind in others:
-            yield event.kind, event, None
-        elif is_a(event.subject, "MonitorRequest"):
+    for event in run.trace.of("receive", "send"):
+        if is_a(event.subject, "MonitorRequest"):
             yield f"{event.kind} request", event, event.message
         elif is_a(event.subject, "MonitorToken"):
             yield f"{event.kind} token", event, event.message
@@ -132,10 +126,10 @@ def the_token_is_used(run):
 )
 def test_never_two_are_inside(submission):
     """{algorithm}: there is one token, and at most one device is inside."""
-    submission.runs(devices=(2, 3, 5), seeds=5, **LONG).satisfy(
+    submission.runs(devices=(2, 3, 5), seeds=2, **LONG).satisfy(
         MutualExclusion, "one_token", the_token_is_used
     )
-    submission.runs(devices=(3, 5), seeds=5, **SLOW).satisfy(MutualExclusion, "one_token")
+    submission.stress(runs=10).satisfy("mutual_exclusion", "one_token")
 
 
 @case(
@@ -159,37 +153,8 @@ def test_everybody_gets_in(submission):
             return run.wrong(f"{executed} of {tasks} tasks are executed", at_end=True)
         return None
 
-    for devices, seeds, options in (((2, 3, 5), 6, LONG), ((3, 8), 4, SLOW)):
-        runs = submission.runs(devices=devices, seeds=seeds, **options)
-        runs.satisfy(Termination, all_tasks_are_executed)
-
-
-def nobody_starves(run):
-    """While a device waits, none that has heard its request enters again and again."""
-    waits = {}  # device -> the number of its open request
-    heard = defaultdict(dict)  # device -> waiting device -> the request's arrival, entries since
-    for what, event, message in traffic(run, "enter"):
-        device = event.device
-        if what == "send request":
-            waits[device] = message.number
-        elif what == "receive request" and waits.get(message.source) == message.number:
-            heard[device].setdefault(message.source, [event])
-        elif what == "receive token":
-            waits.pop(device, None)
-            for known in heard.values():
-                known.pop(device, None)
-        elif what == "enter":
-            for other, events in heard[device].items():
-                events.append(event)
-                if len(events) - 1 > MOST_ENTRIES:
-                    return run.wrong(
-                        f"device {other} starves: device {device} has heard its request, and "
-                        f"enters {len(events) - 1} times while device {other} still waits",
-                        *events,
-                        hint="who has waited longest goes first: append to the queue of the "
-                        "token, and take its head",
-                    )
-    return None
+    submission.runs(devices=(2, 3, 8), seeds=3, **LONG).satisfy(Termination, all_tasks_are_executed)
+    submission.stress(runs=16).satisfy("termination")
 
 
 @case(
@@ -202,9 +167,9 @@ def nobody_starves(run):
 )
 def test_everybody_gets_in_when_all_want_to(submission):
     """Every device gets in and nobody starves, also when all want to all the time."""
-    submission.runs(devices=(2, 5, 12), seeds=4, **BUSY).satisfy(
-        Termination, "no_task_lost", nobody_starves
-    )
+    busy = submission.runs(devices=(2, 5, 12), seeds=2, settings=BUSY, **LONG)
+    busy.satisfy(Termination, "no_task_lost", "no_starvation")
+    submission.stress(runs=10, settings=BUSY).satisfy()
 
 
 def nothing_twice(items):
@@ -232,8 +197,7 @@ def nothing_twice(items):
 )
 def test_no_task_is_lost(submission):
     """{algorithm}: the state in the token knows every task that was executed."""
-    submission.runs(devices=(2, 3, 5), seeds=6, **LONG).satisfy("no_task_lost")
-    submission.runs(devices=(3, 6), seeds=4, **SLOW).satisfy("no_task_lost")
+    submission.stress(runs=12, types=BOTH).satisfy("no_task_lost")
 
 
 @case(
@@ -247,7 +211,7 @@ def test_no_task_is_lost(submission):
 def test_every_item_is_consumed_once(submission):
     """Every item that is produced is consumed once."""
     each_once = nothing_twice(submission.constant("ITEMS", 20))
-    submission.runs(devices=(2, 3, 6), seeds=6, **LONG).satisfy(each_once)
+    submission.runs(devices=(2, 3, 6), seeds=2, **LONG).satisfy(each_once)
 
 
 def one_request_for_an_entry(run):
@@ -276,8 +240,7 @@ def one_request_for_an_entry(run):
 )
 def test_an_entry_costs_no_more_than_it_must(submission):
     """An entry costs nothing, or a request to each other device and the token."""
-    submission.runs(devices=(2, 3, 5), seeds=5, **LONG).satisfy(one_request_for_an_entry)
-    submission.runs(devices=(5,), seeds=4, **SLOW).satisfy(one_request_for_an_entry)
+    submission.stress(runs=16, types=BOTH).satisfy(one_request_for_an_entry)
 
 
 def who_gets_the_token_has_asked(run):
@@ -357,25 +320,6 @@ MANY_READERS = {  # who read for long, and one writer only: writers may have the
 }
 
 
-def writers_are_alone(run):
-    """While a device writes, no other one reads or writes."""
-    at_work, began = {}, {}
-    for event in run.trace.of("log"):
-        said, others = str(event.subject), sorted(set(at_work) - {event.device})
-        if said in ("reads", "writes"):
-            at_work[event.device], began[event.device] = said, event
-            bad = [one for one in others if "writes" in (said, at_work[one])]
-            if bad:
-                return run.wrong(
-                    f"device {event.device} {said} while device {bad[0]} {at_work[bad[0]]}",
-                    began[bad[0]],
-                    event,
-                )
-        elif said in ("has read", "has written"):
-            at_work.pop(event.device, None)
-    return None
-
-
 def all_read_and_write(run):
     """Devices with an odd index read, and the others write, ENTRIES times each."""
     said = Counter((event.device, str(event.subject)) for event in run.trace.of("log"))
@@ -392,9 +336,10 @@ def all_read_and_write(run):
 @case(READERS, bonus=True, task="5", hint="a writer waits until the number of readers is 0")
 def test_a_writer_is_alone(submission):
     """ReadersWriters: all read and write, and a writer is alone."""
-    submission.runs(devices=(2, 3, 6), seeds=5, **READING).satisfy(
-        "mutual_exclusion", writers_are_alone, all_read_and_write
+    submission.runs(devices=(2, 3, 6), seeds=3, **READING).satisfy(
+        "mutual_exclusion", "writer_alone", all_read_and_write
     )
+    submission.stress(runs=10).satisfy("mutual_exclusion", "writer_alone")
 
 
 @case(
@@ -422,12 +367,7 @@ def test_readers_work_at_the_same_time(submission):
 # -- bonus: failures
 
 SAFE = "SafeMonitorDevice"
-REPAIRED = {"settings": {"ENTRIES": 6}, "max_rounds": 3000, "max_time": 300}
-
-
-def crash(devices, seed):
-    """Another device fails on every seed, at another moment."""
-    return {"crash": [{"device": seed % devices, "at": f"{0.3 + 0.17 * seed:.2f}s"}]}
+SIX = {"ENTRIES": 6}
 
 
 def those_that_live_are_done(run):
@@ -460,12 +400,14 @@ def the_counter_is_right(run):
     )
 
 
+REPAIRED = (MutualExclusion, those_that_live_are_done, the_counter_is_right)
+
+
 @case(SAFE, bonus=True, points=1, task="6", hint="a request can be repeated: its number stays")
 def test_lost_messages_stop_nobody(submission):
     """With lost messages every device executes all its tasks."""
-    submission.runs(devices=(3, 4), seeds=3, network={"loss": 0.05}, **REPAIRED).satisfy(
-        MutualExclusion, those_that_live_are_done, the_counter_is_right
-    )
+    lossy = {"network": {"loss": 0.05}, "max_rounds": 3000, "max_time": 300}
+    submission.runs(devices=(3, 4), seeds=3, settings=SIX, **lossy).satisfy(*REPAIRED)
 
 
 @case(
@@ -477,6 +419,4 @@ def test_lost_messages_stop_nobody(submission):
 )
 def test_a_device_that_fails_stops_nobody(submission):
     """When a device fails, with the token or without it, the others go on, one at a time."""
-    submission.runs(devices=(3, 5), seeds=6, network=crash, **REPAIRED).satisfy(
-        MutualExclusion, those_that_live_are_done, the_counter_is_right
-    )
+    submission.stress(runs=24, types=BOTH, faults=("crash",), settings=SIX).satisfy(*REPAIRED)

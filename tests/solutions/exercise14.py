@@ -184,6 +184,8 @@ class SafeMonitorDevice(template.MonitorDevice):
         return self.turns.pop(ticket)
 
     def handle_messages(self):
+        if time.monotonic() > SILENCE:  # device 0 had a token, even if it failed before it said so
+            self.protocol.recovery.heard_of_token(time.monotonic())
         for message in self.medium.receive_all():
             self.protocol.receive(message.frame, time.monotonic(), message.source)
         if time.monotonic() >= self.protocol.deadline():
