@@ -5,6 +5,10 @@ from itertools import combinations
 
 import pytest
 
+from emulators.grading.mutants import mutants
+from emulators.runs.config import RunConfig
+from emulators.stress.model import models_of
+from emulators.stress.search import stress
 from tests.running import run
 
 KINDS = ["sync", "async"]
@@ -183,3 +187,9 @@ def test_a_device_that_works_in_a_thread_listens_meanwhile(algorithm, kind):
     beside = run(4, f"Async{algorithm}", kind, devices=5, seed=1, solution=True)
     assert heard_inside(plain) == 0
     assert heard_inside(beside) > 0
+
+
+def test_stress_finds_a_ring_whose_heartbeats_go_on_without_a_token(tmp_path):
+    (mutant,) = (mutant for mutant in mutants(4) if mutant.name == "lost_token_stays_lost")
+    config = RunConfig(4, "HeartbeatTokenRing", exercises=mutant.write(tmp_path))
+    assert stress(models_of(config), runs=10, effort=0).found.kind == ("carries_on",)
