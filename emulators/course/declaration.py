@@ -61,6 +61,8 @@ class Assumptions(NamedTuple):
     """Values to try for constants of the exercise, the one that makes the shortest run first."""
     limits: Limits | None = None
     """What is enough for such a run without faults, if less than the lecture's limits."""
+    shares_files: bool = False
+    """Whether all runs write to the same files, so that one process has to do them all."""
 
 
 class Algorithm(NamedTuple):

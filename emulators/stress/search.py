@@ -51,7 +51,10 @@ def stress(
     told now and then how many runs there have been, and ends the search by returning False.
     """
     answer, attacker = Answer(models, seed), Attacker(models)
-    with helpers_for(models[0].config, jobs, cluster) as helpers:
+    config = models[0].config
+    if config.declared.assumes and config.declared.assumes.shares_files:
+        jobs, cluster = 1, ""
+    with helpers_for(config, jobs, cluster) as helpers:
         _Search(answer, attacker, helpers, all_series(models, seed, runs), seconds, go_on).do()
     if answer.found is not None and effort:
         answer.find = made_short(answer.found, attacker, effort)
