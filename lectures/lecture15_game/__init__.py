@@ -24,19 +24,29 @@ def _of_the_level(constant: Constant) -> dict[str, Any]:
     return Network.load(f"game-{constant('level', 1)}").plain()
 
 
+_ANY_DELAY = Assumptions(
+    victims=lambda devices, constant: range(1 + constant("NUMBER_OF_CLIENTS", 3), devices),
+    most_crashes=1,
+    devices=(7, 9),
+    # With one client, no later write hides what has become of an earlier one.
+    constants={"NUMBER_OF_CLIENTS": (1, 3), "OPERATIONS_PER_CLIENT": (8,)},
+)
+_WITH_A_LEADER = _ANY_DELAY._replace(
+    longest_delay=4.0,
+    devices=(7, 8),
+    constants={"ROUTING": ("leader",), "OPERATIONS_PER_CLIENT": (8,)},
+)
+
 LECTURE = Lecture(
     "The replication game",
     algorithms={
         "ReplicationNetwork": Algorithm(roles=("Node", "Gateway", "Client"), requires=_requires),
+        "LeaderNetwork": Algorithm(assumes=_WITH_A_LEADER),
         "Server": Algorithm(only_extended=True),
     },
     promises=("linearizable",),
     survives=("loss", "duplicate", "delay", "partition", "crash"),
-    assumes=Assumptions(
-        victims=lambda devices, constant: range(1 + constant("NUMBER_OF_CLIENTS", 3), devices),
-        devices=(7, 9),
-        constants={"OPERATIONS_PER_CLIENT": (3, 6)},
-    ),
+    assumes=_ANY_DELAY,
     limits=Limits(rounds=5000, time=500.0, messages=1_000_000),
     reads=(
         *("ClientReadRequest", "ClientWriteRequest", "LeaderMessage"),

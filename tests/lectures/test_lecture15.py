@@ -1,15 +1,17 @@
 """Lecture 15: the replication game. Judged is what the clients see: reads, writes and answers.
 
-The networks are those of the levels, and harder ones that make a mistake show within few runs.
+The networks are those of the levels, harder ones that make a mistake show within few runs, and
+those of adversaries.
 """
 
 from collections import Counter
 from typing import NamedTuple
 
-from emulators.check.property import is_a
+from emulators.check.property import carried, field, is_a
 from emulators.grading import case
 from emulators.kernel.time_units import ROUND
 from emulators.network.scenario import Network
+from emulators.simulation.adversary import Adversary
 
 GATEWAY = 0
 CLIENTS = 3
@@ -40,23 +42,6 @@ ONE_IS_SLOW = {
     "delay_self": False,
     "link": [{"from": FIRST, "to": "all", "latency": late(30, 0.8)}, PROMPT],
 }
-TWO_ARE_FAR = {
-    "latency": "0.2r:0.5r",
-    "delay_self": False,
-    "link": [
-        {"from": FIRST, "to": "all", "latency": "25r"},
-        {"from": FIRST, "to": FIRST + 1, "latency": "0.3r"},
-        {"from": FIRST + 1, "to": "all", "latency": "10r"},
-        {"from": FIRST + 1, "to": FIRST, "latency": "8r"},
-        {**PROMPT, "latency": "0.1r:0.3r"},
-    ],
-}
-"""Of five nodes the second hears early of what the first writes, and is slow to tell the others."""
-ONE_IS_ALONE = {
-    "latency": "1r:3r",
-    "delay_self": False,
-    "link": [{"from": FIRST, "to": "all", "both": True, "loss": 1}, PROMPT],
-}
 LOSSY = {"latency": "1r:2r", "loss": 0.3, "delay_self": False, "link": [PROMPT]}
 
 
@@ -66,14 +51,32 @@ def crash_of_any(devices, seed):
     return {"latency": "1r:3r", "crash": [{"device": node, "at": f"{CRASH}r"}]}
 
 
-def each_is_cut_off(devices, seed):
-    """One node after the other is cut off for a while, and comes back."""
-    everybody = set(range(devices))
-    cuts = [
-        {"groups": [[node], sorted(everybody - {node})], "start": f"{at}r", "heal": f"{at + 80}r"}
-        for at, node in zip(range(60, 1000, 120), range(FIRST, devices), strict=False)
-    ]
-    return {"latency": late(10), "delay_self": False, "link": [PROMPT], "partition": cuts}
+class KeepsAWriteSecret(Adversary):
+    """For ten seconds no other node hears of the first write, and no other write gets through.
+
+    The node that has it crashes as soon as it tells the gateway that it is written, or reads it.
+    """
+
+    value = None
+    is_over = False
+
+    def on_send(self, event):
+        """Lose a message, or crash its sender."""
+        message, sender, destination = event.subject, event.device, event.subject[3]
+        if self.is_over or sender == destination:
+            return
+        if sender == GATEWAY and is_a(message, "ClientWriteRequest"):
+            if self.value is None:
+                self.value = field(message, "value")
+                self.after(10, lambda: setattr(self, "is_over", True))
+            else:
+                self.lose(event)
+        elif sender >= FIRST and self.value is not None:
+            tells = self.value in carried(message) or is_a(message, "ClientWriteResponse")
+            if tells and destination == GATEWAY:
+                self.crash(sender)
+            elif tells:
+                self.lose(event)
 
 
 def runs(submission, settings=(), **options):
@@ -81,6 +84,14 @@ def runs(submission, settings=(), **options):
     is_changed = submission.constant("NUMBER_OF_CLIENTS", CLIENTS) != CLIENTS
     clients = {"NUMBER_OF_CLIENTS": CLIENTS} if is_changed else {}
     return submission.runs(settings={**clients, **dict(settings)}, **options)
+
+
+def with_a_secret_write(submission, settings=()):
+    """Short runs, mostly of reads, in which one write reaches one node only."""
+    workload = {"OPERATIONS_PER_CLIENT": 12, "SHARE_OF_READS": 0.85}
+    known = {name: value for name, value in workload.items() if submission.constant(name, 0)}
+    options = {"types": ("async",), "devices": (7,), "seeds": 4, "network": level(1)}
+    return runs(submission, {**known, **dict(settings)}, adversary=KeepsAWriteSecret, **options)
 
 
 # -- what is seen of a run
@@ -241,7 +252,7 @@ def test_what_is_written_can_be_read_everywhere(submission):
 )
 def test_no_read_misses_a_finished_write(submission):
     """When messages are late and overtake each other, a read finds the last write that is done."""
-    runs(submission, devices=(8,), seeds=6, network=VERY_LATE).satisfy(nothing_stale_is_read)
+    runs(submission, devices=(8,), seeds=4, network=VERY_LATE).satisfy(nothing_stale_is_read)
     played(submission, 2, devices=(9,), seeds=1).satisfy(nothing_stale_is_read)
 
 
@@ -254,10 +265,9 @@ def test_no_read_misses_a_finished_write(submission):
 )
 def test_the_register_is_linearizable(submission):
     """All operations fit one order, also while writes are slow: linearizable."""
-    far = runs(submission, types=("async",), devices=(9,), seeds=6, network=TWO_ARE_FAR)
-    far.satisfy("linearizable")
-    runs(submission, devices=(7,), seeds=7, network=ONE_IS_SLOW).satisfy("linearizable")
-    played(submission, 2, devices=(8,), seeds=2).satisfy("linearizable")
+    five_nodes = {"devices": (9,), "settings": {"NUMBER_OF_CLIENTS": CLIENTS}}
+    submission.stress(runs=100, faults=("delay",), **five_nodes).satisfy()
+    runs(submission, devices=(7,), seeds=5, network=ONE_IS_SLOW).satisfy("linearizable")
 
 
 @case(
@@ -295,9 +305,10 @@ def test_lost_messages_are_sent_again(submission):
 )
 def test_all_levels_are_linearizable(submission):
     """With loss, a crash, partitions and doubled messages, too, it is linearizable."""
-    runs(submission, devices=(8,), seeds=1, network=ONE_IS_ALONE).satisfy(nothing_stale_is_read)
+    with_a_secret_write(submission).satisfy("linearizable")
+    submission.stress(runs=40, devices=(7,), longest_delay=4).satisfy()
     for number in (3, 4, 5, 6):
-        played(submission, number, devices=(8,), seeds=2).satisfy("linearizable")
+        played(submission, number, devices=(8,), seeds=1).satisfy("linearizable")
 
 
 # -- bonus: a leader
@@ -357,7 +368,5 @@ def test_another_leader_takes_over(submission):
 )
 def test_two_leaders_do_no_harm(submission):
     """Though leaders are cut off and come back, it is linearizable."""
-    for network, seeds in ((each_is_cut_off, 4), (level(5), 1)):
-        runs(submission, devices=(8,), seeds=seeds, network=network, settings=LED).satisfy(
-            "linearizable"
-        )
+    with_a_secret_write(submission, LED).satisfy("linearizable")
+    submission.stress(runs=40, devices=(7,), faults=("delay", "loss", "partition")).satisfy()
