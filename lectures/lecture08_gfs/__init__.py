@@ -6,7 +6,8 @@ from collections.abc import Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Lecture, Limits
+from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from emulators.course.declaration import Constant
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -27,16 +28,43 @@ def _requires(devices: int, module: ModuleType) -> str:
     return f"needs at least {least} devices: {masters} master, {servers} chunk servers and a client"
 
 
+def _chunk_servers(devices: int, constant: Constant) -> range:
+    masters = constant("NUMBER_OF_MASTERS", 1)
+    return range(masters, masters + constant("NUMBER_OF_CHUNKSERVERS", 4))
+
+
+_OF_RECORDS = ("same_records", "acknowledged_stored")
+_ANY_DELAY = Assumptions(
+    victims=_chunk_servers,
+    devices=(7, 9),
+    # A client that gives up soon ends the run before a mistake is made good.
+    constants={"ATTEMPTS": (1, 3)},
+    limits=Limits(rounds=600, time=60.0, messages=20_000),
+)
+
 LECTURE = Lecture(
     "GFS",
     algorithms={
         "GfsNetwork": Algorithm(
             roles=("GfsMaster", "GfsChunkserver", "GfsClient"), requires=_requires
         ),
-        "GfsFailoverNetwork": Algorithm(survives=("delay", "crash")),
+        "GfsShadowNetwork": Algorithm(
+            promises=_OF_RECORDS,
+            survives=("delay", "crash"),
+            assumes=_ANY_DELAY._replace(
+                victims=lambda devices, constant: [0],
+                devices=(8, 9),
+                limits=Limits(rounds=150, time=15.0, messages=20_000),
+            ),
+        ),
+        "GfsFailoverNetwork": Algorithm(
+            survives=("delay", "crash"),
+            assumes=_ANY_DELAY._replace(most_crashes=1, longest_delay=0.3, constants={}),
+        ),
     },
-    promises=("same_records", "acknowledged_stored", "termination"),
+    promises=(*_OF_RECORDS, "termination"),
     survives=("delay",),
+    assumes=_ANY_DELAY,
     limits=Limits(rounds=10_000, time=1000.0, messages=1_000_000),
     properties=_properties,
     reads=(

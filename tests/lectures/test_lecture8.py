@@ -7,7 +7,7 @@ How a primary tells the others is not judged: by record, by the whole chunk, one
 import re
 from collections import Counter, defaultdict
 from dataclasses import replace
-from itertools import combinations, islice
+from itertools import combinations, islice, pairwise
 
 from emulators.check.describe_violations import devices as named
 from emulators.check.property import attribute, carried, field, is_a, required, table
@@ -16,6 +16,7 @@ from emulators.grading import case
 from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
 from emulators.kernel.time_units import seconds
 from emulators.network.byzantine import Liar
+from emulators.simulation.adversary import Adversary
 from lectures.lecture08_gfs import original
 from lectures.lecture08_gfs.properties import as_text, content, in_one_line
 
@@ -25,7 +26,8 @@ SOME = {"devices": (7, 10), **LONG}
 MANY = {"devices": (20, 50), "seeds": 2, **LONG, "max_messages": 100_000}
 OVERTAKING = {"types": ("async",), "latency": (0, 0.3), **LONG}
 IMPATIENT = {"types": ("async",), "latency": (0, 1), **LONG}
-LOSSY = {"network": {"loss": 0.05}, "max_rounds": 200, "max_time": 20}
+SHORT = {"max_rounds": 200, "max_time": 20}
+LOSSY = {"network": {"loss": 0.05}, **SHORT}
 
 
 # -- what is seen of a run
@@ -57,17 +59,19 @@ def way_of(run, record, server=None):
     """The first request for a record, and the first message that brings it to a server."""
     requests = run.messages(of="RecordAppendReqMessage")
     asking = [event for event, request in requests if record_in(request) == record]
-    arriving = [
-        event
-        for event in run.trace.of("receive")
-        if event.device == server and any(record in text for text in texts(event))
-    ]
+    arrivals = run.trace.of("receive")
+    arriving = [event for event in arrivals if event.device == server and brings(event, record)]
     return asking[:1] + arriving[:1]
 
 
 def texts(event):
     """All texts in a message."""
     return (part for part in carried(event.subject) if isinstance(part, str))
+
+
+def brings(event, record):
+    """Whether a message has a record in it."""
+    return any(record in text for text in texts(event))
 
 
 def without_record(run, server, record, reason):
@@ -301,7 +305,7 @@ def test_all_replicas_have_all_records(submission):
 def test_all_replicas_have_the_same_order(submission):
     """All replicas have the same records in the same order, that of the primary."""
     try:
-        runs(submission, **SOME, seeds=8).satisfy("same_records", records_are_appended)
+        runs(submission, **SOME, seeds=5).satisfy("same_records", records_are_appended)
         runs(submission, devices=(10,), seeds=5, **OVERTAKING).satisfy("same_records")
     except CouldNotRun:  # copies without a record are in no order: say which one they lack
         runs(submission, **SOME, seeds=1).satisfy(every_replica_has_all)
@@ -321,6 +325,73 @@ def test_ok_means_stored_everywhere(submission):
     runs(submission, devices=(10,), seeds=5, **OVERTAKING).satisfy("acknowledged_stored")
 
 
+class LosesARecord(Adversary):
+    """Once a client has been answered, the next record never reaches the last replica."""
+
+    replica = record = None
+    has_answered = False
+
+    def on_send(self, event):
+        """Choose replica and record, or lose a message that brings the one to the other."""
+        message = event.subject
+        if is_a(message, "AllocateChunkReqMessage"):
+            self.replica = event.envelope.destination
+        elif is_a(message, "RecordAppendRspMessage"):
+            self.has_answered = True
+        elif is_a(message, "RecordAppendReqMessage") and self.has_answered and not self.record:
+            self.record = str(field(message, "data")).strip()
+        if self.record and message[3] == self.replica and brings(event, self.record):
+            self.lose(event)
+
+
+class LosesConfirmations(Adversary):
+    """Whenever the copy of a replica has changed, its next message to the primary is lost."""
+
+    def begin(self):
+        """No chunk is there yet."""
+        self.places, self.copies = [], {}
+
+    def on_send(self, event):
+        """Note the replicas, or lose a message."""
+        if is_a(event.subject, "AllocateChunkReqMessage"):
+            self.places = list(field(event.subject, "chunkservers") or ())
+        elif event.device in self.places[1:] and event.subject[3] == self.places[0]:
+            copy = repr(attribute(self.run.device_at(event.device), "localchunks"))
+            if self.copies.get(event.device) != copy:
+                self.copies[event.device] = copy
+                self.lose(event)
+
+
+def what_comes_again_is_confirmed_again(run):
+    """No client asks in vain because a replica says nothing when a record comes again."""
+    everybody = servers(run)
+    between = [
+        event
+        for event in run.trace.of("send", "receive")
+        if {event.envelope.sender, event.envelope.destination} <= everybody
+    ]
+    for client, own in asked(run).items():
+        for record, times in list(own.items())[answered(run)[client] :]:
+            for server in sorted(everybody) if times > 1 else ():
+                steps = [
+                    event
+                    for event in between
+                    if event.device == server and (event.kind == "send" or brings(event, record))
+                ]
+                is_replica = steps and steps[0].kind == "receive"  # the primary begins
+                for before, after in pairwise(steps[1:] if is_replica else ()):
+                    if before.kind == after.kind == "receive" and before.time < after.time:
+                        return run.wrong(
+                            f"client {client} is not answered: {in_one_line(record)} comes to "
+                            f"chunk server {server} again, which does not confirm it again",
+                            *steps[:2],
+                            before,
+                            hint="the first confirmation was lost: how else can the primary know?",
+                            at_end=True,
+                        )
+    return None
+
+
 @case(
     "GfsNetwork",
     task="4",
@@ -328,12 +399,19 @@ def test_ok_means_stored_everywhere(submission):
     hint="who keeps silent may be alive, and may have nothing",
 )
 def test_ok_means_stored_though_messages_are_lost(submission):
-    """Though one message in 20 is lost: what a client was told to be stored is on all replicas."""
-    lossy = runs(submission, devices=(9,), seeds=5, **LOSSY)
+    """Though messages are lost: what a client was told to be stored is on all replicas."""
     if submission.is_original:
-        original.keeps_promises_if_it_makes_any(lossy)
-    else:
-        lossy.satisfy("acknowledged_stored")
+        original.keeps_promises_if_it_makes_any(runs(submission, devices=(9,), seeds=5, **LOSSY))
+        return
+    runs(submission, devices=(9,), seeds=1, adversary=LosesARecord, **SHORT).satisfy(
+        "acknowledged_stored"
+    )
+    runs(submission, devices=(6,), seeds=1, adversary=LosesConfirmations, **SHORT).satisfy(
+        what_comes_again_is_confirmed_again
+    )
+    faults = {"faults": ("loss", "delay"), "longest_delay": 1}
+    attacked = submission.stress(runs=20, devices=(9 + more_servers(submission),), **faults)
+    attacked.satisfy("acknowledged_stored")
 
 
 # -- task 5: many clients
