@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
-from emulators.course import Algorithm, Lecture, Limits
+from emulators.course import Algorithm, Assumptions, Lecture, Limits
 from emulators.usage_error import UsageError
 
 if TYPE_CHECKING:
@@ -46,15 +46,26 @@ def _unpack_books(folder: Path, settings: Mapping[str, Any]) -> None:
         raise UsageError(str(error)) from None
 
 
+_SMALL_JOBS = Assumptions(
+    devices=(6, 9),
+    constants={"BOOKS_FOLDER": ("tests/lectures/books",), "NUMBER_OF_PARTITIONS": (2, 3)},
+    shares_files=True,
+)
+_SLOW_MAPPERS = _SMALL_JOBS._replace(
+    longest_delay=20.0, limits=Limits(rounds=6000, time=600.0, messages=100_000)
+)
+
 LECTURE = Lecture(
     "MapReduce",
     algorithms={
         "MapReduceNetwork": Algorithm(
             roles=("MapReduceMaster", "MapReduceWorker", "MapReduceClient"), requires=_requires
         ),
+        "BackupMapReduceNetwork": Algorithm(assumes=_SLOW_MAPPERS),
     },
     promises=("word_counts", "termination"),
     survives=("delay",),
+    assumes=_SMALL_JOBS,
     limits=Limits(rounds=500, time=50.0, messages=1_000_000),
     properties=_properties,
     reads=(

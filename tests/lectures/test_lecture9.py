@@ -13,6 +13,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from emulators.check.property import Missing, attribute, carried, is_a, required
+from emulators.course import Limits
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading import case
 from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
@@ -70,6 +71,15 @@ def require_constants(submission, names):
         if constant_of(start.configs[0], name) is None:
             next(iter(start))  # says why a file cannot be loaded
             raise Missing(submission.file.name, name, f"constant {name}")
+
+
+def withstand(submission, runs, number):
+    """Demand right counts against the adversary of `stress`, in the job of some runs."""
+    if not submission.is_original:
+        patient = Limits(PATIENT["max_rounds"], PATIENT["max_time"], LONG["max_messages"])
+        sizes, settings = {config.devices for config in runs.configs}, runs.configs[0].settings
+        bounds = {"devices": sizes, "constants": {}, "limits": patient}
+        submission.stress(runs=number, settings=settings, **bounds).satisfy("word_counts")
 
 
 def demand(runs, *judgements):
@@ -448,10 +458,12 @@ def no_further_harm(kind, settings):
     return judgement
 
 
-def do_the_whole_job(submission, runs, *judgements):
+def do_the_whole_job(submission, runs, *judgements, attacks=0):
     """Demand right counts; of a file that miscounts in any case, that it does no worse."""
     try:
         demand(runs, "word_counts", *judgements)
+        if attacks:
+            withstand(submission, runs, attacks)
     except Failed:
         try:
             test_every_word_is_counted_once(replace(submission, evidence=False))
@@ -481,7 +493,8 @@ def test_messages_may_overtake_each_other(submission):
     """It does the job no harm when messages overtake each other by far."""
     in_turn = {"fifo": True} if submission.is_original else {}
     with job(submission) as runs:
-        do_the_whole_job(submission, runs(mappers=(2, 5), seeds=10, **in_turn, **OVERTAKING))
+        some = runs(mappers=(2, 5), seeds=4, **in_turn, **OVERTAKING)
+        do_the_whole_job(submission, some, attacks=30)
 
 
 @case(
