@@ -6,6 +6,7 @@ from collections.abc import Hashable, Iterator
 from random import Random
 from typing import Any, NamedTuple
 
+from emulators.kernel.time_units import ROUND
 from emulators.network.attack import Fault, MessageName, Path, Word
 from emulators.network.message_parts import WORDS, parts_of
 from emulators.trace.events import RawEnvelope
@@ -34,11 +35,15 @@ class Vocabulary(dict[Place, list[Word]]):
 
 
 class _Lie(NamedTuple):
-    """What happens to some messages. The `salt` says which part gets which word."""
+    """What happens to some messages. The `salt` says which part gets which word.
+
+    `copies` follow at once; one that `is_echoed` is sent again in the next round, out of turn.
+    """
 
     is_omitted: bool
     salt: int | None
     copies: int
+    is_echoed: bool
 
 
 class Lies:
@@ -53,6 +58,7 @@ class Lies:
         self._story = luck.choice(("device", "device", "kind", "moment", "message"))
         self._omits, self._changes = luck.choice((0, 0, 0.2, 0.6)), luck.choice((0.5, 1, 1, 1))
         self._repeats = luck.choice((0, 0, 0.5, 1))
+        self._echoes = luck.choice((0, 0, 0.5, 1))
         self._lies: dict[Hashable, _Lie] = {}
         self._targets: dict[str, float] = {}
 
@@ -67,12 +73,14 @@ class Lies:
         if lie.salt is not None:
             yield from self._changed(name, envelope, lie.salt)
         yield from [Fault("repeat", message=name)] * lie.copies
+        if lie.is_echoed:
+            yield Fault("repeat", envelope[7] + ROUND, message=name)
 
     def _invent(self) -> _Lie:
         luck = self._luck
         salt = luck.getrandbits(30) if luck.random() < self._changes else None
         copies = luck.choice((1, 2, self._devices)) if luck.random() < self._repeats else 0
-        return _Lie(luck.random() < self._omits, salt, copies)
+        return _Lie(luck.random() < self._omits, salt, copies, luck.random() < self._echoes)
 
     def _changed(self, name: MessageName, envelope: RawEnvelope, salt: int) -> Iterator[Fault]:
         """Change one place in each class of messages, the same throughout a run."""

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Lecture, Limits
+from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from emulators.course.declaration import Constant
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -35,6 +36,26 @@ def _of_a_faulty_first_king() -> Sequence[Declared]:
     return OF_A_FAULTY_FIRST_KING
 
 
+def _of_paxos() -> Sequence[Declared]:
+    from lectures.lecture06_consensus.properties import DecisionOfAMajority
+
+    return (DecisionOfAMajority,)
+
+
+def _traitor_or_all(devices: int, constant: Constant) -> Sequence[int]:
+    traitor = constant("TRAITOR", -1)
+    return [traitor] if traitor in range(devices) else range(devices)
+
+
+_FEW_LIARS = Assumptions(
+    most_liars=lambda devices: (devices - 1) // 4,
+    plausible_lies=True,
+    devices=(5, 10),
+    constants={"NUMBER_OF_VALUES": (2,)},  # close votes
+)
+_FIRST_KING_LIES = _FEW_LIARS._replace(victims=lambda devices, constant: [0], most_liars=1)
+_NO_ROUNDS = Assumptions(devices=(5, 6))
+
 _CONSENSUS = ("agreement", "validity", "termination")
 _LOYAL = ("agreement", "byzantine_integrity")
 _KING = Algorithm(
@@ -42,24 +63,40 @@ _KING = Algorithm(
     ("byzantine",),
     in_rounds=True,
     properties=_of_kings,
+    assumes=_FEW_LIARS,
 )
-_FAULTY_KING = _KING._replace(promises=(*_LOYAL, "termination"), properties=_of_a_faulty_first_king)
+_FAULTY_KING = _KING._replace(
+    promises=(*_LOYAL, "termination"), properties=_of_a_faulty_first_king, assumes=_FIRST_KING_LIES
+)
+
+
+def _without_rounds(king: Algorithm) -> Algorithm:
+    """Return a King that waits for everybody, and so survives no liar that is silent."""
+    return king._replace(in_rounds=False, survives=("delay",), assumes=_NO_ROUNDS)
+
 
 LECTURE = Lecture(
     "Consensus",
     algorithms={
-        "FResilientConsensus": Algorithm(_CONSENSUS, ("crash",), in_rounds=True),
-        "CrashingFResilient": Algorithm(("agreement",), in_rounds=True),
+        "FResilientConsensus": Algorithm(
+            _CONSENSUS,
+            ("crash",),
+            in_rounds=True,
+            assumes=Assumptions(most_crashes=2, devices=(3, 6)),
+        ),
+        "CrashingFResilient": Algorithm(("agreement",), in_rounds=True, assumes=Assumptions(devices=(5, 7))),
         "SingleByzantine": Algorithm(
-            (*_LOYAL, "termination"), ("byzantine",), in_rounds=True, properties=_of_generals
+            (*_LOYAL, "termination"), ("byzantine",), in_rounds=True, properties=_of_generals,
+            assumes=Assumptions(_traitor_or_all, most_liars=1, devices=(4, 7)),
         ),
         "King": _KING,
         "ByzantineKing": _FAULTY_KING,
         "SlowKing": _FAULTY_KING,
-        "AsyncKing": _KING._replace(in_rounds=False),
-        "ByzantineAsyncKing": _FAULTY_KING._replace(in_rounds=False),
-        "SlowByzantineAsyncKing": _FAULTY_KING._replace(in_rounds=False),
-        "PAXOS": Algorithm((*_CONSENSUS, "one_value_chosen", "own_numbers"), ("delay", "crash")),
+        "AsyncKing": _without_rounds(_KING),
+        "ByzantineAsyncKing": _without_rounds(_FAULTY_KING),
+        "SlowByzantineAsyncKing": _without_rounds(_FAULTY_KING),
+        "PAXOS": Algorithm((*_CONSENSUS, "one_value_chosen", "own_numbers"), ("delay", "crash"),
+properties=_of_paxos, assumes=Assumptions(devices=(3, 5), constants={"NUMBER_OF_VALUES": (10, 2)}),),
     },
     devices=(3, 13),
     limits=Limits(rounds=200, time=100.0, messages=1_000_000),

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from emulators.check import consensus
 from emulators.check.describe_violations import listed
 from emulators.check.factories import Constants, Declared, PropertyFactory
-from emulators.check.property import Property, carried, frozen
+from emulators.check.property import Property, carried, frozen, is_a
 from emulators.trace.events import RawEvent
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
 
 
 class OwnVote(consensus.Consensus):
@@ -54,6 +57,35 @@ class OwnVote(consensus.Consensus):
     def looked_at(self) -> str:
         """Return how many votes were compared."""
         return f"{self._compared} first votes"
+
+
+class DecisionOfAMajority(consensus.Decision):
+    """Termination of Paxos, which needs a majority: a device leaves when it has decided.
+
+    An acceptor that crashes while it tells the learners may have convinced only some of them.
+    """
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._last_accept: dict[int, int] = {}
+        self._is_cut_short = False
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note when an acceptor tells what it has accepted."""
+        if is_a(event[3], "AcceptMessage"):
+            self._last_accept[event[2]] = event[1]
+
+    def on_crash(self, event: RawEvent) -> None:
+        """Note an acceptor that may not have told all."""
+        self._is_cut_short |= self._last_accept.get(event[2]) == event[1]
+        super().on_crash(event)
+
+    def end(self, run: Simulation) -> None:
+        """Report the devices that have not decided, unless the others have left them too few."""
+        if self._is_cut_short and 2 * len(run.standing) <= self.number_of_devices:
+            for device in run.standing.keys() - self.decisions.keys():
+                self.leave_out(device, "after a crash the others have left it without a majority")
+        super().end(run)
 
 
 def _traitors(constants: Constants) -> set[int]:

@@ -8,7 +8,7 @@ from emulators.check import consensus
 from emulators.check.property import Missing, frozen, is_a, required
 from emulators.grading import case
 from emulators.grading.verdict import CouldNotRun, Failed, NotAsked, NotYetImplemented
-from emulators.network.byzantine import Divider, DoubleVoter, Pretender, Stubborn, TwoFaced
+from emulators.network.byzantine import Divider, Pretender, Stubborn, TwoFaced
 from lectures.lecture06_consensus import original_properties as original
 
 APART = {"judged_apart": "consensus_reached"}  # it raises where two decide differently
@@ -44,11 +44,6 @@ def all_propose_alike(devices, seed):
 def only_threes(devices, seed):
     """The same with 3, also where a liar draws many numbers."""
     return [3] * 10 * devices
-
-
-def half_and_half(devices, seed):
-    """The even devices propose 0, and the odd ones 1."""
-    return [device % 2 for device in range(devices)]
 
 
 def trial(submission, devices, number):
@@ -118,6 +113,12 @@ def among_the_honest(submission, *kinds, faulty=(), devices, also=(), **options)
             if not idle.happened.startswith("nothing to judge"):
                 raise
     return is_judged
+
+
+def attacked(submission, **options):
+    """Runs against the adversary, in which properties tell of a disagreement."""
+    stress = submission.stress(**options)
+    return replace(stress, plain=replace(stress.plain, **APART))
 
 
 AGREE = (consensus.Agreement, consensus.Decision)
@@ -223,40 +224,29 @@ def test_king_agrees_though_a_device_lies(submission):
         raise NotAsked(HAS_A_LIAR)
 
 
-@case("King", task="1.3", needs=[test_king_agrees_though_a_device_lies])
+@case("King", task="1.3", needs=[test_king_agrees_though_a_device_lies],
+hint="see `source`: one vote of each device counts, and in round 2 only that of the king",)
 def test_only_the_king_is_heard_in_its_round(submission):
     """King: the honest devices agree though a liar votes twice, or speaks out of turn."""
-    values = lies(submission)
-
-    def against(kind, device, does, hint, **options):
-        try:
-            network = liars(kind, values, device)
-            return among_the_honest(submission, *AGREE, faulty=[device], network=network, **options)
-        except Failed as failed:
-            is_split = failed.expected == consensus.Agreement.sentence
-            if submission.is_original and not is_split:
-                raise NotAsked(
-                    "the original course awaits one vote of each device, and these devices do "
-                    "not go on after other messages"
-                ) from None
-            happened = f"device {device} lies, and {does}: {failed.happened}"
-            hint = hint if is_split else failed.hint
-            raise Failed(happened, failed.expected, hint, failed.evidence) from None
-
-    own = original.seen_to_lie(trial(submission, 5, 1)) if submission.is_original else ()
-    if not against(
-        Pretender,
-        min(own, default=4),
-        "also sends in the round of another king",
-        "in round 2 only the message whose `source` is the king counts",
-        devices=(5, 6),
-        seeds=20,
-        **few_values(submission),
-    ):
-        raise NotAsked(HAS_A_LIAR)
     if not submission.is_original:
-        hint = "count at most one vote of each device: see `source`"
-        against(DoubleVoter, 4, "votes twice", hint, devices=(5,), seeds=2, decisions=half_and_half)
+        attacked(submission, runs=80).satisfy(*AGREE)
+        return
+    liar = min(original.seen_to_lie(trial(submission, 5, 1)), default=4)
+    options = {"network": liars(Pretender, lies(submission), liar), **few_values(submission)}
+    try:
+        if not among_the_honest(
+            submission, *AGREE, faulty=[liar], devices=(5, 6), seeds=20, **options
+        ):
+            raise NotAsked(HAS_A_LIAR)
+    except Failed as failed:
+        if failed.expected != consensus.Agreement.sentence:
+            raise NotAsked(
+                "the original course awaits one vote of each device, and these devices do "
+                "not go on after other messages"
+            ) from None
+        happened = f"device {liar} lies, and also sends in the round of another king"
+        hint = "in round 2 only the message whose `source` is the king counts"
+        raise Failed(f"{happened}: {failed.happened}", failed.expected, hint, failed.evidence) from None
 
 
 @case(
@@ -293,10 +283,7 @@ def device_0_lies(run):
 )
 def test_a_king_without_rounds(submission):
     """AsyncKing: in async all devices decide the same value, also if messages are late."""
-    names = ("agreement", "validity", "termination")
-    submission.runs(devices=(4, 5, 9), seeds=8, **LATE).satisfy(*names)
-    slow = {"pause": [{"device": 0, "from": "0s", "to": "60s", "factor": 5}]}
-    submission.runs(devices=(5,), seeds=5, network=slow, **LATE).satisfy("agreement", "validity")
+    attacked(submission, runs=30, devices=(4, 5, 9)).satisfy(*AGREE, consensus.Validity)
 
 
 # -- bonus: Paxos
@@ -312,6 +299,12 @@ def paxos_runs(submission, devices, decide=False, **options):
         devices = [size for size in devices if size % 2] or devices
         options |= {"decisions": all_propose(3)} if decide else {}
     return submission.runs(devices=devices, **options)
+
+
+def late_paxos(submission, runs, **options):
+    """Runs of Paxos in which the adversary holds messages back."""
+    devices = (3, 5) if submission.is_original else (2, 3, 4, 5)
+    return attacked(submission, runs=runs, faults=("delay",), devices=devices, **options)
 
 
 def something_is_accepted(run):
@@ -350,16 +343,11 @@ def test_paxos_proposers_follow_the_rules(submission):
 
     A wrong proposer is often lucky: so it is judged by what it does, and not by what comes of it.
     """
-    for options in (LONG, LATE):
-        paxos_runs(submission, (2, 3, 4, 5), seeds=12, **options).satisfy(
-            a_majority_has_promised, the_newest_value_is_proposed, a_value_is_proposed
-        )
+    late_paxos(submission, 150).satisfy(
+        a_majority_has_promised, the_newest_value_is_proposed, a_value_is_proposed
+    )
     if submission.is_original:  # there nobody stays to tell a late proposer what was accepted
         submission.runs(devices=(5,), seeds=120, **LATE).satisfy(the_newest_value_is_proposed)
-    else:  # 0 is a value, too
-        submission.runs(devices=(3,), seeds=30, **few_values(submission), **LATE).satisfy(
-            the_newest_value_is_proposed
-        )
 
 
 def a_value_is_proposed(run):
@@ -440,20 +428,27 @@ def has_accepted(promise):
 )
 def test_paxos_chooses_one_value(submission):
     """PAXOS: only one value is ever accepted by a majority, and it was proposed."""
-    rules = (something_is_accepted, promises_are_kept, promises_tell_all)
+    rules = (something_is_accepted, a_number_has_one_value, promises_are_kept, promises_tell_all)
     learnt = () if submission.is_original else ("agreement", "validity")
-    for options in (LONG, LATE):
-        paxos_runs(submission, (2, 3, 4, 5), seeds=12, **options).satisfy(
-            "one_value_chosen", *learnt, *rules
-        )
-    submission.runs(devices=(3,), seeds=60, network=one_hears_late, **LONG).satisfy(
-        "one_value_chosen", *rules
-    )
+    late_paxos(submission, 150).satisfy("one_value_chosen", *learnt, *rules)
     if learnt:
-        few = few_values(submission)
-        submission.schedules(devices=3, states=50, moves=20_000, **few).satisfy(
-            "one_value_chosen", "agreement"
-        )
+        submission.stress(runs=100).satisfy("one_value_chosen", "agreement")
+
+
+def a_number_has_one_value(run):
+    """A proposer asks to accept only one value under each number."""
+    first = {}
+    for event, message in run.messages(of="RequestAcceptMessage"):
+        before = first.setdefault((event.device, frozen(required(message, "uid"))), event)
+        if required(message, "value") != before.message.value:
+            return run.wrong(
+                f"device {event.device} proposes {message.value} under number {message.uid}, "
+                f"under which it has proposed {before.message.value}",
+                before,
+                event,
+                hint="promises that come after the majority change nothing: ask once",
+            )
+    return None
 
 
 def promises_are_kept(run):
@@ -497,12 +492,6 @@ def promises_tell_all(run):
                 hint="keep the number and the value that were accepted, and tell both",
             )
     return None
-
-
-def one_hears_late(devices, seed):
-    """A scenario: to one device messages take long, and come in any order."""
-    late = {"to": seed % devices, "latency": "0s:2s"}
-    return {"latency": "0s:0.5s", "link": [late]}
 
 
 @case(
