@@ -95,7 +95,7 @@ LECTURE = Lecture(
         "AsyncKing": _without_rounds(_KING),
         "ByzantineAsyncKing": _without_rounds(_FAULTY_KING),
         "SlowByzantineAsyncKing": _without_rounds(_FAULTY_KING),
-        "PAXOS": Algorithm((*_CONSENSUS, "one_value_chosen", "own_numbers"), ("delay", "crash"),
+        "PAXOS": Algorithm((*_CONSENSUS, "one_value_chosen", "own_numbers", "proposer_rules", "acceptor_rules"), ("delay", "crash"),
 properties=_of_paxos, assumes=Assumptions(devices=(3, 5), constants={"NUMBER_OF_VALUES": (10, 2)}),),
     },
     devices=(3, 13),

@@ -10,6 +10,7 @@ from emulators.check.describe_violations import listed
 from emulators.check.factories import Constants, Declared, PropertyFactory
 from emulators.check.property import Property, carried, frozen, is_a
 from emulators.trace.events import RawEvent
+from lectures.lecture06_consensus.paxos_rules import AcceptorRules, ProposerRules
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -107,6 +108,8 @@ OF_ALL: tuple[Declared, ...] = (
     _of_the_loyal(OwnVote),
     consensus.OneChosen,
     consensus.OwnNumbers,
+    ProposerRules,
+    AcceptorRules,
 )
 OF_GENERALS = (_of_the_loyal(consensus.ByzantineIntegrity, proposers=(0,)),)
 OF_KINGS = (_of_the_loyal(consensus.Validity, of_correct=True),)

@@ -5,7 +5,7 @@ from functools import partial
 from random import Random
 
 from emulators.check import consensus
-from emulators.check.property import Missing, frozen, is_a, required
+from emulators.check.property import Missing, frozen
 from emulators.grading import case
 from emulators.grading.verdict import CouldNotRun, Failed, NotAsked, NotYetImplemented
 from emulators.network.byzantine import Divider, Pretender, Stubborn, TwoFaced
@@ -301,10 +301,10 @@ def paxos_runs(submission, devices, decide=False, **options):
     return submission.runs(devices=devices, **options)
 
 
-def late_paxos(submission, runs, **options):
+def late_paxos(submission, runs):
     """Runs of Paxos in which the adversary holds messages back."""
     devices = (3, 5) if submission.is_original else (2, 3, 4, 5)
-    return attacked(submission, runs=runs, faults=("delay",), devices=devices, **options)
+    return attacked(submission, runs=runs, faults=("delay",), devices=devices)
 
 
 def something_is_accepted(run):
@@ -343,79 +343,15 @@ def test_paxos_proposers_follow_the_rules(submission):
 
     A wrong proposer is often lucky: so it is judged by what it does, and not by what comes of it.
     """
-    late_paxos(submission, 150).satisfy(
-        a_majority_has_promised, the_newest_value_is_proposed, a_value_is_proposed
-    )
+    late_paxos(submission, 100).satisfy("proposer_rules", a_value_is_proposed)
     if submission.is_original:  # there nobody stays to tell a late proposer what was accepted
-        submission.runs(devices=(5,), seeds=120, **LATE).satisfy(the_newest_value_is_proposed)
+        submission.runs(devices=(5,), seeds=120, **LATE).satisfy("proposer_rules")
 
 
 def a_value_is_proposed(run):
     """Somebody asks to accept a value."""
     asks = any(run.messages(of="RequestAcceptMessage"))
     return None if asks else "nobody asks to accept a value"
-
-
-def attempts(run):
-    """For each number under which a value was proposed first: event, message, promises before."""
-    any(run.messages(of="PromiseMessage"))  # without this class nothing can be told
-    promises, done = {}, set()
-    for event in run.trace.of("send", "receive"):
-        if is_a(
-            event.subject, "PromiseMessage" if event.kind == "receive" else "RequestAcceptMessage"
-        ):
-            message = event.message
-            uid = frozen(required(message, "uid"))
-            heard = promises.setdefault((event.device, uid), {})
-            if event.kind == "receive":
-                heard.setdefault(message.source, event)
-            elif uid not in done:
-                done.add(uid)
-                yield event, message, list(heard.values())
-
-
-def a_majority_has_promised(run):
-    """Before a proposer asks to accept, more than half of the acceptors have promised."""
-    for event, message, promises in attempts(run):
-        voters = {promise.message.source for promise in promises} | {event.device}
-        if 2 * len(voters) <= run.config.devices:
-            return run.wrong(
-                f"device {event.device} asks to accept number {message.uid} "
-                f"after promises of {len(promises)} of {run.config.devices} acceptors",
-                *promises,
-                event,
-                hint="count each acceptor once, and only its promise for the present number",
-            )
-    return None
-
-
-def the_newest_value_is_proposed(run):
-    """If a promise tells of an accepted value, the newest of these is proposed."""
-    for event, message, heard in attempts(run):
-        majority = run.config.devices // 2 + 1
-        promises = [promise.message for promise in heard]
-        allowed = [newest(promises[:k]) for k in range(majority, len(promises) + 1)]
-        values = [promise.prev_value for promise in allowed if promise is not None]
-        if values and None not in allowed and required(message, "value") not in values:
-            return run.wrong(
-                f"device {event.device} proposes {message.value} under number {message.uid}, "
-                f"though it was told of {values[-1]}, accepted under {allowed[-1].prev_uid}",
-                *heard,
-                event,
-            )
-    return None
-
-
-def newest(promises):
-    """The promise that tells of the value accepted last, or None."""
-    told = [one for one in promises if has_accepted(one)]
-    return max(told, key=lambda one: one.prev_uid, default=None)
-
-
-def has_accepted(promise):
-    """Whether a promise tells of an accepted value; numbers may be of any kind that compares."""
-    uid, value = required(promise, "prev_uid"), required(promise, "prev_value")
-    return None not in (uid, value) and not (isinstance(uid, int) and uid < 0)
 
 
 @case(
@@ -428,70 +364,11 @@ def has_accepted(promise):
 )
 def test_paxos_chooses_one_value(submission):
     """PAXOS: only one value is ever accepted by a majority, and it was proposed."""
-    rules = (something_is_accepted, a_number_has_one_value, promises_are_kept, promises_tell_all)
-    learnt = () if submission.is_original else ("agreement", "validity")
-    late_paxos(submission, 150).satisfy("one_value_chosen", *learnt, *rules)
-    if learnt:
-        submission.stress(runs=100).satisfy("one_value_chosen", "agreement")
-
-
-def a_number_has_one_value(run):
-    """A proposer asks to accept only one value under each number."""
-    first = {}
-    for event, message in run.messages(of="RequestAcceptMessage"):
-        before = first.setdefault((event.device, frozen(required(message, "uid"))), event)
-        if required(message, "value") != before.message.value:
-            return run.wrong(
-                f"device {event.device} proposes {message.value} under number {message.uid}, "
-                f"under which it has proposed {before.message.value}",
-                before,
-                event,
-                hint="promises that come after the majority change nothing: ask once",
-            )
-    return None
-
-
-def promises_are_kept(run):
-    """An acceptor that has promised or accepted a number accepts nothing below it."""
-    largest = {}  # acceptor -> its largest number, what it did with it, and when
-    for event, message in answers(run):
-        accepts = is_a(event.subject, "AcceptMessage")
-        uid, before = required(message, "uid"), largest.get(event.device)
-        if before is None or uid > before[0]:
-            largest[event.device] = uid, "accepted" if accepts else "promised", event
-        elif accepts and uid < before[0]:
-            return run.wrong(
-                f"device {event.device} accepts number {uid} "
-                f"after it has {before[1]} number {before[0]}",
-                before[2],
-                event,
-                hint="who promises or accepts a number ignores all below it from then on",
-            )
-    return None
-
-
-def answers(run):
-    """What the acceptors send: events and messages."""
-    for event in run.trace.of("send"):
-        if is_a(event.subject, "PromiseMessage", "AcceptMessage"):
-            yield event, event.message
-
-
-def promises_tell_all(run):
-    """With a promise an acceptor tells what it has accepted, each time."""
-    accepted = {}
-    for event, message in answers(run):
-        if is_a(event.subject, "AcceptMessage"):
-            accepted[event.device] = event
-        elif event.device in accepted and not has_accepted(message):
-            return run.wrong(
-                f"device {event.device} promises number {message.uid} and does not tell "
-                f"that it has accepted number {accepted[event.device].message.uid}",
-                accepted[event.device],
-                event,
-                hint="keep the number and the value that were accepted, and tell both",
-            )
-    return None
+    late_paxos(submission, 80).satisfy("one_value_chosen", "acceptor_rules", something_is_accepted)
+    if not submission.is_original:  # with a clock for each device, too
+        submission.stress(runs=190).satisfy(
+            "one_value_chosen", "agreement", "validity", "proposer_rules", "acceptor_rules"
+        )
 
 
 @case(

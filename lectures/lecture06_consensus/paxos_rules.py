@@ -1,0 +1,135 @@
+"""The rules of proposers and acceptors, as properties (Lamport, "Paxos made simple", section 2.2).
+
+Who breaks one is often lucky: only in rare runs are two values chosen because of it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Sequence
+from typing import Any
+
+from emulators.check.property import Property, frozen, is_a, required_field
+from emulators.trace.events import RawEvent
+
+Attempt = tuple[int, Hashable]
+"""A proposer and its number."""
+
+
+def _uid(event: RawEvent) -> Any:
+    return required_field(event[3], "uid")
+
+
+def _told(promise: RawEvent) -> tuple[Any, Any] | None:
+    """Return the number and the value that a promise tells of; numbers may be of any kind."""
+    uid, value = (required_field(promise[3], name) for name in ("prev_uid", "prev_value"))
+    is_nothing = None in (uid, value) or (isinstance(uid, int) and uid < 0)
+    return None if is_nothing else (uid, value)
+
+
+def _newest(promises: Sequence[RawEvent]) -> tuple[Any, Any] | None:
+    return max(filter(None, map(_told, promises)), key=lambda told: told[0], default=None)
+
+
+class ProposerRules(Property):
+    """Property that a proposer asks for one value, the newest that a majority has told it of."""
+
+    name = "proposer_rules"
+    sentence = "A proposer asks to accept one value: the newest that a majority has told it of."
+    vacuous = ("proposed", "nobody has asked to accept a value")
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.heard: dict[Attempt, dict[int, Hashable]] = {}
+        self.proposed: dict[Attempt, Hashable] = {}
+        self._events: dict[Attempt, tuple[RawEvent, ...]] = {}
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Note the first promise of each acceptor for a number, until a value is proposed."""
+        if not is_a(event[3], "PromiseMessage"):
+            return
+        attempt, acceptor = (event[2], frozen(_uid(event))), event[3][2]
+        if attempt not in self.proposed and acceptor not in self.heard.setdefault(attempt, {}):
+            self.heard[attempt][acceptor] = frozen(_told(event))
+            self._events[attempt] = (*self._events.get(attempt, ()), event)
+
+    def on_send(self, event: RawEvent) -> None:
+        """Judge a request to accept a value."""
+        if not is_a(event[3], "RequestAcceptMessage"):
+            return
+        attempt, value = (event[2], frozen(_uid(event))), required_field(event[3], "value")
+        if attempt not in self.proposed:
+            self.proposed[attempt] = frozen(value)
+            self.heard.pop(attempt, None)
+            self._judge(event, value, self._events.get(attempt, ()))
+            self._events[attempt] = (event,)
+        elif self.proposed[attempt] != frozen(value):
+            self.violated(
+                f"device {event[2]} proposes {value} under number {_uid(event)}, "
+                f"under which it has proposed {self.proposed[attempt]}",
+                *self._events[attempt],
+                event,
+                hint="promises that come after the majority change nothing: ask once",
+            )
+
+    def _judge(self, event: RawEvent, value: Any, promises: Sequence[RawEvent]) -> None:
+        """Judge the first request. It may rest on any majority of the first promises."""
+        majority = self.number_of_devices // 2 + 1
+        if len({promise[3][2] for promise in promises} | {event[2]}) < majority:
+            self.violated(
+                f"device {event[2]} asks to accept number {_uid(event)} "
+                f"after promises of {len(promises)} of {self.number_of_devices} acceptors",
+                *promises,
+                event,
+                hint="count each acceptor once, and only its promise for the present number",
+            )
+        allowed = [_newest(promises[:count]) for count in range(majority, len(promises) + 1)]
+        if allowed and allowed[-1] and all(told and told[1] != value for told in allowed):
+            self.violated(
+                f"device {event[2]} proposes {value} under number {_uid(event)}, "
+                f"though it was told of {allowed[-1][1]}, accepted under {allowed[-1][0]}",
+                *promises,
+                event,
+                hint="after a majority of promises: whose value has to be proposed?",
+            )
+
+
+class AcceptorRules(Property):
+    """Property that an acceptor keeps its promises, and tells with each what it has accepted."""
+
+    name = "acceptor_rules"
+    sentence = "An acceptor keeps its promises, and tells with each what it has accepted."
+    vacuous = ("largest", "nobody has promised or accepted anything")
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.largest: dict[int, Hashable] = {}
+        self.accepted: dict[int, Hashable] = {}
+        self._largest: dict[int, RawEvent] = {}
+        self._accepted: dict[int, RawEvent] = {}
+
+    def on_send(self, event: RawEvent) -> None:
+        """Judge what an acceptor answers."""
+        if not is_a(event[3], "PromiseMessage", "AcceptMessage"):
+            return
+        device, uid, accepts = event[2], _uid(event), is_a(event[3], "AcceptMessage")
+        before = self._largest.get(device)
+        if before is None or uid > _uid(before):
+            self.largest[device], self._largest[device] = frozen(uid), event
+        elif accepts and uid < _uid(before):
+            deed = "accepted" if is_a(before[3], "AcceptMessage") else "promised"
+            self.violated(
+                f"device {device} accepts number {uid} after it has {deed} number {_uid(before)}",
+                before,
+                event,
+                hint="who promises or accepts a number ignores all below it from then on",
+            )
+        if accepts:
+            self.accepted[device], self._accepted[device] = frozen(uid), event
+        elif device in self.accepted and _told(event) is None:
+            self.violated(
+                f"device {device} promises number {uid} and does not tell "
+                f"that it has accepted number {_uid(self._accepted[device])}",
+                self._accepted[device],
+                event,
+                hint="keep the number and the value that were accepted, and tell both",
+            )
