@@ -39,6 +39,7 @@ class Election(Property):
     """Base class for properties of elections: notes which devices take part, and their leaders.
 
     Where `failed` is None, those have failed that end before they have sent or received anything.
+    A subclass that can read the messages notes in `winners` who has announced itself.
     """
 
     def __init__(
@@ -48,6 +49,7 @@ class Election(Property):
         self._leader, self._failed = leader, failed
         self._following = self._taking_part = 0
         self.active: set[int] = set()
+        self.winners: set[int] = set()
         self.gone: dict[int, str] = {}
 
     def begin(self, number_of_devices: int) -> None:
@@ -83,6 +85,22 @@ class Election(Property):
         self._taking_part = len(known)
         self._following = sum(leader is not None for leader in known.values())
         return known
+
+    def present_leaders(self, run: Simulation) -> dict[int, Any]:
+        """Return the `leaders` but for the devices that follow a larger one which won and crashed.
+
+        It may have told only some. These have yet to notice, while the others elect the next.
+        """
+        failed = (device for device in run.devices if device._id in self.gone)
+        fallen = [
+            device._id
+            for device in failed
+            if device._id in self.winners or self._leader(device) == device._id
+        ]
+        known = self.leaders(run).items()
+        return {
+            device: leader for device, leader in known if not (leader in fallen and leader > device)
+        }
 
     def not_judged(self) -> str:
         """Return that nobody takes part, or that nobody leads."""
@@ -140,7 +158,7 @@ class OneLeader(Election):
 
     def end(self, run: Simulation) -> None:
         """Report two devices that know different leaders."""
-        known = [pair for pair in self.leaders(run).items() if pair[1] is not None]
+        known = [pair for pair in self.present_leaders(run).items() if pair[1] is not None]
         for device, leader in known:
             first, first_leader = known[0]
             if leader != first_leader:
@@ -162,7 +180,7 @@ class RightLeader(Election):
 
     def end(self, run: Simulation) -> None:
         """Report a leader that is not the largest of the devices that take part."""
-        leaders = self.leaders(run)
+        leaders = self.present_leaders(run)
         largest = max(leaders, default=-1)
         right = [None, largest, *(device for device in self.active if device > largest)]
         for device, leader in leaders.items():

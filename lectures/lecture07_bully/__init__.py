@@ -5,30 +5,26 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Lecture, Limits
+from emulators.course import Algorithm, Assumptions, Lecture, Limits
 
 if TYPE_CHECKING:
-    from emulators.check.election import Election
     from emulators.check.factories import Declared
 
 
 def _properties() -> Sequence[Declared]:
-    from emulators.check.election import EveryoneKnows, OneLeader, RightLeader
+    from lectures.lecture07_bully.properties import OF_ALL
 
-    return [_without_the_failed(kind) for kind in (EveryoneKnows, OneLeader, RightLeader)]
-
-
-def _without_the_failed(kind: type[Election]) -> Declared:
-    from emulators.check.factories import PropertyFactory
-
-    return PropertyFactory(kind, lambda constants: kind(failed=[constants.get("FAILED", -1)]))
+    return OF_ALL
 
 
 LECTURE = Lecture(
     "Replication: the Bully algorithm",
     algorithms={"BullyWithLateFailure": Algorithm(("termination",))},
-    promises=("leader_known", "one_leader", "largest_leads", "termination"),
+    promises=("leader_known", "one_leader", "largest_leads", "election_ends"),
     survives=("crash",),
+    assumes=Assumptions(
+        most_crashes=lambda devices: devices - 1, devices=(2, 6), constants={"STARTER": (0, -1, 1)}
+    ),
     devices=(2, 9),
     limits=Limits(rounds=500, time=50.0, messages=1_000_000),
     properties=_properties,

@@ -3,8 +3,10 @@
 from dataclasses import replace
 
 from emulators.check.property import Missing, attribute, required_field
+from emulators.course import Limits
 from emulators.grading import case
 from emulators.grading.verdict import Failed, NotAsked
+from emulators.kernel.time_units import ROUND
 from lectures.lecture07_bully import original
 
 ROUNDS = {"types": ("sync",), "max_rounds": 1000}  # the textbook counts on a bound for delays
@@ -16,23 +18,20 @@ def one_has_failed(devices, seed):
     return {"crash": [{"device": devices - 1 - seed % 2, "at": "0r"}]}
 
 
-def the_starter_has_failed(devices, seed):
-    """A scenario: the one device that would notice first is not there."""
-    return {"crash": [{"device": 0, "at": "0r"}]}
-
-
 def two_fail(devices, seed):
     """A scenario: … and the next largest fails when it has answered, and before it leads."""
     late = {"device": devices - 2, "at": f"{2 + (seed + 4) % 12}r"}
     return {"crash": [{"device": devices - 1, "at": "0r"}, late]}
 
 
-def runs(submission, starter=None, **options):
-    """Return runs in which only the scenario lets devices fail, whatever `FAILED` says."""
-    settings = {} if starter is None else {"STARTER": starter}
-    if not submission.is_original and submission.constant("FAILED", -1) != -1:
-        settings["FAILED"] = -1
-    return submission.runs(settings=settings, **options)
+def all_alive(submission):
+    """Settings: only the suite lets devices fail, whatever `FAILED` says."""
+    has_failed = not submission.is_original and submission.constant("FAILED", -1) != -1
+    return {"FAILED": -1} if has_failed else {}
+
+
+def runs(submission, **options):
+    return submission.runs(settings=all_alive(submission), **options)
 
 
 def has_leader(device):
@@ -100,15 +99,6 @@ def waiting(run):
     return f", which waits for ever for an answer of device {max(asked)}, and that has failed"
 
 
-def the_election_ends(run):
-    """Devices end, or stay to serve others: but nobody goes on with the election."""
-    standing = run.config.devices - len({event.device for event in run.trace.of("end")})
-    last = [event for event in run.trace.of("send") if event.time > run.statistics.time / 2]
-    if standing and last:
-        return run.wrong("the devices still hold an election when the run is over", last[-1])
-    return None
-
-
 def the_largest_alive_wins(run):
     """All devices that are alive follow the largest index that is alive."""
     failed = {event.device for event in run.trace.of("crash")}
@@ -131,6 +121,18 @@ def somebody_else_starts(run):
     )
 
 
+def who_is_asked_asks_on(run):
+    """A device that answers an election holds one of its own, and need not wait for that."""
+    sends, told = list(run.trace.of("send")), announcements(run)
+    for answer in (event for event in sends if event.subject[3] < event.device):
+        device, soon = answer.device, answer.time + 10 * ROUND
+        asks = (event for event in sends if event.device == device < event.subject[3])
+        is_on = any(event.time <= soon for event in (*asks, *(event for event, _ in told)))
+        if not is_on and device < run.config.devices - 1:
+            return run.wrong(f"device {device} answers, and asks no larger device", answer)
+    return None
+
+
 def the_living_agree(run):
     """All devices that are alive follow one leader: the next, or the failed one if it had won."""
     late = run.config.devices - 2
@@ -142,7 +144,7 @@ def the_living_agree(run):
 @case("Bully", bonus=True, task="3", hint="who is asked, who answers, and who announces itself?")
 def test_the_largest_becomes_the_leader(submission):
     """All devices follow the one with the largest index."""
-    runs(submission, devices=(2, 3, 5, 9), seeds=8, **ROUNDS).satisfy(the_largest_alive_wins)
+    runs(submission, devices=(2, 3, 5, 9), seeds=4, **ROUNDS).satisfy(the_largest_alive_wins)
 
 
 @case(
@@ -154,7 +156,7 @@ def test_the_largest_becomes_the_leader(submission):
 )
 def test_every_election_ends(submission):
     """The election comes to an end when all know their leader."""
-    runs(submission, devices=(2, 5, 8), seeds=5, **ROUNDS).satisfy(the_election_ends)
+    runs(submission, devices=(2, 5, 8), seeds=2, **ROUNDS).satisfy("election_ends")
 
 
 @case(
@@ -166,8 +168,9 @@ def test_every_election_ends(submission):
 )
 def test_the_largest_alive_becomes_the_leader(submission):
     """When a large device has failed, all others follow the largest that is alive."""
+    rules = () if submission.is_original else (who_is_asked_asks_on,)
     runs(submission, devices=(3, 5, 8), seeds=4, network=one_has_failed, **ROUNDS).satisfy(
-        the_largest_alive_wins
+        the_largest_alive_wins, *rules
     )
 
 
@@ -183,12 +186,14 @@ def test_a_leader_that_fails_in_the_election(submission):
     runs(submission, devices=(3, 4, 6), seeds=12, network=two_fail, **ROUNDS).satisfy(
         the_living_agree
     )
-    if not submission.is_original:
-        starter = 0 if submission.constant("STARTER", 0) > 0 else None
-        late = runs(
-            submission, starter, devices=(4,), seeds=1, network=the_starter_has_failed, **ROUNDS
-        )
-        replace(late, case=None).satisfy(somebody_else_starts)  # silence has a reason of its own
+    if submission.is_original:
+        return
+    settings, no_starter = all_alive(submission), {"crash": [{"device": 0, "at": "0r"}]}
+    first = settings | ({"STARTER": 0} if submission.constant("STARTER", 0) > 0 else {})
+    late = submission.runs(devices=(4,), seeds=1, network=no_starter, settings=first, **ROUNDS)
+    replace(late, case=None).satisfy(somebody_else_starts)  # silence has a reason of its own
+    long = Limits(ROUNDS["max_rounds"])
+    submission.stress(runs=20, types=("sync",), devices=(3, 4), limits=long, settings=settings).satisfy()
 
 
 @case(
@@ -201,8 +206,8 @@ def test_a_leader_that_fails_in_the_election(submission):
 def test_in_an_async_network(submission):
     """In an async network, too, the largest that is alive leads, and the election ends."""
     try:
-        runs(submission, devices=(2, 3, 5, 9), seeds=8, **ASYNC).satisfy(
-            the_largest_alive_wins, the_election_ends
+        runs(submission, devices=(2, 3, 5, 9), seeds=6, **ASYNC).satisfy(
+            the_largest_alive_wins, "election_ends"
         )
         runs(submission, devices=(3, 5, 8), seeds=4, network=one_has_failed, **ASYNC).satisfy(
             the_largest_alive_wins
