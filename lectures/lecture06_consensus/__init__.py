@@ -54,7 +54,7 @@ _FEW_LIARS = Assumptions(
     constants={"NUMBER_OF_VALUES": (2,)},  # close votes
 )
 _FIRST_KING_LIES = _FEW_LIARS._replace(victims=lambda devices, constant: [0], most_liars=1)
-_NO_ROUNDS = Assumptions(devices=(5, 6))
+_NO_ROUNDS = Assumptions(devices=(5, 6), constants={"NUMBER_OF_VALUES": (10, 2)})
 
 _CONSENSUS = ("agreement", "validity", "termination")
 _LOYAL = ("agreement", "byzantine_integrity")

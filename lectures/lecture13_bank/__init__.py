@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
-from emulators.course import Algorithm, Command, Lecture, Limits
+from emulators.course import Algorithm, Assumptions, Command, Lecture, Limits
 from emulators.course.declaration import Constant
 
 if TYPE_CHECKING:
@@ -14,9 +14,9 @@ if TYPE_CHECKING:
 
 
 def _properties() -> Sequence[Declared]:
-    from lectures.lecture13_bank.properties import ChannelStates, Conservation, ConsistentCut
+    from lectures.lecture13_bank import properties as own
 
-    return Conservation, ConsistentCut, ChannelStates
+    return own.Conservation, own.ConsistentCut, own.ChannelStates, own.CompleteRecords
 
 
 def _devices_of_script(script: str) -> int:
@@ -40,8 +40,9 @@ def _channels(constant: Constant) -> dict[str, Any]:
 LECTURE = Lecture(
     "Snapshots of a bank (Chandy and Lamport)",
     algorithms={"Bank": Algorithm(requires=_requires)},
-    promises=("conservation", "consistent_cut", "channel_states", "termination"),
+    promises=("conservation", "consistent_cut", "channel_states", "complete_records", "termination"),
     survives=("delay",),
+    assumes=Assumptions(victims=lambda devices, constant: range(devices - 2), devices=(4, 7), constants={"SNAPSHOTS": (2, 4), "TRANSFERS": (4, 10)}, limits=Limits(rounds=2000, time=200.0, messages=20_000),),
     limits=Limits(rounds=20_000, time=2000.0, messages=1_000_000),
     properties=_properties,
     reads=("Transfer", "SNAPSHOTS", "SCRIPT", "FIFO"),

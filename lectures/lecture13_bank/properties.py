@@ -10,10 +10,13 @@ from __future__ import annotations
 from collections import Counter
 from functools import lru_cache
 from numbers import Number
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from emulators.check.property import Missing, Property, required_field
 from emulators.trace.events import RawEvent
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
 
 Channel = tuple[int, int]
 """From this device to that one."""
@@ -269,6 +272,55 @@ class Conservation(Snapshots):
     def looked_at(self) -> str:
         """Return how many snapshots were complete, and so were added up."""
         return f"{self._complete()} of {_count(len(self.money), 'snapshot')} complete"
+
+
+class CompleteRecords(Snapshots):
+    """Property that each record is complete when all tokens have arrived."""
+
+    name = "complete_records"
+    sentence = "When all tokens have arrived, every node has recorded, and closed all channels."
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.tokens: set[int] = set()  # on their way, by serial number
+        self.lacks: dict[tuple[int, int], str] = {}  # snapshot and node -> what its record lacks
+        self._replies: dict[tuple[int, int], RawEvent] = {}
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note a token, or what a node says of its record while no token is on its way."""
+        super().on_send(event)
+        _, serial, node, _, cls, fields, _, _ = event[3]
+        if role_of(cls) == "token":
+            self.tokens.add(serial)
+        elif role_of(cls) == "Reply" and fields["name"] == "Collect" and node in self.numbers:
+            snapshot, is_there, *_, still_open = fields["values"]
+            lack = "" if is_there else f"never records for snapshot {snapshot}"
+            if still_open:
+                lack = (
+                    f"still waits for the token of {self.named(still_open[0])}: "
+                    f"its record of snapshot {snapshot} is never complete"
+                )
+            if node in self.money.get(snapshot, ()) and not (lack and self.tokens):
+                self.lacks[snapshot, node], self._replies[snapshot, node] = lack, event
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Note that a token has arrived."""
+        self.tokens.discard(event[3][1])
+
+    def end(self, run: Simulation) -> None:
+        """Report a record that lacked something when it was last collected."""
+        for (snapshot, node), lack in sorted(self.lacks.items()):
+            if lack:
+                self.violated(
+                    f"{self.named(node)} {lack}",
+                    self._replies[snapshot, node],
+                    hint="the first token of a snapshot lets a node record, and send its tokens; "
+                    "each token closes one channel",
+                )
+
+    def not_judged(self) -> str:
+        """Return why no record was judged."""
+        return super().not_judged() or ("" if self.lacks else "no record was collected in time")
 
 
 def _count(number: int, noun: str) -> str:

@@ -6,6 +6,7 @@ its messages, and everything else that is no `Transfer` is a token.
 
 import re
 
+from emulators.check.deadlock_and_termination import Termination
 from emulators.grading import case
 from lectures.lecture13_bank.properties import role_of
 
@@ -13,7 +14,7 @@ BANK = "Bank"
 START = ("begin_snapshot",)
 TOKENS = ("begin_snapshot", "receive_token")
 LONG = {"max_rounds": 2000, "max_time": 200}
-SLOW = {"types": ("async",), "latency": (0, 2.0), **LONG}
+ALL = ("complete_records", "conservation", "channel_states", "consistent_cut", Termination)
 
 
 def role(event):
@@ -62,34 +63,6 @@ def begins_badly(run, begun, missing):
     )
 
 
-def every_record_is_complete(run):
-    """In the end every node has recorded its balance, and closed all channels."""
-    last = {}
-    for event, reply in run.messages(of="Reply"):
-        if reply.name == "Collect" and event.device < run.config.devices - 2:
-            last[reply.values[0], event.device] = event, reply.values
-    for (snapshot, node), (event, (_, is_there, *_, still_open)) in sorted(last.items()):
-        if not is_there:
-            return run.wrong(f"node {node} never records for snapshot {snapshot}", event)
-        if still_open:
-            return run.wrong(
-                f"node {node} still waits for the token of node {still_open[0]}: its record of "
-                f"snapshot {snapshot} is never complete",
-                event,
-            )
-    if not last:
-        return "no snapshot is collected before the run ends"
-    begun = (
-        event for event in run.trace.of("receive") if is_begin(event, range(run.config.devices - 2))
-    )
-    for event in begun:
-        snapshot = event.message.arguments[0]
-        if any((snapshot, node) not in last for node in range(run.config.devices - 2)):
-            reason = f"snapshot {snapshot} is not collected from all nodes before the run ends"
-            return run.wrong(reason, event, at_end=True)
-    return None
-
-
 # -- task 2: the marker rules
 
 
@@ -114,7 +87,7 @@ def test_who_begins_sends_tokens(submission):
 )
 def test_every_record_is_completed(submission):
     """Every node records for each snapshot, and closes all its channels."""
-    submission.runs(devices=(4, 5, 8), seeds=5, **LONG).satisfy(every_record_is_complete)
+    submission.stress(runs=20).satisfy("complete_records", Termination, each=True)
 
 
 @case(
@@ -127,8 +100,7 @@ def test_every_record_is_completed(submission):
 )
 def test_every_cut_is_consistent(submission):
     """No money is received before a cut that is sent after it."""
-    submission.runs(devices=(4, 6, 9), seeds=8, **LONG).satisfy("consistent_cut")
-    submission.runs(devices=(5,), seeds=8, **SLOW).satisfy("consistent_cut")
+    submission.stress(runs=32).satisfy("consistent_cut", Termination, each=True)
 
 
 @case(
@@ -140,9 +112,8 @@ def test_every_cut_is_consistent(submission):
 )
 def test_channels_are_exactly_what_is_on_its_way(submission):
     """The state of a channel is the money that was on its way."""
-    one = {"settings": {"SNAPSHOTS": 1}}
-    submission.runs(devices=(4, 6, 9), seeds=8, **one, **LONG).satisfy("channel_states")
-    submission.runs(devices=(5,), seeds=8, **one, **SLOW).satisfy("channel_states")
+    one = submission.stress(runs=40, settings={"SNAPSHOTS": 1})
+    one.satisfy("channel_states", Termination, each=True)
 
 
 @case(
@@ -154,14 +125,7 @@ def test_channels_are_exactly_what_is_on_its_way(submission):
 )
 def test_every_snapshot_has_all_money(submission):
     """Every snapshot has all the money of the bank, also when several are taken at a time."""
-    many = {"settings": {"SNAPSHOTS": 6}}
-    judged = ("conservation", "channel_states", "consistent_cut")
-    submission.runs(devices=(4, 7), seeds=5, **many, **LONG).satisfy(
-        every_record_is_complete, *judged
-    )
-    submission.runs(devices=(6,), seeds=5, **many, **SLOW).satisfy(
-        every_record_is_complete, *judged
-    )
+    submission.stress(runs=24, settings={"SNAPSHOTS": 6}, types=("sync", "async")).satisfy(*ALL)
 
 
 @case(
@@ -172,9 +136,7 @@ def test_every_snapshot_has_all_money(submission):
 )
 def test_twenty_nodes(submission):
     """Twenty nodes: every snapshot has all the money."""
-    submission.runs(devices=(22,), seeds=1, **LONG).satisfy(
-        every_record_is_complete, "conservation", "channel_states", "consistent_cut"
-    )
+    submission.runs(devices=(22,), seeds=1, **LONG).satisfy(*ALL)
 
 
 # -- scripts: one message after the other, so that it is known what has to come out
