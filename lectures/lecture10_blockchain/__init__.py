@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Lecture, Limits, Picture
+from emulators.course import Algorithm, Assumptions, Lecture, Limits, Picture
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 def _properties() -> Sequence[Declared]:
     from lectures.lecture10_blockchain import properties as own
 
-    return own.ValidChains, own.OneChain, own.LongestChain, own.NoTransactionLost
+    return own.AlwaysValid, own.OneChain, own.LongestChain, own.NoTransactionLost, own.MiningEnds
 
 
 def _requires(devices: int, module: ModuleType) -> str:
@@ -31,21 +31,36 @@ def _chain(holder: object) -> Sequence[tuple[str, str]]:
     return [(str(block.hash), str(block.previous_hash)) for block in chain]
 
 
+_FORKS = Assumptions(
+    victims=lambda devices, constant: range(0, devices, 2),
+    most_liars=1,
+    longest_delay=1.0,  # a miner that has heard nothing for two seconds may leave
+    plausible_lies=True,
+    devices=(4, 6),
+    constants={"difficulty": (2,), "TRANSACTIONS_PER_CLIENT": (1, 3)},
+    limits=Limits(rounds=200, time=20.0, messages=10_000),
+)
+_LONG_CHAINS = _FORKS._replace(
+    devices=(8, 8), constants={"difficulty": (2,), "TRANSACTIONS_PER_CLIENT": (10,)}
+)
+
 LECTURE = Lecture(
     "Blockchain",
     algorithms={
         "BlockchainNetwork": Algorithm(
             roles=("BlockchainMiner", "BlockchainClient"), requires=_requires
         ),
+        "AttackedBlockchainNetwork": Algorithm(survives=("delay",), assumes=_LONG_CHAINS),
     },
     promises=(
         "valid_chains",
         "common_prefix",
         "longest_chain",
         "no_transaction_lost",
-        "termination",
+        "mining_ends",
     ),
     survives=("delay", "byzantine"),
+    assumes=_FORKS,
     limits=Limits(rounds=10_000, time=1000.0, messages=1_000_000),
     properties=_properties,
     reads=(

@@ -146,6 +146,7 @@ class OfMiners(Property):
     def __init__(self) -> None:
         super().__init__()
         self.crashed: set[int] = set()
+        self.faulty: set[int] = set()
         self._latest: dict[int, list[RawEvent]] = {}
         self._ended: dict[int, int] = {}
         self._exempt: dict[int, str] = {}
@@ -227,6 +228,29 @@ class ValidChains(OfMiners):
         self._looked_at = f"{counted(len(found), 'chain')} of up to {most} blocks"
 
 
+class AlwaysValid(ValidChains):
+    """Property of valid chains, also of those that a miner sends and drops later."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._sent: list[RawEvent] = []
+
+    def on_send(self, event: RawEvent) -> None:
+        """Keep the chains that are sent, where a liar may have made them."""
+        if self.faulty and is_a(event[3], "BlockchainMessage") and len(self._sent) < _MOST_EVENTS:
+            self._sent.append(event)
+
+    def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
+        """Check what each miner has sent, and then what it has."""
+        zeros = difficulty(run)
+        held = [(event[2], chain_in(event), [event]) for event in self._sent if event[2] in found]
+        genesis = next((hash_of(chain[0]) for _, chain, _ in held if chain), "")
+        for miner, chain, events in (*held, *((*pair, []) for pair in found.items())):
+            if chain and (wrong := flaw(chain, zeros, genesis)):
+                self.violated(f"the chain of miner {miner} is not valid: {wrong}", *events)
+        super().judge(run, found)
+
+
 class CommonPrefix(OfMiners):
     """Property that all chains are equal except for their last blocks (Garay et al., 2015).
 
@@ -234,7 +258,7 @@ class CommonPrefix(OfMiners):
     way. In a run that a limit has stopped, `unsettled` blocks at the end may differ, too. Not
     compared are miners that could not heed all messages before the end of the run or their own:
     they need not know of the last fork. A miner that is exempt may have shown its chain to some
-    only: then a miner has to know just the chains that it was shown.
+    only: then a miner has to know just the chains that it was shown, and none of a liar.
     """
 
     name = "common_prefix"
@@ -259,7 +283,8 @@ class CommonPrefix(OfMiners):
         """Note that a message has arrived, and when a chain was first shown to a miner."""
         super().on_receive(event)
         self.unheeded[event[2]] -= 1
-        if event[2] % 2 == 0 and is_a(event[3], "BlockchainMessage") and (chain := chain_in(event)):
+        is_told = event[2] % 2 == 0 and event[3][2] not in self.faulty
+        if is_told and is_a(event[3], "BlockchainMessage") and (chain := chain_in(event)):
             key = event[2], hash_of(chain[-1])
             self._shown.setdefault(key, event[1])
             if len(self._events) < _MOST_EVENTS:
@@ -419,7 +444,8 @@ class NoTransactionLost(OfMiners):
 
     Which of several chains wins is not asked here. In a run that a limit has stopped, or whose
     clients gave up, it may also wait in a miner's pool, or be on its way. With
-    `dropped_with_blocks` it is enough that it was in a chain that a miner has sent.
+    `dropped_with_blocks` it is enough that it was in a chain that a miner has sent. A liar can
+    put one into a second block, which is valid all the same.
     """
 
     name = "no_transaction_lost"
@@ -472,7 +498,7 @@ class NoTransactionLost(OfMiners):
             if event[3][3] not in self._exempt and event[2] not in liars
         }
         for text, sent in owed.items():
-            if counts[text] > self.sent[text]:
+            if counts[text] > self.sent[text] and not any(liar % 2 == 0 for liar in liars):
                 often = "once" if self.sent[text] == 1 else f"{self.sent[text]} times"
                 self.violated(
                     f"the transaction {text!r} is in the chain {counts[text]} times, "
@@ -491,6 +517,37 @@ class NoTransactionLost(OfMiners):
         self._looked_at = f"{mined} of {sum(self.sent[text] for text in owed)} in a chain"
         if not mined:
             self._idle = "no transaction is in a block yet" if owed else "no transaction was sent"
+
+
+class MiningEnds(OfMiners):
+    """Property that a miner which stays gets each transaction of its client into a block."""
+
+    name = "mining_ends"
+    sentence = "No transaction waits for ever at a miner that is still there."
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._sent: list[RawEvent] = []
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Keep a transaction that an honest device has sent."""
+        if is_a(event[3], "TransactionMessage") and event[3][2] not in self.faulty:
+            self._sent.append(event)
+
+    def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
+        """Report a transaction that has waited for much longer than a block takes."""
+        mined = {str(transaction) for chain in found.values() for transaction in transactions(chain)}
+        long_ago = run.scheduler.now - _PATIENCE * 2 ** difficulty(run) * ROUND
+        for event in self._sent:
+            is_waiting = event[2] in found and event[2] in run.standing and event[1] < long_ago
+            if is_waiting and _text(event) not in mined:
+                self.violated(
+                    f"the transaction {_text(event)!r} is in no chain",
+                    event,
+                    hint=f"miner {event[2]} does not end: why does it not mine this one?",
+                )
+        self._idle = "" if mined else "no transaction is in a block"
+        self._looked_at = f"{counted(len(mined), 'transaction')} in a chain"
 
 
 def _text(event: RawEvent) -> str:

@@ -3,21 +3,19 @@
 Mining, the clients and the end are given. Signed transactions and an attack are the extra tasks.
 """
 
-import copy
-import re
 from collections import Counter, defaultdict
 from dataclasses import replace
-from itertools import count, pairwise
+from itertools import pairwise
 
-from emulators.check.property import CannotTell, carried, is_a, parts, required
+from emulators.check.property import CannotTell, carried, is_a, required
 from emulators.errors import UsageError
 from emulators.grading import case
 from emulators.grading.graded_run import graded_run
 from emulators.grading.verdict import CouldNotRun, Failed, NotAsked, NotPassed, NotYetImplemented
-from emulators.kernel.time_units import ROUND
 from emulators.network.byzantine import Liar
 from emulators.runs.config import RunConfig, constant_of
-from lectures.lecture10_blockchain import original
+from lectures.lecture10_blockchain import forgers, original
+from lectures.lecture10_blockchain.forgers import FIELDS, FORGED, SIGNATURE, ZEROS, leaves
 from lectures.lecture10_blockchain.original import HEEDED
 from lectures.lecture10_blockchain.properties import (
     Attacking,
@@ -34,11 +32,9 @@ from lectures.lecture10_blockchain.properties import (
 
 LONG = {"max_rounds": 600, "max_time": 60}
 FORKS = {"settings": {"difficulty": 2}, **LONG}  # easy blocks are found at the same time
-SLOW = {"types": ("async",), "latency": (0, 0.5), **LONG}  # and so are those that nobody heard of
 DEEP = {"types": ("async",), "latency": (0, 1), "settings": {"difficulty": 2}, **LONG}  # long forks
 TIES = {"types": ("async",), "latency": (1.5, 1.5), **LONG}
 SIGNED = "SignedBlockchainNetwork"
-LATE = (LONG["max_rounds"] - 100) * ROUND  # a transaction may still wait when the run is stopped
 
 
 class Counting(Liar):
@@ -122,21 +118,12 @@ class Honest:
                 raise
         return satisfy(runs(submission, attackers=self.seen, **options), *judgements)
 
-
-def no_transaction_waits(run):
-    """No transaction waits for ever at a miner that is still there."""
-    there = {str(one) for found in chains(run).values() for one in transactions(found)}
-    there_still = chains(run).keys() - {event.device for event in run.trace.of("end")}
-    for event, message in run.messages(of="TransactionMessage"):
-        is_waiting = event.time < LATE and message.destination in there_still
-        if is_waiting and str(message.transaction) not in there:
-            return run.wrong(
-                f"the transaction “{message.transaction}” is in no chain",
-                event,
-                hint=f"miner {message.destination} does not end: why does it not mine this one?",
-                at_end=True,
-            )
-    return None if there else run.nothing_to_judge("no transaction is in a block")
+    def satisfy_in_long_forks(self, *judgements):
+        """Demand all judgements of runs in which chains come late."""
+        if self.submission.is_original:  # its clients need marks, which the adversary has not
+            return self.satisfy(*judgements, devices=(4, 6), seeds=15, **DEEP)
+        sizes = with_honest_miners(self.submission, (4, 6))
+        return self.submission.stress(runs=40, devices=sizes, faults=("delay",)).satisfy(*judgements)
 
 
 def only_messages_bring_transactions(run):
@@ -216,130 +203,7 @@ def no_shorter_chain_goes_on(run):
 
 # -- chains that are lies
 
-FORGED = 123456.0  # the time stamp of forged blocks
-ZEROS = "0" * 4
 LIES = {"settings": {"difficulty": len(ZEROS)}, **LONG}
-FIELDS = ("index", "transactions", "timestamp", "previous_hash", "nonce")
-
-
-def block_after(before, transactions, *, work=True):
-    """A forged block on top of another one; without `work` surely without a proof of work."""
-    make = type(before)
-    for nonce in count():
-        block = make(before.index + 1, transactions, FORGED, before.hash, nonce)
-        bits = f"{int(block.hash, 16):0256b}"
-        if bits.startswith(ZEROS) if work else bits.startswith("1"):
-            return block
-
-
-def without_work(chain):
-    """Longer by two blocks, and nobody has worked for the first of them."""
-    one = block_after(chain[-1], ["all to me"], work=False)
-    return [*chain, one, block_after(one, [])]
-
-
-def rewritten(chain):
-    """The first block is exchanged for another, and nothing of what stands on it fits any more."""
-    if len(chain) < 2:
-        return without_work(chain)
-    first = block_after(chain[0], ["all to me"])
-    return [chain[0], first, *chain[2:], block_after(chain[-1], [])]
-
-
-def with_another_beginning(chain):
-    """All is right, and longer, but it does not begin with the block that everyone knows."""
-    made = [type(chain[0])(0, ["all to me"], FORGED, "0")]
-    for _ in chain:
-        made.append(block_after(made[-1], []))
-    return made
-
-
-class LyingMiner(Liar):
-    """Sends a forged chain after each true one."""
-
-    lies = (without_work, rewritten, with_another_beginning)
-
-    def sends(self, message):
-        """Return the message, and where it is for a miner, a lie."""
-        if not getattr(message, "chain", None) or message.destination % 2:
-            return [message]
-        forged = copy.copy(message)
-        forged.chain = self.lies[self.choices.below(len(self.lies))](message.chain)
-        return [message, forged]
-
-
-def changed(block, **fields):
-    """A block like another one, but for these fields."""
-    return type(block)(*(fields.get(name, getattr(block, name)) for name in FIELDS))
-
-
-def mined(block, bits=ZEROS):
-    """The same block with a nonce for which its hash begins with these bits."""
-    tries = (changed(block, nonce=nonce) for nonce in count(block.nonce + 1))
-    return next(tried for tried in tries if f"{int(tried.hash, 16):0256b}".startswith(bits))
-
-
-def with_another(name, block):
-    """A block in which one field says something else."""
-    others = {"transactions": [*block.transactions, "all to me"], "previous_hash": "0" * 64}
-    return changed(block, **{name: others.get(name) or getattr(block, name) + 1})
-
-
-def built_on(chain, length):
-    """A chain with so many empty blocks on top, none of which has a flaw, that it has a length."""
-    made = list(chain)
-    while len(made) < length:
-        made.append(block_after(made[-1], []))
-    return made
-
-
-def single_lies(true):
-    """Chains that are longer than a true one, or as long, and wrong in one respect each."""
-    chain = built_on(true, len(true) + 3)
-
-    def kept(place, block):  # the blocks after it still carry the hash of the true one
-        return [*chain[:place], block, *chain[place + 1 :]]
-
-    def continued(place, block, length=0):  # and here they are mined anew
-        return built_on([*chain[:place], block], length or len(chain))
-
-    for name in FIELDS:
-        yield kept(0, with_another(name, chain[0]))
-        yield continued(0, with_another(name, chain[0]))
-    for name in ("transactions", "timestamp", "nonce"):
-        yield kept(1, mined(with_another(name, chain[1])))
-    for place in (1, len(true), len(chain) - 1):
-        yield continued(place, mined(chain[place], ZEROS[1:] + "1"))  # all but one zero
-        yield continued(place, mined(with_another("index", chain[place])))
-        yield continued(place, mined(with_another("previous_hash", chain[place])))
-    yield from (chain[1:], [chain[0], *chain[2:]], [*chain, chain[-1]])
-    for bits in (ZEROS[1:] + "1", "1" * 4):  # ties, which a small hash may win or a large one
-        yield [*true[:-1], mined(with_another("timestamp", true[-1]), bits)]
-    yield [*true[:-1], mined(with_another("previous_hash", true[-1]), ZEROS * 2)]
-
-
-class ThoroughLiar(Liar):
-    """Sends a lie about each field of a block and each part of a chain after its true chain."""
-
-    def __init__(self, *arguments):
-        super().__init__(*arguments)
-        self.told = set()
-
-    def sends(self, message):
-        """Return the message; the first chain for each miner with all lies, one after another."""
-        chain, miner = getattr(message, "chain", None), message.destination
-        if not isinstance(chain, list) or len(chain) < 2 or miner % 2 or miner in self.told:
-            return [message]
-        if not all(hasattr(chain[-1], name) for name in FIELDS):  # the judgement says so
-            return [message]
-        self.told.add(miner)
-        lies = [*single_lies(chain)]
-        first = self.choices.below(len(lies))
-        messages = [message]
-        for lie in lies[first:] + lies[:first]:
-            messages.append(copy.copy(message))
-            messages[-1].chain = lie
-        return messages
 
 
 def one_lies(submission, kind, **options):
@@ -413,16 +277,16 @@ def test_one_miner_alone_puts_everything_into_its_chain(submission):
     """One miner alone finds valid blocks, and puts each transaction into one."""
     alone = runs(submission, devices=(2,), seeds=5, **LONG)
     try:
-        satisfy(alone, "valid_chains", "no_transaction_lost", no_transaction_waits_in(submission))
+        satisfy(alone, "valid_chains", *kept(submission))
     except (Failed, CouldNotRun):
         if 0 in attackers_among_ten(submission):
             raise NotAsked("the only miner of two devices is an attacker") from None
         raise
 
 
-def no_transaction_waits_in(submission):
+def kept(submission):
     """What must become of a transaction: on the original template it may go with its block."""
-    return "no_transaction_lost" if submission.is_original else no_transaction_waits
+    return ("no_transaction_lost", *["mining_ends"] * (not submission.is_original))
 
 
 def attackers_among_ten(submission):
@@ -446,10 +310,13 @@ def test_a_chain_that_is_not_valid_is_not_taken(submission):
     if submission.is_original:
         Honest(submission).satisfy("valid_chains", devices=(4, 6), seeds=5, **FORKS)
         return
-    for liar, seeds in ((ThoroughLiar, 3), (LyingMiner, 3)):
-        one_lies(submission, liar, seeds=seeds).satisfy(
-            nothing_invalid_is_taken, "longest_chain", each=True
-        )
+    one_lies(submission, forgers.ThoroughLiar, seeds=3).satisfy(
+        nothing_invalid_is_taken, "longest_chain", each=True
+    )
+    sizes = with_honest_miners(submission, (4, 6))
+    submission.stress(runs=20, devices=sizes, faults=("byzantine",)).satisfy(
+        "valid_chains", "longest_chain"
+    )
 
 
 @case("BlockchainNetwork", points=2, task="3", needs=[test_a_longer_chain_is_taken])
@@ -458,7 +325,7 @@ def test_all_miners_agree_after_a_fork(submission):
     honest, same = Honest(submission), ("valid_chains", CommonPrefix)
     honest.satisfy(*same, devices=(4, 6, 10), seeds=6, **LONG)
     honest.satisfy(*same, devices=(6, 10), seeds=6, **FORKS)
-    honest.satisfy(*same, only_messages_bring_transactions, devices=(4, 6), seeds=15, **DEEP)
+    honest.satisfy_in_long_forks(*same, only_messages_bring_transactions)
     honest.satisfy(*same, types=("sync",), devices=(20,), seeds=3, **LONG)
 
 
@@ -477,111 +344,19 @@ def test_no_transaction_is_lost_in_a_fork(submission):
     """Every transaction of every client gets into the chain, and none is there twice."""
     if submission.is_original and not takes_transactions(submission):
         raise NotAsked(original.NO_TRANSACTIONS)
-    honest, kept = Honest(submission), ("no_transaction_lost", no_transaction_waits_in(submission))
-    honest.satisfy(*kept, devices=(4, 6, 10), seeds=6, **LONG)
-    honest.satisfy(*kept, devices=(6, 10), seeds=6, **FORKS)
-    honest.satisfy(*kept, devices=(4, 6), seeds=4, **SLOW)
-    honest.satisfy(*kept, devices=(4, 6), seeds=15, **DEEP)
+    honest = Honest(submission)
+    honest.satisfy(*kept(submission), devices=(4, 6, 10), seeds=6, **LONG)
+    honest.satisfy(*kept(submission), devices=(6, 10), seeds=6, **FORKS)
+    honest.satisfy_in_long_forks(*kept(submission))
 
 
 # -- bonus: signed transactions
 
 
-def leaves(value):
-    """All texts, numbers and bytes of a transaction, whatever it is made of."""
-    return {one for one in parts(value) if isinstance(one, (str, int, float, bytes))}
-
-
-def rebuilt(value, change):
-    """A copy of a collection or an object, in which each part is changed."""
-    if isinstance(value, (list, tuple)):
-        items = [*map(change, value)]
-        return type(value)(*items) if hasattr(value, "_fields") else type(value)(items)
-    if isinstance(value, dict):
-        return {key: change(item) for key, item in value.items()}
-    if hasattr(value, "__dict__") and not isinstance(value, type):
-        made = copy.copy(value)
-        made.__dict__.update(rebuilt(vars(value), change))
-        return made
-    return value
-
-
-def altered(value, kind=str):
-    """A copy in which all values of a kind are changed, but not what looks like a key."""
-    if type(value) is kind:
-        return ALTER[kind](value)
-    return rebuilt(value, lambda part: altered(part, kind))
-
-
-SIGNATURE = {bytes: (64,), str: (88, 128)}  # its length with Ed25519: raw, in base 64, in base 16
-ALTER = {
-    str: lambda text: re.sub(
-        r"[\w+/=-]{40,}|\d", lambda found: found[0] if len(found[0]) > 1 else f"7{found[0]}7", text
-    ),
-    int: lambda number: number + 700_000,
-    bytes: lambda code: code[:-1] + bytes([code[-1] ^ 1]) if code else b"7",
-}
-
-
-def forged_like(transaction):
-    """Another transaction with the same signature: its text says something else."""
-    for kind in ALTER:
-        made = altered(transaction, kind)
-        if leaves(made) != leaves(transaction):
-            return made
-    return "all to me"
-
-
-class Forger(Liar):
-    """Sends a forged transaction before each true one."""
-
-    def sends(self, message):
-        """Return the message; before a transaction one with the same signature."""
-        if not hasattr(message, "transaction"):
-            return [message]
-        forged = copy.copy(message)
-        forged.transaction = forged_like(message.transaction)
-        return [forged, message]
-
-
-def without_signature(value):
-    """A copy in which everything is empty that is as long as a signature."""
-    if isinstance(value, (str, bytes)):
-        return value[:0] if len(value) in SIGNATURE.get(type(value), ()) else value
-    return rebuilt(value, without_signature)
-
-
-class Stripper(Liar):
-    """Sends a transaction without its signature before each true one."""
-
-    def sends(self, message):
-        """Return the message; before a transaction the same, unsigned."""
-        if not hasattr(message, "transaction"):
-            return [message]
-        forged, true = copy.copy(message), message.transaction
-        forged.transaction = without_signature(true)
-        if leaves(forged.transaction) == leaves(true):
-            forged.transaction = forged_like(true)
-        return [forged, message]
-
-
-def with_a_forged_transaction(chain):
-    """Longer by two blocks with proofs of work; the first has a forged transaction."""
-    known = transactions(chain) or ["all to me"]
-    one = block_after(chain[-1], [forged_like(known[-1])])
-    return [*chain, one, block_after(one, [])]
-
-
-class ForgingMiner(LyingMiner):
-    """Sends a chain with a forged transaction after each true one."""
-
-    lies = (with_a_forged_transaction,)
-
-
 def clients_forge(devices, seed):
     """A scenario: before each transaction of a client somebody sends a forged or unsigned one."""
     kinds = {
-        client: (Forger, Stripper)[(client // 2 + seed + 1) % 2] for client in range(1, devices, 2)
+        client: (forgers.Forger, forgers.Stripper)[(client // 2 + seed + 1) % 2] for client in range(1, devices, 2)
     }
     return {"byzantine": [{"device": client, "class": kind} for client, kind in kinds.items()]}
 
@@ -678,7 +453,7 @@ def test_no_forged_transaction_is_taken_from_a_client(submission):
 )
 def test_no_chain_with_a_forged_transaction_is_taken(submission):
     """SignedBlockchainNetwork: a chain with a forged transaction is not taken, long as it is."""
-    one_lies(submission, ForgingMiner, seeds=5).satisfy(
+    one_lies(submission, forgers.ForgingMiner, seeds=5).satisfy(
         nothing_forged_is_taken, "valid_chains", each=True
     )
 
@@ -715,7 +490,10 @@ def history_is_rewritten(submission):
     dropped = []
 
     def blocks_are_dropped(run):
+        """Devices with an even index are miners, as in the given network."""
         dropped.append(rewritten_blocks(run))
+        odd = [miner for miner in chains(run) if miner % 2]
+        return f"device {odd[0]} is a miner, and should be a client" if odd else None
 
     rules = ("valid_chains", "longest_chain", no_shorter_chain_goes_on)
     attacks.satisfy(*rules, blocks_are_dropped, each=True)
