@@ -84,9 +84,14 @@ LECTURE = Lecture(
             in_rounds=True,
             assumes=Assumptions(most_crashes=2, devices=(3, 6)),
         ),
-        "CrashingFResilient": Algorithm(("agreement",), in_rounds=True, assumes=Assumptions(devices=(5, 7))),
+        "CrashingFResilient": Algorithm(
+            ("agreement",), in_rounds=True, assumes=Assumptions(devices=(5, 7))
+        ),
         "SingleByzantine": Algorithm(
-            (*_LOYAL, "termination"), ("byzantine",), in_rounds=True, properties=_of_generals,
+            (*_LOYAL, "termination"),
+            ("byzantine",),
+            in_rounds=True,
+            properties=_of_generals,
             assumes=Assumptions(_traitor_or_all, most_liars=1, devices=(4, 7)),
         ),
         "King": _KING,
@@ -95,8 +100,12 @@ LECTURE = Lecture(
         "AsyncKing": _without_rounds(_KING),
         "ByzantineAsyncKing": _without_rounds(_FAULTY_KING),
         "SlowByzantineAsyncKing": _without_rounds(_FAULTY_KING),
-        "PAXOS": Algorithm((*_CONSENSUS, "one_value_chosen", "own_numbers", "proposer_rules", "acceptor_rules"), ("delay", "crash"),
-properties=_of_paxos, assumes=Assumptions(devices=(3, 5), constants={"NUMBER_OF_VALUES": (10, 2)}),),
+        "PAXOS": Algorithm(
+            (*_CONSENSUS, "one_value_chosen", "own_numbers", "proposer_rules", "acceptor_rules"),
+            ("delay", "crash"),
+            properties=_of_paxos,
+            assumes=Assumptions(devices=(3, 5), constants={"NUMBER_OF_VALUES": (10, 2)}),
+        ),
     },
     devices=(3, 13),
     limits=Limits(rounds=200, time=100.0, messages=1_000_000),

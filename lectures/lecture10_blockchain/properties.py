@@ -536,7 +536,9 @@ class MiningEnds(OfMiners):
 
     def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
         """Report a transaction that has waited for much longer than a block takes."""
-        mined = {str(transaction) for chain in found.values() for transaction in transactions(chain)}
+        mined = {
+            str(transaction) for chain in found.values() for transaction in transactions(chain)
+        }
         long_ago = run.scheduler.now - _PATIENCE * 2 ** difficulty(run) * ROUND
         for event in self._sent:
             is_waiting = event[2] in found and event[2] in run.standing and event[1] < long_ago

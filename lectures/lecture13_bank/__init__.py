@@ -40,9 +40,20 @@ def _channels(constant: Constant) -> dict[str, Any]:
 LECTURE = Lecture(
     "Snapshots of a bank (Chandy and Lamport)",
     algorithms={"Bank": Algorithm(requires=_requires)},
-    promises=("conservation", "consistent_cut", "channel_states", "complete_records", "termination"),
+    promises=(
+        "conservation",
+        "consistent_cut",
+        "channel_states",
+        "complete_records",
+        "termination",
+    ),
     survives=("delay",),
-    assumes=Assumptions(victims=lambda devices, constant: range(devices - 2), devices=(4, 7), constants={"SNAPSHOTS": (2, 4), "TRANSFERS": (4, 10)}, limits=Limits(rounds=2000, time=200.0, messages=20_000),),
+    assumes=Assumptions(
+        victims=lambda devices, constant: range(devices - 2),
+        devices=(4, 7),
+        constants={"SNAPSHOTS": (2, 4), "TRANSFERS": (4, 10)},
+        limits=Limits(rounds=2000, time=200.0, messages=20_000),
+    ),
     limits=Limits(rounds=20_000, time=2000.0, messages=1_000_000),
     properties=_properties,
     reads=("Transfer", "SNAPSHOTS", "SCRIPT", "FIFO"),

@@ -118,12 +118,14 @@ class Honest:
                 raise
         return satisfy(runs(submission, attackers=self.seen, **options), *judgements)
 
-    def satisfy_in_long_forks(self, *judgements):
-        """Demand all judgements of runs in which chains come late."""
+    def satisfy_in_forks(self, *judgements):
+        """Demand all judgements of runs in which blocks are easy, and chains come late."""
         if self.submission.is_original:  # its clients need marks, which the adversary has not
-            return self.satisfy(*judgements, devices=(4, 6), seeds=15, **DEEP)
-        sizes = with_honest_miners(self.submission, (4, 6))
-        return self.submission.stress(runs=40, devices=sizes, faults=("delay",)).satisfy(*judgements)
+            self.satisfy(*judgements, devices=(6, 10), seeds=6, **FORKS)
+            self.satisfy(*judgements, devices=(4, 6), seeds=15, **DEEP)
+        else:
+            sizes = with_honest_miners(self.submission, (4, 6))
+            self.submission.stress(runs=40, devices=sizes, faults=("delay",)).satisfy(*judgements)
 
 
 def only_messages_bring_transactions(run):
@@ -324,8 +326,7 @@ def test_all_miners_agree_after_a_fork(submission):
     """After every fork all miners have one chain, but for a tie at its very end."""
     honest, same = Honest(submission), ("valid_chains", CommonPrefix)
     honest.satisfy(*same, devices=(4, 6, 10), seeds=6, **LONG)
-    honest.satisfy(*same, devices=(6, 10), seeds=6, **FORKS)
-    honest.satisfy_in_long_forks(*same, only_messages_bring_transactions)
+    honest.satisfy_in_forks(*same, only_messages_bring_transactions)
     honest.satisfy(*same, types=("sync",), devices=(20,), seeds=3, **LONG)
 
 
@@ -346,8 +347,9 @@ def test_no_transaction_is_lost_in_a_fork(submission):
         raise NotAsked(original.NO_TRANSACTIONS)
     honest = Honest(submission)
     honest.satisfy(*kept(submission), devices=(4, 6, 10), seeds=6, **LONG)
-    honest.satisfy(*kept(submission), devices=(6, 10), seeds=6, **FORKS)
-    honest.satisfy_in_long_forks(*kept(submission))
+    honest.satisfy_in_forks(*kept(submission))
+    if not submission.is_original:  # rare: a miner drops two of its own blocks at once
+        honest.satisfy(*kept(submission), devices=(4, 6), seeds=15, **DEEP)
 
 
 # -- bonus: signed transactions
@@ -356,7 +358,8 @@ def test_no_transaction_is_lost_in_a_fork(submission):
 def clients_forge(devices, seed):
     """A scenario: before each transaction of a client somebody sends a forged or unsigned one."""
     kinds = {
-        client: (forgers.Forger, forgers.Stripper)[(client // 2 + seed + 1) % 2] for client in range(1, devices, 2)
+        client: (forgers.Forger, forgers.Stripper)[(client // 2 + seed + 1) % 2]
+        for client in range(1, devices, 2)
     }
     return {"byzantine": [{"device": client, "class": kind} for client, kind in kinds.items()]}
 

@@ -224,8 +224,12 @@ def test_king_agrees_though_a_device_lies(submission):
         raise NotAsked(HAS_A_LIAR)
 
 
-@case("King", task="1.3", needs=[test_king_agrees_though_a_device_lies],
-hint="see `source`: one vote of each device counts, and in round 2 only that of the king",)
+@case(
+    "King",
+    task="1.3",
+    needs=[test_king_agrees_though_a_device_lies],
+    hint="see `source`: one vote of each device counts, and in round 2 only that of the king",
+)
 def test_only_the_king_is_heard_in_its_round(submission):
     """King: the honest devices agree though a liar votes twice, or speaks out of turn."""
     if not submission.is_original:
@@ -246,7 +250,9 @@ def test_only_the_king_is_heard_in_its_round(submission):
             ) from None
         happened = f"device {liar} lies, and also sends in the round of another king"
         hint = "in round 2 only the message whose `source` is the king counts"
-        raise Failed(f"{happened}: {failed.happened}", failed.expected, hint, failed.evidence) from None
+        raise Failed(
+            f"{happened}: {failed.happened}", failed.expected, hint, failed.evidence
+        ) from None
 
 
 @case(

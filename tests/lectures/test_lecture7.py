@@ -193,7 +193,9 @@ def test_a_leader_that_fails_in_the_election(submission):
     late = submission.runs(devices=(4,), seeds=1, network=no_starter, settings=first, **ROUNDS)
     replace(late, case=None).satisfy(somebody_else_starts)  # silence has a reason of its own
     long = Limits(ROUNDS["max_rounds"])
-    submission.stress(runs=20, types=("sync",), devices=(3, 4), limits=long, settings=settings).satisfy()
+    submission.stress(
+        runs=20, types=("sync",), devices=(3, 4), limits=long, settings=settings
+    ).satisfy()
 
 
 @case(
