@@ -146,7 +146,6 @@ class OfMiners(Property):
     def __init__(self) -> None:
         super().__init__()
         self.crashed: set[int] = set()
-        self.faulty: set[int] = set()
         self._latest: dict[int, list[RawEvent]] = {}
         self._ended: dict[int, int] = {}
         self._exempt: dict[int, str] = {}
@@ -236,14 +235,14 @@ class AlwaysValid(ValidChains):
         self._sent: list[RawEvent] = []
 
     def on_send(self, event: RawEvent) -> None:
-        """Keep the chains that are sent, where a liar may have made them."""
-        if self.faulty and is_a(event[3], "BlockchainMessage") and len(self._sent) < _MOST_EVENTS:
+        """Keep a chain that is sent."""
+        if is_a(event[3], "BlockchainMessage") and len(self._sent) < _MOST_EVENTS:
             self._sent.append(event)
 
     def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
-        """Check what each miner has sent, and then what it has."""
-        zeros = difficulty(run)
-        held = [(event[2], chain_in(event), [event]) for event in self._sent if event[2] in found]
+        """Check what each miner has sent, if a liar may have made it, and then what it has."""
+        zeros, sent = difficulty(run), self._sent if _liars(run) else []
+        held = [(event[2], chain_in(event), [event]) for event in sent if event[2] in found]
         genesis = next((hash_of(chain[0]) for _, chain, _ in held if chain), "")
         for miner, chain, events in (*held, *((*pair, []) for pair in found.items())):
             if chain and (wrong := flaw(chain, zeros, genesis)):
@@ -268,7 +267,7 @@ class CommonPrefix(OfMiners):
         super().__init__()
         self._unsettled = unsettled
         self.unheeded: Counter[Any] = Counter()
-        self._shown: dict[tuple[int, str], int] = {}
+        self._shown: dict[tuple[int, str], dict[int, int]] = {}  # by whom first, and when
         self._events: dict[tuple[int, str], RawEvent] = {}
 
     def on_send(self, event: RawEvent) -> None:
@@ -283,10 +282,9 @@ class CommonPrefix(OfMiners):
         """Note that a message has arrived, and when a chain was first shown to a miner."""
         super().on_receive(event)
         self.unheeded[event[2]] -= 1
-        is_told = event[2] % 2 == 0 and event[3][2] not in self.faulty
-        if is_told and is_a(event[3], "BlockchainMessage") and (chain := chain_in(event)):
+        if event[2] % 2 == 0 and is_a(event[3], "BlockchainMessage") and (chain := chain_in(event)):
             key = event[2], hash_of(chain[-1])
-            self._shown.setdefault(key, event[1])
+            self._shown.setdefault(key, {}).setdefault(event[3][2], event[1])
             if len(self._events) < _MOST_EVENTS:
                 self._events.setdefault(key, event)
 
@@ -297,7 +295,8 @@ class CommonPrefix(OfMiners):
 
     def shown_at(self, run: Simulation, miner: int, chain: Chain) -> int | None:
         """Return when a miner was first shown a chain, if that was before its last moment."""
-        time = self._shown.get((miner, hash_of(chain[-1])))
+        times, liars = self._shown.get((miner, hash_of(chain[-1])), {}), _liars(run)
+        time = min((times[sender] for sender in times if sender not in liars), default=None)
         return None if time == self.last_moment(run, miner) else time
 
     def informed(self, run: Simulation, found: dict[int, Chain]) -> dict[int, Chain]:
@@ -530,8 +529,8 @@ class MiningEnds(OfMiners):
         self._sent: list[RawEvent] = []
 
     def on_receive(self, event: RawEvent) -> None:
-        """Keep a transaction that an honest device has sent."""
-        if is_a(event[3], "TransactionMessage") and event[3][2] not in self.faulty:
+        """Keep a transaction that a miner receives."""
+        if is_a(event[3], "TransactionMessage"):
             self._sent.append(event)
 
     def judge(self, run: Simulation, found: dict[int, Chain]) -> None:
@@ -542,7 +541,7 @@ class MiningEnds(OfMiners):
         long_ago = run.scheduler.now - _PATIENCE * 2 ** difficulty(run) * ROUND
         for event in self._sent:
             is_waiting = event[2] in found and event[2] in run.standing and event[1] < long_ago
-            if is_waiting and _text(event) not in mined:
+            if is_waiting and _text(event) not in mined and event[3][2] not in _liars(run):
                 self.violated(
                     f"the transaction {_text(event)!r} is in no chain",
                     event,
