@@ -289,7 +289,9 @@ def device_0_lies(run):
 )
 def test_a_king_without_rounds(submission):
     """AsyncKing: in async all devices decide the same value, also if messages are late."""
-    attacked(submission, runs=30, devices=(4, 5, 9)).satisfy(*AGREE, consensus.Validity)
+    many = {"NUMBER_OF_VALUES": (10,)}  # of votes that are tied, each device may take another
+    late = attacked(submission, runs=30, devices=(4, 5, 9), constants=many)
+    late.satisfy(*AGREE, consensus.Validity)
 
 
 # -- bonus: Paxos
