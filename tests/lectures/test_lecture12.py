@@ -396,14 +396,14 @@ def test_answers_of_others_lead_in_no_circle(submission):
 REPAIRING = "RepairingAodvNode"
 
 
-def one_goes_offline(submission, slowness, **options):
+def one_goes_offline(submission, slowness, arcs=0.4, **options):
     """Runs in which a device stops while data is on its way, another one on every seed."""
 
     def crash(devices, seed):
         return {"crash": [{"device": seed % devices, "at": f"{slowness * (3 + seed % 10):.1f}s"}]}
 
     options |= {"types": ("async",), "latency": (slowness / 10, slowness), "max_time": 40}
-    options["settings"] = {"probability_arc": 0.4}  # so that there are other ways
+    options["settings"] = {"probability_arc": arcs}  # many give other ways, few give long ones
     return submission.runs(network=crash, **options)
 
 
@@ -417,7 +417,8 @@ def one_goes_offline(submission, slowness, **options):
 def test_data_takes_another_way(submission):
     """RepairingAodvNode: a device goes offline, and all data that has another way arrives once."""
     right = DataArrives, "neighbors_only", SavedOnce
-    one_goes_offline(submission, 0.1, devices=(10, 12), seeds=14).satisfy(*right)
+    one_goes_offline(submission, 0.1, devices=(10, 12), seeds=12).satisfy(*right)
+    one_goes_offline(submission, 0.1, arcs=0.2, devices=(12,), seeds=10).satisfy(*right)
     submission.stress(runs=12).satisfy(*right)
     slow = one_goes_offline(submission, 1, devices=(12,), seeds=10)  # the second try fails, too
     slow.satisfy(DataArrives(patient=True), SavedOnce)
