@@ -391,6 +391,8 @@ def test_paxos_chooses_one_value(submission):
 def test_paxos_decides(submission):
     """PAXOS: every device decides in the end."""
     paxos_runs(submission, (2, 3, 5), decide=True, seeds=8, **LONG).satisfy("termination")
+    if not submission.is_original:  # a first request may come too late for everybody
+        paxos_runs(submission, (3, 4, 5), seeds=12, **LATE).satisfy("termination")
 
 
 @case(
