@@ -47,8 +47,9 @@ class Assumptions(NamedTuple):
     """By default fewer than a third of the victims."""
     most_losses: int | None = None
     """Messages that are lost in one run, beside those of crashes and partitions."""
-    longest_delay: float | None = None
-    """How long a message is held back. Without a bound, clocks may also differ in any way."""
+    longest_delay: float | Callable[[Constant], float] | None = None
+    """How long a message is held back, perhaps by constants of the exercise. Without a bound,
+    clocks may also differ in any way."""
     longest_outage: float | None = None
     """How long a partition lasts, and how long a device is down before it restarts."""
     faults_until: float | None = None

@@ -79,7 +79,11 @@ _RULES: dict[str, Rule] = {
     "victims": _FUNCTION,
     **dict.fromkeys(("most_crashes", "most_liars"), _COUNT),
     "most_losses": (_is_count, "a whole number from 0 on"),
-    **dict.fromkeys(("longest_delay", "longest_outage", "faults_until"), _DURATION),
+    "longest_delay": (
+        lambda value: callable(value) or _DURATION[0](value),
+        "seconds or a function",
+    ),
+    **dict.fromkeys(("longest_outage", "faults_until"), _DURATION),
     "constants": (_are_values, 'a dictionary of tuples, as {"ENTRIES": (1, 2, 4)}'),
     "algorithms": _table_of(Algorithm),
     "commands": _table_of(Command),

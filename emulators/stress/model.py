@@ -158,14 +158,16 @@ def _model(
     def counted(count: Count | None, usual: int) -> int:
         return usual if count is None else count if isinstance(count, int) else count(len(victims))
 
+    bound = assumes.longest_delay
+    longest_delay = bound(constant) if callable(bound) else bound
     return Model(
         config,
-        faults,
+        faults - {"delay"} if longest_delay == 0 else faults,
         victims,
         counted(assumes.most_crashes, max(1, (len(victims) - 1) // 2)),
         counted(assumes.most_liars, (len(victims) - 1) // 3),
         assumes.most_losses,
-        assumes.longest_delay,
+        longest_delay,
         assumes.longest_outage,
         assumes.faults_until,
         assumes.plausible_lies,

@@ -55,7 +55,8 @@ LECTURE = Lecture(
     promises=("keys_at_owners", "right_ring", "few_hops", "data_found", "termination"),
     survives=("delay",),
     assumes=Assumptions(
-        longest_delay=1.0,  # the client gives up in the end
+        # The given client gives up in the end. One of a student's own may count on usual delays.
+        longest_delay=lambda constant: 1.0 if constant("patience", 0) else 0.0,
         devices=(4, 10),
         constants={"patience": (100,)},
         limits=Limits(rounds=2_000, time=200.0, messages=20_000),

@@ -129,8 +129,6 @@ class ChordNode(Device):
 
 
 class ChordClient(Device):
-    patience = 10
-
     def run(self):
         guids = random.sample(range(2**address_size), 8)
         for guid in guids:
@@ -138,7 +136,7 @@ class ChordClient(Device):
         self.pause()
         self.ask(guids)
         self.medium().send(StartJoinMessage(self.index(), 1))
-        for _ in range(self.patience * self.number_of_devices()):
+        for _ in range(10 * self.number_of_devices()):
             m = self.medium().receive()
             if isinstance(m, JoinDoneMessage):
                 break
@@ -148,7 +146,7 @@ class ChordClient(Device):
             self.medium().send(QuitMessage(self.index(), i))
 
     def pause(self):
-        for _ in range(150):
+        for _ in range(100):
             self.medium().wait_for_next_round()
 
     def ask(self, guids):
