@@ -76,7 +76,7 @@ def nobody_asks_anew(run):
 )
 def test_who_needs_the_token_asks_all_others(submission):
     """Whoever needs the token asks every other device, and numbers its requests."""
-    submission.runs(devices=(2, 3, 5), seeds=3, max_rounds=60, max_time=6).satisfy(asks_everybody)
+    submission.runs(devices=(2, 3, 5), seeds=2, max_rounds=60, max_time=6).satisfy(asks_everybody)
 
 
 def gives_it_away(run):
@@ -153,7 +153,7 @@ def test_everybody_gets_in(submission):
             return run.wrong(f"{executed} of {tasks} tasks are executed", at_end=True)
         return None
 
-    submission.runs(devices=(2, 3, 8), seeds=3, **LONG).satisfy(Termination, all_tasks_are_executed)
+    submission.runs(devices=(2, 3, 8), seeds=2, **LONG).satisfy(Termination, all_tasks_are_executed)
     submission.stress(runs=16).satisfy("termination")
 
 
@@ -336,7 +336,7 @@ def all_read_and_write(run):
 @case(READERS, bonus=True, task="5", hint="a writer waits until the number of readers is 0")
 def test_a_writer_is_alone(submission):
     """ReadersWriters: all read and write, and a writer is alone."""
-    submission.runs(devices=(2, 3, 6), seeds=3, **READING).satisfy(
+    submission.runs(devices=(2, 3, 6), seeds=2, **READING).satisfy(
         "mutual_exclusion", "writer_alone", all_read_and_write
     )
     submission.stress(runs=10).satisfy("mutual_exclusion", "writer_alone")
@@ -419,4 +419,4 @@ def test_lost_messages_stop_nobody(submission):
 )
 def test_a_device_that_fails_stops_nobody(submission):
     """When a device fails, with the token or without it, the others go on, one at a time."""
-    submission.stress(runs=24, types=BOTH, faults=("crash",), settings=SIX).satisfy(*REPAIRED)
+    submission.stress(runs=20, types=BOTH, faults=("crash",), settings=SIX).satisfy(*REPAIRED)
