@@ -1,6 +1,6 @@
 """False alarms of `stress`: every reference and every right stranger against its adversary.
 
-python -m benchmarks.false_alarms [--lecture N] [--algorithm NAME] [--runs N] [--seed S]
+python -m benchmarks.false_alarms [--lecture N] [--algorithm NAME] [--runs N] [--seed S] [--others]
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from benchmarks.measuring import ROOT, report
+from emulators.course import Algorithm
 from emulators.course.catalog import current_course
 from emulators.grading.grader import prepare_data
 from emulators.grading.submission import Submission
@@ -23,11 +24,20 @@ STRANGERS = ROOT / "tests" / "framework" / "grading" / "strangers"
 """Right solutions that were written from the texts of the lectures alone."""
 
 
-def right_solutions(lecture: int) -> Iterator[RunConfig]:
-    """Return a run of each algorithm that has a task and promises, in each right file."""
+def right_solutions(lecture: int, others: bool = False) -> Iterator[RunConfig]:
+    """Return a run of each algorithm that has a task and promises, in each right file.
+
+    `others` are the remaining algorithms that the lecture declares or grades, of the reference.
+    """
     reference = current_course().solution(lecture)
     tasks = dict.fromkeys(case.algorithm for case in suite(lecture) if not case.given)
-    for file in (reference, *sorted(STRANGERS.rglob(reference.name))):
+    files = [reference, *sorted(STRANGERS.rglob(reference.name))]
+    if others:
+        declared = current_course().lecture(lecture).algorithms
+        names = [*(case.algorithm for case in suite(lecture)), *declared]
+        runnable = (name for name in names if not declared.get(name, Algorithm()).only_extended)
+        tasks, files = dict.fromkeys(name for name in runnable if name not in tasks), [reference]
+    for file in files:
         missing = Submission(lecture, file.parent).missing(tasks)
         for name in tasks:
             config = RunConfig(lecture, name, exercises=file.parent)
@@ -60,13 +70,14 @@ def main(arguments: Sequence[str] = ()) -> None:
     parser.add_argument("--algorithm", action="append")
     parser.add_argument("--runs", type=int, default=2000)
     parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--others", action="store_true")
     options = parser.parse_args(arguments)
     rows = []
     for lecture in options.lecture or lectures():
         prepare_data(lecture)
         rows += [
             _row(config, options.runs, options.seed)
-            for config in right_solutions(lecture)
+            for config in right_solutions(lecture, options.others)
             if config.algorithm in (options.algorithm or [config.algorithm])
         ]
     heads = ("algorithm", "file", "faults", "runs", "time", "alarm", "never judged")
