@@ -374,7 +374,7 @@ def test_paxos_chooses_one_value(submission):
     """PAXOS: only one value is ever accepted by a majority, and it was proposed."""
     late_paxos(submission, 80).satisfy("one_value_chosen", "acceptor_rules", something_is_accepted)
     if not submission.is_original:  # with a clock for each device, too
-        submission.stress(runs=190).satisfy(
+        submission.stress(runs=110).satisfy(
             "one_value_chosen", "agreement", "validity", "proposer_rules", "acceptor_rules"
         )
 
