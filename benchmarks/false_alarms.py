@@ -17,6 +17,7 @@ from emulators.grading.grader import prepare_data
 from emulators.grading.submission import Submission
 from emulators.grading.suites import lectures, suite
 from emulators.runs.config import RunConfig
+from emulators.runs.unsuitable_runs import only_a_role
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
 
@@ -41,7 +42,7 @@ def right_solutions(lecture: int, others: bool = False) -> Iterator[RunConfig]:
         missing = Submission(lecture, file.parent).missing(tasks)
         for name in tasks:
             config = RunConfig(lecture, name, exercises=file.parent)
-            if name not in missing and config.promises:
+            if name not in missing and config.promises and not only_a_role(config):
                 yield config
 
 

@@ -95,7 +95,8 @@ class Election(Property):
         fallen = [
             device._id
             for device in failed
-            if device._id in self.winners or self._leader(device) == device._id
+            if device._id in self.winners
+            or (device._id in self.active and self._leader(device) == device._id)
         ]
         known = self.leaders(run).items()
         return {

@@ -23,7 +23,7 @@ from emulators.errors import SourceLocation
 from emulators.explore.answer import commands
 from emulators.processes.child_process import cores
 from emulators.runs.config import RunConfig
-from emulators.runs.recording_reader import read_recording
+from emulators.runs.recording_reader import following, read_recording
 from emulators.start.file_locations import command
 from emulators.stress import answer as words
 from emulators.stress.finds import Find, made_short, shorten
@@ -156,6 +156,8 @@ class _Command:
             find = shorten(config, go_on=go_on, **bounds_from(options))
         if find is None:
             text = "That run does not fail, so there is nothing to make short."
+            if not config.checks:
+                text += " A property that its lecture does not promise needs --check."
             self._end(text, OPEN, {"verdict": words.UNBROKEN, "find": None})
             return 0
         shown = self._show(find, ["stress", *self._arguments])
@@ -167,7 +169,7 @@ class _Command:
         if options.replay is None:
             return config_from(options, None, "stress")
         with contextlib.closing(read_recording(options.replay, options.exercises)) as recorded:
-            return config_from(options, recorded)
+            return following(config_from(options, recorded), recorded)
 
     def _show(self, find: Find, again: Sequence[str]) -> dict[str, Any]:
         """Print a find, and record it; return it for JSON. `again` finds it once more."""

@@ -58,6 +58,14 @@ def read_recording(path: Path, exercises: Path | None = None) -> Recorded:
         raise recorded.damaged((recorded.events if events is None else events) + 2)
 
 
+def following(config: RunConfig, recorded: Recorded) -> RunConfig:
+    """Return a configuration that repeats a recording by itself, also one that has no seed."""
+    if not recorded.header.follows:
+        return config
+    taken = (decision for line in recorded.lines() for decision in line.c or ())
+    return replace(config, decisions=tuple(taken))
+
+
 def check_damage(config: RunConfig, recorded: Recorded) -> None:
     """Raise `UsageError` if a replay fails because the recording was changed or two lines swapped.
 

@@ -12,7 +12,7 @@ from emulators.runs.config import RunConfig, check
 from emulators.runs.loaded_run import LoadedRun, with_seed
 from emulators.runs.prepared_run import prepared
 from emulators.runs.recording_header import config_of
-from emulators.runs.recording_reader import read_recording
+from emulators.runs.recording_reader import following, read_recording
 from emulators.simulation.stepping_emulator import Action, SteppingEmulator
 from emulators.stdlib.loader import Program, capture_output
 
@@ -81,10 +81,7 @@ def open_recording(
 ) -> tuple[RunConfig, Stepper]:
     """Return a stepper for a recorded run, at the end of the recording."""
     recorded = read_recording(path, exercises)
-    config = replace(config_of(recorded.header, exercises), checks=checks)
-    if recorded.header.follows:
-        taken = (decision for line in recorded.lines() for decision in line.c or ())
-        config = replace(config, decisions=tuple(taken))
+    config = following(replace(config_of(recorded.header, exercises), checks=checks), recorded)
     to_limit = recorded.ended == "limit"
     recorded.close()
     with capture_output():

@@ -62,6 +62,8 @@ class Adversary(Observer):
 
     def cut(self, *groups: Iterable[int], heal_after: float | None = None) -> None:
         """Lose all messages between groups of devices; one group is cut off from all others."""
+        if not groups or not all(isinstance(group, Iterable) for group in groups):
+            raise TypeError("cut takes groups of devices, as in cut([0], [1, 2])")
         sides = [tuple(sorted(map(self._device, group))) for group in groups]
         if len(sides) == 1:
             sides.append(tuple(device for device in self.run.ids if device not in sides[0]))

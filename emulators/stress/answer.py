@@ -13,7 +13,7 @@ from emulators.stress.finds import Find
 from emulators.stress.model import Model
 from emulators.stress.search import Answer
 from emulators.stress.size import Size, faults_in_words
-from emulators.stress.story import Story
+from emulators.stress.story import WAITED, Story
 from emulators.stress.trial import EFFORT, NO_FAILURE
 
 BROKEN, UNBROKEN, UNKNOWN = "broken", "not broken", "cannot tell"
@@ -44,7 +44,7 @@ def last_line(answer: Answer) -> str:
         if answer.find is not None:
             return find_line(answer.find, beginning)
         return (
-            f"{beginning} ({answer.found.kind[0]}), but not when that run is repeated: "
+            f"{beginning} ({_cause(answer.found.kind)}), but not when that run is repeated: "
             "the program is not deterministic."
         )
     if tally.todos:
@@ -59,6 +59,10 @@ def last_line(answer: Answer) -> str:
     elif unjudged := _unjudged(answer):
         notes.append(f"Never judged: {listed(unjudged)}.")
     return " ".join([f"Not broken in {_runs(tally.runs)}.", *notes])
+
+
+def _cause(kind: tuple[str, ...]) -> str:
+    return f"a device fails: {kind[-1]}" if kind[0] == NO_FAILURE else f"{kind[0]} is violated"
 
 
 def find_line(find: Find, beginning: str = "Broken") -> str:
@@ -80,6 +84,8 @@ def find_lines(find: Find, story: Story | None, in_full: bool = False) -> Iterat
         if config.has_own_clocks:
             yield "  (each device has its own clock, and a message may take any time)"
         yield from story.told(in_full)
+        if config.has_own_clocks and any(WAITED in line.text for line in story.lines):
+            yield "  If the algorithm may count on bounded delays and even clocks: --longest-delay"
         if story.unreceived:
             yield f"  Messages that are not received in it: {story.unreceived:,}"
     is_failure = violation.property in (NO_FAILURE, EFFORT)
@@ -120,7 +126,7 @@ def _bounds(model: Model) -> Iterator[str]:
         yield f"at most {model.most_liars} lying"
     if "loss" in faults and model.most_losses is not None:
         yield f"at most {model.most_losses} lost in a run"
-    if "delay" in faults and model.longest_delay is not None:
+    if faults & {"delay", "duplicate"} and model.longest_delay is not None:
         yield f"delays up to {model.longest_delay:g} s"
     if faults & {"partition", "restart"} and model.longest_outage is not None:
         yield f"outages up to {model.longest_outage:g} s"

@@ -29,7 +29,7 @@ class Find(NamedTuple):
     @property
     def shortening(self) -> str:
         """``; made shorter from … to …``, or nothing if it was not."""
-        is_shorter = self.run.size.total < self.before.total
+        is_shorter = self.run.size.is_below(self.before)
         return f"; made shorter from {self.before} to {self.run.size}" if is_shorter else ""
 
     @property
@@ -58,7 +58,7 @@ def made_short(
         is_small = runs[-1].size.total <= _READABLE
         if models and not (is_small and (not smaller or len(runs) > 1)):
             runs += _others(first, models, attacker, number, effort, go_on)
-            runs.sort(key=lambda run: (run.size.total, run.size.devices), reverse=True)
+            runs.sort(key=lambda run: (run.size.weight, run.size.devices), reverse=True)
     replays = (_replayed(run, shortener) for run in (*reversed(runs), first))
     return next((Find(run, first.size) for run in replays if run is not None), None)
 

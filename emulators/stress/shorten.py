@@ -95,7 +95,9 @@ class Shortener:
             best = self._with_fewer_moves(config)
         if best is None and not config.has_own_clocks:
             best = self._with_fewer_faults(config)
-        if best is None or best.run.size.total > failing.size.total:
+        if best is None or (
+            failing.size.is_below(best.run.size) and not best.run.size.is_below(failing.size)
+        ):
             return failing
         return best.run._replace(config=replace(best.run.config, checks=checks))
 
@@ -166,9 +168,9 @@ class Shortener:
             found = self._run(config, draws, Player(moves[1:], model, draws, longest, loose), True)
             if found is None or not found.run.flaw.is_safety:
                 return None
-            if best is None or _weight(found) <= _weight(best):
+            if best is None or _length(found) <= _length(best):
                 best = found
-            return _weight(found), [_START, *found.moves]
+            return _length(found), [_START, *found.moves]
 
         for loose in (True, False):
             first = replay([_START, *(best or original).moves], loose)
@@ -235,7 +237,7 @@ def _without_faults(network: Network | None) -> Network | None:
     return replace(kept, stated=network.stated)
 
 
-def _weight(outcome: _Outcome) -> tuple[int, ...]:
+def _length(outcome: _Outcome) -> tuple[int, ...]:
     return outcome.run.size.total, len(outcome.moves)
 
 
@@ -273,9 +275,7 @@ def _simpler(moves: list[Move]) -> Iterator[list[Move]]:
 
 
 def _burden(outcome: _Outcome) -> tuple[int, ...]:
-    """Return how hard a run with one clock is to read: a fault weighs as much as ten messages."""
-    size = outcome.run.size
-    return (size.messages + 10 * size.faults.total(),)
+    return (outcome.run.size.weight,)
 
 
 def _causes(outcome: _Outcome) -> list[_Cause]:

@@ -34,9 +34,22 @@ class Size(NamedTuple):
         """Messages and faults together."""
         return self.messages + self.faults.total()
 
+    @property
+    def weight(self) -> int:
+        """How hard the run is to read: a fault weighs as much as ten messages."""
+        return self.messages + 10 * self.faults.total()
+
+    def is_below(self, other: Size) -> bool:
+        """Return whether a run is smaller than another one, in its total or in its weight."""
+        return self.total < other.total or self.weight < other.weight
+
     def __str__(self) -> str:
         """Return the size as in ``4 messages and a restart``; many faults are only counted."""
-        messages = f"{self.messages:,} message{'s' * (self.messages != 1)}"
+        messages = (
+            f"{self.messages:,} message{'s' * (self.messages != 1)}"
+            if self.messages
+            else "no message received"
+        )
         faults = faults_in_words(self.faults)
         return listed(
             [messages, *(faults if len(faults) < 3 else [f"{self.faults.total()} faults"])]

@@ -109,6 +109,8 @@ class Storm(Adversary):
         if not self._faults:
             return
         self._heal_at(ticks(self._length))
+        if self._echo:
+            self.after(0.9 * self._length, self._remind_the_silent)
         if self._strikes and self._luck.random() < 0.15:
             self._strike(self._luck.choice(self._model.victims), self._luck.choice(self._strikes))
         if self._strikes and self._luck.random() < 0.6:
@@ -216,7 +218,7 @@ class Storm(Adversary):
         if luck.random() < self._echo:
             for old in self._old[device].values():
                 if luck.random() < 0.4:
-                    self.repeat(luck.choice((old[-1], luck.choice(old))))
+                    self._repeat_old(luck.choice((old[-1], luck.choice(old))))
         if self._strikes and device in self._model.victims:
             if what not in self._rules:
                 rate = luck.choice((0.5, 1)) * (luck.random() < self._eagerness)
@@ -225,6 +227,19 @@ class Storm(Adversary):
             if luck.random() < rate:
                 self._rules[what] = fault, 0.8 * rate, 0
                 self._strike(device, fault)
+
+    def _repeat_old(self, sent: RawEvent) -> None:
+        """Repeat a message, unless its copy would be later than any message may be."""
+        longest = self._model.longest_delay
+        if longest is None or self.run.scheduler.now - sent[1] < ticks(longest):
+            self.repeat(sent)
+
+    def _remind_the_silent(self) -> None:
+        """Repeat old messages to devices that have sent nothing, and so have had no rare event."""
+        if self._may_begin:
+            for device in sorted(self._old.keys() - self._shapes.keys() - self._down):
+                for old in self._old[device].values():
+                    self._repeat_old(self._luck.choice(old))
 
     def _strike(self, device: int, fault: str) -> None:
         """Crash a device or cut it off, unless the last fault has had no time to show an effect."""

@@ -30,6 +30,9 @@ _FIRST, _LAST = 20, 50
 _LONGEST_MESSAGE = 140
 _AT_ONCE = 5 * MOMENT
 """Ticks that still belong to a step: reading the clock takes a moment."""
+WAITED = "on its clock"
+_LONG_WAIT = 200 * MOMENT
+"""A device with its own clock that gets a message after so long may have been waiting for it."""
 _DEEDS = frozenset({"ask", "enter", "leave", "cut", "invoke", "respond", "undeliverable", "end"})
 _OF_NETWORK = frozenset({"partition", "heal", "pause", "resume", "restart"})
 
@@ -107,6 +110,8 @@ class _Narrator(Observer):
         self._steps: list[_Step] = []
         self._round = 0
         self._begun: set[int] = set()
+        self._clocks: dict[int, int] = {}
+        self._woken: int | None = None
         self._states: dict[int, str] = {}
         self._is_mute = False
         self._sent: dict[int, tuple[RawEnvelope, str]] = {}
@@ -134,6 +139,7 @@ class _Narrator(Observer):
     def _after_step(self, item: Resumable | None) -> None:
         if isinstance(item, Task) and self._run is not None:
             self._note_state(item.owner.index, self._run.scheduler.now)
+            self._woken = item.owner.index
             self._begun.add(item.owner.index)
 
     def _note_state(self, device: int, time: int) -> None:
@@ -143,6 +149,14 @@ class _Narrator(Observer):
     def _begin(self, device: int | None, time: int, *deeds: str) -> _Step:
         when = f"round {self._round}" if self._round else f"{seconds(time):.3f} s"
         self._steps.append(_Step(time, "" if self._has_own_clocks else when, device, [*deeds]))
+        if self._has_own_clocks and self._run is not None and device is not None:
+            before, self._clocks[device] = (
+                self._clocks.get(device, 0),
+                self._run.scheduler.local_time(),
+            )
+            waited = self._clocks[device] - before
+            if waited >= _LONG_WAIT and deeds and deeds[0].startswith("receives"):
+                self._steps[-1].deeds.insert(0, f"waits {seconds(waited):.3g} s {WAITED}")
         return self._steps[-1]
 
     def _step_of(self, device: int, time: int) -> _Step:
@@ -184,8 +198,10 @@ class _Narrator(Observer):
     def _reception(self, envelope: RawEnvelope) -> str:
         serial, text = self._original(envelope[1]), _one_line(describe_message(envelope))
         sent, when = self._sent[serial]
+        is_first_copy = serial != envelope[1] and serial not in self._received
         notes = [
             *["again"] * (serial in self._received),
+            *[f"a copy, of {when}" if when else "a copy"] * is_first_copy,
             *_lies(sent[5], envelope[5]),
             *[f"late: sent {'in' if self._round else 'at'} {when}"] * self._is_held(serial),
         ]
@@ -199,7 +215,9 @@ class _Narrator(Observer):
     def story(self) -> Story:
         """Return the story of the run, which is over."""
         assert self._run is not None
-        lines = []
+        scheduler, lines = self._run.scheduler, []
+        if self._woken is not None and scheduler.stopped == "moves":  # the flaw needs no event
+            self._step_of(self._woken, scheduler.now)
         for step in self._steps:
             who = "" if step.device is None else f"device {marked(step.device, self._run.liars)} "
             deeds = ", ".join(self._words(step.deeds)) or "goes on"
@@ -226,7 +244,8 @@ class _Narrator(Observer):
             if (fate := self._fate(serial)) is not None:
                 groups.setdefault((kind.__name__, fate), []).append(int(destination))
         named = (
-            f"{name} to {', '.join(map(str, to))}{fate}" for (name, fate), to in groups.items()
+            f"{name} to {', '.join(map(str, to))}{fate.replace('(', '(each ', len(to) > 1)}"
+            for (name, fate), to in groups.items()
         )
         rest = len(envelopes) - sum(map(len, groups.values()))
         if not groups:

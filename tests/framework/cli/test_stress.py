@@ -197,6 +197,14 @@ def test_a_failing_seed_and_its_recording_are_made_short():
         assert re.fullmatch(r"Broken: .* messages and a duplicate\.", last(answer))
 
 
+@pytest.mark.slow
+def test_a_recording_of_explore_is_followed():
+    command("explore", *RUN, "Toggling", "--duplicates", 1, *CHECK, "--save", "found.jsonl")
+    answer = command("stress", *RUN[:2], *CHECK, "--replay", "found.jsonl")
+    assert answer.status == 1
+    assert last(answer).startswith("Broken: ")
+
+
 def test_a_seed_that_does_not_fail_is_one_line():
     status, out, _ = command("stress", "--shorten", "--seed", 1, *RUN, "Ballot", *CHECK, "--quiet")
     assert (status, out) == (0, "That run does not fail, so there is nothing to make short.\n")

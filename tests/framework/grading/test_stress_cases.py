@@ -38,6 +38,7 @@ def test_an_untouched_template_is_not_yet_implemented():
     assert found.outcome is Outcome.NOT_YET_IMPLEMENTED
 
 
+@pytest.mark.slow
 def test_the_evidence_of_a_find_is_short_and_recorded(tmp_path):
     def judge(submission):
         submission.stress(runs=40, settings={"FIFO": False}).satisfy("channel_states")
@@ -47,6 +48,7 @@ def test_the_evidence_of_a_find_is_short_and_recorded(tmp_path):
     assert evidence.recording.is_file()
 
 
+@pytest.mark.slow
 def test_the_evidence_of_a_failing_seed_is_made_short():
     def judge(submission):
         lossy = {"loss": 0.3}

@@ -47,6 +47,7 @@ def test_what_is_announced_before_it_is_stored_is_found_and_made_short():
     assert str(find.run.size) == "4 messages and a restart"
 
 
+@pytest.mark.slow
 def test_what_is_stored_first_is_not_broken():
     answer = search(config("Tickets", "tickets_differ", True), ["restart", "delay"], victims=[0])
     assert (answer.found, answer.tally.runs) == (None, 60)
@@ -73,10 +74,12 @@ def test_a_bounded_delay_keeps_one_clock_and_its_bound():
     assert hold.lasts <= 400_000
 
 
+@pytest.mark.slow
 def test_a_delay_below_the_gap_between_messages_breaks_nothing():
     assert not search(config("Stream", "never_backwards"), ["delay"], 20, longest_delay=0.05).found
 
 
+@pytest.mark.slow
 def test_a_find_has_fewer_devices_where_fewer_show_it():
     long = config("Stream", "never_backwards")
     assert search(long, ["delay"], devices=range(2, 6), effort=20_000).find.run.size.devices == 2
@@ -137,6 +140,18 @@ def test_one_liar_of_four_changes_omits_and_repeats_its_messages():
     assert lies >= {("lose", False), ("duplicate", False), ("corrupt", False), ("corrupt", True)}
 
 
+@pytest.mark.slow
+def test_a_copy_is_no_later_than_the_longest_delay():
+    for trace in traces(config("Insisting", right=True), ["duplicate"], longest_delay=0.1):
+        assert all(event.time - event.envelope.sent <= 150_001 for event in trace.of("receive"))
+
+
+@pytest.mark.slow
+def test_a_device_that_never_sends_gets_old_messages_again():
+    assert search(config("Stream", "never_backwards"), ["duplicate"], 20, effort=0).found
+
+
+@pytest.mark.slow
 def test_only_the_lie_that_matters_is_left():
     liar = {"victims": [0], "most_liars": 1}
     find = search(config("Tickets", "tickets_differ", right=True), ["byzantine"], **liar).find
@@ -144,6 +159,7 @@ def test_only_the_lie_that_matters_is_left():
 
 
 @pytest.mark.parametrize("faults", [["restart"], ["restart", "delay"]], ids=["one clock", "own"])
+@pytest.mark.slow
 def test_a_find_is_a_recording_that_replays_and_steps_to_the_same_violation(faults, tmp_path):
     short = search(config("Tickets", "tickets_differ"), faults, victims=[0]).find.run
     with prepared(short.config, quiet=True, record=tmp_path / "run") as run:

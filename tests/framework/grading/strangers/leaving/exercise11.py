@@ -16,6 +16,8 @@ class ChordClient(Device):
             message = PutMessage(self.index(), 2, guid, "hello")
             self.medium().send(message)
             self.medium().wait_for_next_round()
+        for _ in range(150):  # these nodes cannot route a PUT in the middle of a JOIN
+            self.medium().wait_for_next_round()
         self.medium().send(StartJoinMessage(self.index(), 1))
         for _ in range(50):
             self.medium().wait_for_next_round()
