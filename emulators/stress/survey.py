@@ -1,4 +1,4 @@
-"""Survey: what an adversary learns of an algorithm from two runs, before it causes any fault.
+"""Survey: what an adversary learns of an algorithm from two runs that are not judged.
 
 A calm run shows how long the algorithm is busy and what its messages hold. A run in which no
 message arrives shows how long the devices wait before they try again: their timeouts.
