@@ -13,6 +13,8 @@ import stat
 import sys
 from typing import Any
 
+from emulators.start.status_line import watch
+
 
 def end_with_reader() -> None:
     """Let this process end, without an error message, when it prints into a closed pipe."""
@@ -33,6 +35,7 @@ def outlive_reader() -> None:
                 line_buffering=stream.line_buffering or stream.write_through,
             )
             setattr(sys, name, forgiving)
+            watch(forgiving)
             if hasattr(signal, "SIGPIPE"):
                 signal.signal(signal.SIGPIPE, signal.SIG_IGN)
 

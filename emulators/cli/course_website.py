@@ -35,7 +35,9 @@ from emulators.handout.template_points import solved_templates
 from emulators.Medium import Medium
 from emulators.page.export_formats import write
 from emulators.start.file_locations import PROGRAM
+from emulators.start.progress import Progress
 from emulators.start.required_packages import SetupError
+from emulators.start.status_line import hidden
 from emulators.start.virtualenv import pip_install_into
 from emulators.usage_error import UsageError, warn
 
@@ -77,7 +79,8 @@ def main(arguments: list[str]) -> int:
         confirm(options, f"The course is in {folder.resolve()}: {what}")
         for warning in solved_templates(numbers):
             warn(warning)
-        return _serve(folder) if options.open else 0
+        with hidden():
+            return _serve(folder) if options.open else 0
 
 
 def _check(folder: Path) -> None:
@@ -94,7 +97,10 @@ def write_site(folder: Path, numbers: Sequence[int] | None = None) -> int:
     given, warnings = student_files(numbers)
     lectures = [site_lecture(number, given) for number in numbers]
     with temporary_folder() as temporary:
-        files = _python_with(given, _fetch_python(temporary))
+        with Progress("Fetching Python for browsers"):
+            python = _fetch_python(temporary)
+        with Progress("Compressing Python and the course"):
+            files = _python_with(given, python)
     files |= {name.removeprefix(_PAGE): given[name] for name in given if name.startswith(_PAGE)}
     files |= {_PICTURES + name: content for name, content in pictures(numbers, given).items()}
     first = example(numbers)

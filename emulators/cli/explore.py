@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import argparse
-import contextlib
 import sys
 from collections.abc import Callable, Iterator
 from dataclasses import replace
@@ -18,7 +17,6 @@ from emulators.cli.listing import print_if_asked
 from emulators.cli.option_types import devices, natural_number, positive_number, seconds
 from emulators.cli.options_to_config import config_from, prepare_data
 from emulators.cli.parser import Parser, add_budget, add_record, warn_of_ignored, write_json
-from emulators.cli.progress_bar import progress_bar
 from emulators.cli.run_options import (
     OF_ONE_RUN,
     UNUSED_BY_MANY,
@@ -51,6 +49,7 @@ from emulators.runs.stepper import without_output
 from emulators.runs.unpromised import unpromised
 from emulators.simulation.untimed import Bounds
 from emulators.start.file_locations import command
+from emulators.start.progress import Progress
 from emulators.trace.events import Observer, RawEvent
 from emulators.usage_error import UsageError, closest_match
 
@@ -77,7 +76,7 @@ def parser() -> Parser:
         seed="seed of the random runs",
         checks="a property, as in mutual_exclusion; all: those of the algorithm; FILE.py:NAME: one "
         "of your own; a condition over devices; none: deadlocks and failures only (default: all)",
-        quiet="the answer only: no progress bar, and no steps of a run that was found",
+        quiet="the answer only: no steps of a run that was found",
         record="write a run that was found to a file; also --save, --out",
         html="write a page that plays a run that was found",
     )
@@ -183,13 +182,15 @@ def _explore(arguments: list[str], options: argparse.Namespace, kept: bool = Tru
 
     Without `kept` the recording is temporary, and the answer does not name it.
     """
-    with budget.limited(options.budget if options.schedule is None else None):
+    most = options.budget if options.schedule is None else None
+    with budget.limited(most):
         question = _search_options(options)
         _announce(question, options)
-        question, answer = _ask(question, options)
-        if (overdue := answer.overdue) and (in_rounds := question.with_rounds()):
-            question, answer = _ask(in_rounds, options)
-            answer.admit_rounds(overdue)
+        with Progress("Searching", unit="states", budget=most) as progress:
+            question, answer = _ask(question, options, progress)
+            if (overdue := answer.overdue) and (in_rounds := question.with_rounds()):
+                question, answer = _ask(in_rounds, options, progress)
+                answer.admit_rounds(overdue)
         answer.unchecked = _unchecked(question)
     if answer.interrupted and not (answer.moves or answer.walks or options.json):
         raise KeyboardInterrupt
@@ -219,9 +220,11 @@ def _explore(arguments: list[str], options: argparse.Namespace, kept: bool = Tru
     return 1 if example is not None and example.unsaved else status(answer)
 
 
-def _ask(question: SearchOptions, options: argparse.Namespace) -> tuple[SearchOptions, Answer]:
+def _ask(
+    question: SearchOptions, options: argparse.Namespace, progress: Progress
+) -> tuple[SearchOptions, Answer]:
     """Return the question that could be answered, and its answer."""
-    search = partial(_answer, options=options)
+    search = partial(_answer, options=options, progress=progress)
     return answer_unasked(question, search) if question.unasked else (question, search(question))
 
 
@@ -255,16 +258,20 @@ def _announce(question: SearchOptions, options: argparse.Namespace) -> None:
         )
 
 
-def _answer(question: SearchOptions, options: argparse.Namespace) -> Answer:
+def _answer(question: SearchOptions, options: argparse.Namespace, progress: Progress) -> Answer:
     """Search, or follow the one schedule; say what would have prevented a violation."""
+
+    def count(states: int, depth: int, frontier: int) -> None:
+        progress.n, progress.details = states, lambda: f"depth {depth:,}, frontier {frontier:,}"
+
     if options.schedule is None:
-        with contextlib.closing(_Bar(not (options.json or options.quiet))) as bar:
-            answer = _judged_by_a_run(question, Explorer(question, bar).answer())
+        answer = _judged_by_a_run(question, Explorer(question, count).answer())
     else:
         answer = Explorer(question).follow(parse_schedule(options.schedule))
     example = answer.counterexample
     if example is not None and _can_be_repeated(example) and not question.in_rounds:
-        prevention = preventing_delay(example, question.random_run_checks)
+        with Progress("Looking for what would have prevented it"):
+            prevention = preventing_delay(example, question.random_run_checks)
         example.change = "" if prevention is None else prevention.change
     return answer
 
@@ -427,19 +434,3 @@ def _search_options(options: argparse.Namespace) -> SearchOptions:
         usual_delays=options.type is None and not options.timeouts,
     )
     return with_promises(question) if is_unasked else question
-
-
-class _Bar:
-    """Progress bar of a search."""
-
-    def __init__(self, shown: bool) -> None:
-        self._bar = progress_bar(shown, unit=" states", leave=False)
-
-    def close(self) -> None:
-        """Remove the progress bar from the terminal."""
-        self._bar.close()
-
-    def __call__(self, states: int, depth: int, frontier: int) -> None:
-        """Show the number of states, their rate, the depth and the size of the frontier."""
-        self._bar.set_postfix(depth=depth, frontier=frontier, refresh=False)
-        self._bar.update(states - self._bar.n)

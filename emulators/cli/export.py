@@ -7,12 +7,14 @@ import os
 import sys
 from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
 from emulators.cli.last_line import held_back
 from emulators.cli.option_types import path
 from emulators.cli.parser import Parser, add_program, confirm, simple_parser
 from emulators.files import temporary_folder
 from emulators.page.export_formats import FORMATS, check_path, left_out, recorded_data, svg, write
+from emulators.start.progress import Progress
 from emulators.usage_error import UsageError, warn
 
 
@@ -20,7 +22,7 @@ def main(arguments: list[str]) -> int:
     """Export a run; return 1 if the program does something else than the recording."""
     options = _parser().read(arguments)
     check_path(options.to, *FORMATS, ".png")
-    data, divergence = recorded_data(options.recording, options.exercises, (*options.checks,))
+    data, divergence = _data(options.recording, options)
     try:
         if options.to.suffix.lower() == ".png":
             from emulators.start.bootstrap import ensure
@@ -57,7 +59,7 @@ def _with_page(options: argparse.Namespace, page: Path, command: Callable[[], in
         if _identity(recording) in (None, before):
             print(f"No run to show, so {page} was not written", file=sys.stderr)
             return status
-        data, divergence = recorded_data(recording, options.exercises, tuple(options.checks))
+        data, divergence = _data(recording, options)
     try:
         write(data, page)
     except OSError as error:
@@ -67,6 +69,11 @@ def _with_page(options: argparse.Namespace, page: Path, command: Callable[[], in
     if divergence:
         print(f"The page ends early: {divergence}", file=sys.stderr)
     return status
+
+
+def _data(recording: Path, options: argparse.Namespace) -> tuple[dict[str, Any], str]:
+    with Progress("Repeating the run, to export it"):
+        return recorded_data(recording, options.exercises, tuple(options.checks))
 
 
 def _identity(file: Path) -> tuple[int, int] | None:

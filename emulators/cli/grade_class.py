@@ -9,12 +9,10 @@ import sys
 from collections.abc import Iterable, Iterator, Sequence
 from importlib.util import find_spec
 from pathlib import Path
-from typing import TypeVar
 
 from emulators.cli.class_input import ClassInput
 from emulators.cli.class_output import write_output
 from emulators.cli.parser import confirm
-from emulators.cli.progress_bar import progress_bar
 from emulators.course.catalog import current_course
 from emulators.grading.batch.isolated_process import Job, end_all
 from emulators.grading.batch.record import Record
@@ -27,17 +25,16 @@ from emulators.grading.grades import Grade
 from emulators.grading.reports.class_page import Overview
 from emulators.grading.reports.html_page import for_student
 from emulators.processes.child_process import cores
+from emulators.start.progress import Progress, counted
 from emulators.start.required_packages import PACKAGES
 from emulators.usage_error import write_text
-
-Value = TypeVar("Value")
-_BAR = "{desc}: {percentage:3.0f}%|{bar}| {n_fmt} of {total_fmt}, {remaining} left"
 
 
 def grade_many(options: argparse.Namespace) -> int:
     """Run the command for a whole class; return 0 if everybody has got a grade."""
     with contextlib.ExitStack() as opened:
-        given = ClassInput(options, opened)
+        with Progress("Reading the download"):
+            given = ClassInput(options, opened)
         results = Class(
             options.lecture,
             options.submissions,
@@ -55,7 +52,8 @@ def grade_many(options: argparse.Namespace) -> int:
             folder = given.places.results
             print(f"Interrupted; the same command goes on from what {folder} has", file=sys.stderr)
             return 130
-    return 0 if write_output(options, given, grades, results.page) else 1
+    with Progress("Writing the grades"):
+        return 0 if write_output(options, given, grades, results.page) else 1
 
 
 class _Grading:
@@ -70,7 +68,7 @@ class _Grading:
         troubled = self._graded([*self._without_result()])
         overview = Overview(self._options.lecture, self._given.cases)
         grades = []
-        for hand_in in self._with_bar("Writing pages", self._hand_ins, len(self._hand_ins)):
+        for hand_in in counted("Writing pages", self._hand_ins):
             job = self._class.job(hand_in)
             record = troubled.get(job.entry.name) or self._class.stored(job) or _changed(job)
             grades.append(self._shown(hand_in, job, record, overview))
@@ -78,7 +76,7 @@ class _Grading:
         return grades
 
     def _without_result(self) -> Iterator[HandIn]:
-        for hand_in in self._with_bar("Reading", self._hand_ins, len(self._hand_ins)):
+        for hand_in in counted("Reading", self._hand_ins, "submissions"):
             job = self._class.job(hand_in)
             if not self._options.cluster:
                 _install_for(job.entry)
@@ -103,9 +101,13 @@ class _Grading:
         if not options.cluster:
             _warn_of_weak_isolation()
         graded = self._class.graded(map(self._class.job, left), count, options.cluster)
-        with contextlib.closing(graded):
-            records = self._with_bar("Grading", graded, len(left))
-            return {record.name: record for record in records if record.trouble}
+        troubled = {}
+        with contextlib.closing(graded), Progress("Grading", len(left), "submissions") as progress:
+            for record in graded:
+                progress.update()
+                if record.trouble:
+                    troubled[record.name] = record
+        return troubled
 
     def _shown(self, hand_in: HandIn, job: Job, record: Record, overview: Overview) -> Grade:
         """Return the grade of a student, write their page, and add them to the instructor's."""
@@ -122,13 +124,6 @@ class _Grading:
         program = files.get(current_course().template(job.lecture).name, b"")
         overview.add(grade, report, program, link)
         return grade
-
-    def _with_bar(self, what: str, items: Iterable[Value], total: int) -> Iterator[Value]:
-        looks = {"desc": what, "bar_format": _BAR, "smoothing": 0, "leave": False}
-        with progress_bar(not self._options.quiet, total=total, **looks) as bar:
-            for item in items:
-                yield item
-                bar.update()
 
 
 def prepare(entries: Iterable[Entry]) -> None:

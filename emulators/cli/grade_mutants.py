@@ -12,6 +12,7 @@ from emulators.grading.mutants import Mutant, mutants, write_seed
 from emulators.grading.submission import Submission
 from emulators.grading.suites import suite
 from emulators.grading.verdict import CouldNotRun, Outcome
+from emulators.start.progress import counted
 
 _MARKS = {
     Outcome.PASSED: ".",
@@ -34,7 +35,9 @@ def table(lecture: int, seeds: int | None) -> int:
     print(
         "\n  X failed, - could not run, t not yet implemented, . passed; [X] is meant to catch it\n"
     )
-    survivors = [one for one in chosen if not _line(one, seeds)]
+    survivors = [
+        mutant for mutant in counted("Grading", chosen, "mutants") if not _line(mutant, seeds)
+    ]
     print(f"\n{len(chosen)} mutants, {len(survivors)} survive{_named(survivors)}")
     return 1 if survivors else 0
 
@@ -45,7 +48,7 @@ def write_seeds(lecture: int) -> int:
     A seed that still does stays.
     """
     chosen = _of(lecture)
-    seeds = {mutant: _seed(mutant) for mutant in chosen}
+    seeds = {mutant: _seed(mutant) for mutant in counted("Looking for seeds", chosen, "mutants")}
     for mutant, seed in seeds.items():
         if seed is not None:
             write_seed(mutant, seed)

@@ -7,6 +7,7 @@ import sys
 from typing import TextIO
 
 from emulators.errors import UsageError
+from emulators.start.status_line import hidden
 
 _NAMES = {
     "KEY_ENTER": "enter",
@@ -71,7 +72,8 @@ class Keys:
 
         Keys without a name are called by their character; raises EOFError when there is no more.
         """
-        stroke = self._terminal.inkey(timeout=timeout)
+        with hidden():
+            stroke = self._terminal.inkey(timeout=timeout)
         text = str(stroke)
         if stroke.is_sequence:
             return _NAMES.get(stroke.name or "", _CHARACTERS.get(text, "other"))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import errno
 import os
 import sys
@@ -146,8 +147,17 @@ def _command(given: list[str], arguments_of_process: bool) -> int:
         raise _unknown(name)
     home, _, function = described.home.partition(":")
     module = _module_of(f"emulators.cli.{home}" if name in COMMANDS else home, arguments_of_process)
-    status: int = getattr(module, function or "main")(options)
+    # The command of a lecture may use the terminal in any way, so it shows its progress itself.
+    with _working() if name in COMMANDS else contextlib.nullcontext():
+        status: int = getattr(module, function or "main")(options)
     return status
+
+
+def _working() -> contextlib.AbstractContextManager[object]:
+    """Return a context manager that shows a command to be alive wherever it says no more."""
+    from emulators.start.progress import Progress
+
+    return Progress("Working")
 
 
 def _unknown(name: str) -> UsageError:
@@ -185,7 +195,8 @@ def _run(given: list[str], arguments_of_process: bool) -> int:
     options = parser().read(given)
     if listing.print_if_asked(options):
         return 0
-    status: int = _module_of("emulators.cli.run", arguments_of_process).run(options)
+    with _working():
+        status: int = _module_of("emulators.cli.run", arguments_of_process).run(options)
     return status
 
 

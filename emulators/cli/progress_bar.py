@@ -1,38 +1,28 @@
-"""Progress bar of a command, shown only in a terminal."""
+"""Progress of a command with the interface of a bar of tqdm, for the status line of a terminal."""
 
 from __future__ import annotations
 
-import contextlib
-import sys
-from typing import Any
+from emulators.start.progress import Progress
 
 
-class _NoBar:
-    """Replaces a progress bar where none can be shown: does nothing."""
-
-    n = 0
-
-    def __enter__(self) -> _NoBar:  # noqa: PYI034  (Self is younger than Python 3.10)
-        return self
-
-    def __exit__(self, *problem: object) -> None:
-        pass
-
-    def update(self, count: float = 1) -> None:
-        """Ignore the progress."""
-
-    def set_postfix(self, **values: object) -> None:
-        """Ignore the values to show behind the bar."""
+class _Bar(Progress):
+    def set_postfix(self, refresh: bool = True, **values: object) -> None:
+        """Show some values behind the count."""
+        self.details = lambda: ", ".join(f"{name} {value}" for name, value in values.items())
 
     def close(self) -> None:
-        """Do nothing."""
+        """Show it no more."""
+        self.__exit__()
+
+    def __enter__(self) -> _Bar:  # noqa: PYI034  (Self is younger than Python 3.10)
+        return self
 
 
-def progress_bar(shown: bool = True, **options: Any) -> Any:
-    """Return a progress bar for a terminal, or an object that shows nothing."""
-    if shown and sys.stderr.isatty():
-        with contextlib.suppress(ImportError):
-            from tqdm import tqdm
-
-            return tqdm(file=sys.stderr, **options)
-    return _NoBar()
+def progress_bar(
+    shown: bool = True, desc: str = "", total: int | None = None, unit: str = "", **looks: object
+) -> _Bar:
+    """Return a `Progress` that is `shown` from now on, until it is closed. All look alike."""
+    bar = _Bar(desc or "Working", total, unit.strip())
+    if shown:
+        Progress.__enter__(bar)
+    return bar

@@ -16,17 +16,18 @@ from emulators.check.election import leader_of
 from emulators.cli.folded_output import FoldedOutput
 from emulators.cli.options_to_config import config_from, prepare_data
 from emulators.cli.parser import warn_of_ignored
-from emulators.cli.progress_bar import progress_bar
 from emulators.cli.run_summary import announce, print_all, print_json, status
 from emulators.cli.signal_handlers import interruptible
 from emulators.cli.stuck_run import last_words, say, speaking
 from emulators.errors import UsageError
 from emulators.files import temporary_folder
 from emulators.kernel.decisions import ReplayDiverged, draw_seed
+from emulators.kernel.time_units import seconds
 from emulators.runs.config import REAL
 from emulators.runs.recording_reader import check_damage, read_recording
-from emulators.runs.run import RunConfig, check, prepared
+from emulators.runs.run import Result, Run, RunConfig, check, prepared
 from emulators.runs.unasked import with_promises
+from emulators.start.progress import Progress
 from emulators.stdlib.loader import capture_output
 from emulators.trace.console_and_log_files import Console, LogFiles, colored, colored_device
 from emulators.trace.events import Observer, RawEvent
@@ -61,7 +62,8 @@ def _run_in_its_way(options: argparse.Namespace) -> int:
                 return run_stepped(options)
         recorded = None
         if options.replay:
-            recorded = read_recording(options.replay, options.exercises)
+            with Progress("Reading the recording"):
+                recorded = read_recording(options.replay, options.exercises)
             stack.callback(recorded.close)
         config = config_from(options, recorded)
         if options.check_determinism:
@@ -135,33 +137,35 @@ class _Pace(Observer):
     on_receive = on_send
 
 
-class _Progress(Observer):
-    """Observer that shows a progress bar: rounds if they are limited, else messages."""
+def _go(made: Run, recorded: Recorded | None = None) -> Result:
+    """Do a run, and show how far it is. Only the status line looks, so that costs it nothing."""
+    emulator, limits = made.emulator, made.config.limits
 
-    def __init__(self, config: RunConfig) -> None:
-        in_rounds = config.type == "sync"
-        self.bar = progress_bar(
-            total=config.limits.rounds if in_rounds else None,
-            unit=" rounds" if in_rounds else " messages",
-            leave=False,
-        )
-        if in_rounds:
-            self.on_round = self._advance
-        else:
-            self.on_send = self._advance
+    def how_far() -> str:
+        messages = f"{_of_limit(emulator.statistics.sent, limits.messages)} messages"
+        if emulator.closed:
+            return "judging its end"
+        if recorded is not None and made.replay is not None:
+            return f"{made.replay.events:,} of {recorded.events:,} events"
+        if emulator.in_rounds:
+            return f"round {_of_limit(emulator.number_of_rounds, limits.rounds)}, {messages}"
+        now = seconds(emulator.scheduler.now)
+        return f"{_of_limit(now, limits.time)} virtual s, {messages}"
 
-    def _advance(self, event: RawEvent) -> None:
-        self.bar.update()
+    with Progress("Running" if recorded is None else "Replaying", details=how_far):
+        return made.go()
 
 
-def _observers(options: argparse.Namespace, config: RunConfig) -> list[Any]:
+def _of_limit(count: float, limit: float | None) -> str:
+    return f"{count:,.0f}" if limit is None else f"{count:,.0f}/{limit:,.10g}"
+
+
+def _observers(options: argparse.Namespace) -> list[Any]:
     observers: list[Any] = []
     if options.pace:
         observers.append(_Pace(options.pace))
     if options.log:
         observers.append(LogFiles(options.log))
-    if options.quiet and not options.json and sys.stderr.isatty():
-        observers.append(_Progress(config))
     return observers
 
 
@@ -208,7 +212,7 @@ def _run(options: argparse.Namespace, config: RunConfig, recorded: Recorded | No
 def _run_and_print(
     options: argparse.Namespace, config: RunConfig, recorded: Recorded | None
 ) -> int:
-    observers = _observers(options, config)
+    observers = _observers(options)
     leaders = _Leaders()
     if not options.quiet:
         observers.append(leaders)
@@ -223,12 +227,9 @@ def _run_and_print(
     ) as made:
         leaders.devices = {device._id: device for device in made.emulator.devices}
         with interruptible(made), speaking(made, lambda result: print_all(result, options)):
-            result = made.go()
+            result = _go(made, recorded)
         if recorded is not None and result.departure:
             check_damage(config, recorded)
-        for observer in observers:
-            if isinstance(observer, _Progress):
-                observer.bar.close()
         print_all(result, options)
     return status(result)
 
@@ -242,14 +243,14 @@ def _run_as_json(options: argparse.Namespace, config: RunConfig, recorded: Recor
         contextlib.redirect_stdout(sys.stderr),
         prepared(
             config,
-            observers=_observers(options, config),
+            observers=_observers(options),
             quiet=True,
             record=options.record,
             replay=recorded,
         ) as made,
     ):
         with interruptible(made), speaking(made, lambda result: print_json(result, stdout)):
-            result = made.go()
+            result = _go(made, recorded)
         if recorded is not None and result.departure:
             check_damage(config, recorded)
         print_json(result, stdout)
@@ -284,7 +285,8 @@ def first_difference(config: RunConfig) -> str:
         first, second = folder / "first", folder / "second"
         _record(config, first)
         _record(config, second)
-        return difference(first, second)
+        with Progress("Comparing the two runs"):
+            return difference(first, second)
 
 
 def _record(config: RunConfig, path: Path) -> None:
@@ -292,7 +294,7 @@ def _record(config: RunConfig, path: Path) -> None:
         capture_output(),
         prepared(config, quiet=True, record=path) as made,
     ):
-        result = made.go()
+        result = _go(made)
     if result.ended == "interrupted":
         raise KeyboardInterrupt
 

@@ -12,8 +12,10 @@ from emulators.cli.run_summary import announce, print_all, print_json, status
 from emulators.cli.signal_handlers import ENDINGS, handling
 from emulators.processes.rendezvous import Hosts
 from emulators.runs.config import NO_CHECKS, UNASKED, RunConfig
-from emulators.runs.run_in_processes import LocalDevice, prepared
+from emulators.runs.run import Result
+from emulators.runs.run_in_processes import LocalDevice, RealRun, prepared
 from emulators.start.file_locations import command
+from emulators.start.progress import Progress
 from emulators.usage_error import UsageError
 
 
@@ -34,9 +36,22 @@ def run_real(options: argparse.Namespace, config: RunConfig) -> int:
             announce=lambda config: _announce(config, here),
         ) as made,
     ):
-        result = made.go()
+        result = _go(made)
         print_all(result, options)
     return status(result)
+
+
+def _go(made: RealRun) -> Result:
+    """Do a run, and show how many messages its processes have reported."""
+    supervisor = made.supervisor
+
+    def how_far() -> str:
+        children = [*supervisor.children.values()]
+        sent = sum(child.counted.get("messages", 0) for child in children)
+        return "judging its end" if supervisor.elapsed else f"{sent:,} messages"
+
+    with Progress("Running", details=how_far):
+        return made.go()
 
 
 def _announce(config: RunConfig, here: LocalDevice | None) -> None:
@@ -73,7 +88,7 @@ def _run_as_json(options: argparse.Namespace, config: RunConfig, here: LocalDevi
         handling(dict.fromkeys(ENDINGS, signal.default_int_handler)),
         prepared(config, here, quiet=True, record=options.record, log=options.log) as made,
     ):
-        result = made.go()
+        result = _go(made)
         print_json(result, stdout)
     return status(result)
 

@@ -16,6 +16,7 @@ from emulators.kernel.decisions import draw_seed
 from emulators.runs.recording_reader import read_recording
 from emulators.runs.run import RunConfig, check
 from emulators.runs.unasked import with_promises
+from emulators.start.status_line import hidden
 
 
 def is_stepped(options: argparse.Namespace) -> bool:
@@ -70,4 +71,5 @@ def _run_in_window(options: argparse.Namespace) -> int | None:
     warn_of_ignored(options, ("record",), "in the window, where Save writes the run to a file")
     warn_of_ignored(options, ("remote",), "in the window, where F9 switches the remote on")
     warn_of_ignored(options, ("pace", "show_all"), "in the window")
-    return run_stepping(config, options.replay)
+    with hidden():
+        return run_stepping(config, options.replay)

@@ -21,6 +21,7 @@ from emulators.runs.breakpoints import parse_condition
 from emulators.runs.run import RunConfig, save_recording
 from emulators.runs.stepper import Stepper
 from emulators.simulation.stepping_emulator import LINK, PendingMessage
+from emulators.start.progress import Progress
 from emulators.trace.console_and_log_files import from_liar, marked
 from emulators.usage_error import closest_match
 
@@ -54,8 +55,9 @@ class Walk:
 
     def back(self) -> None:
         """Go one step back."""
-        if not self.stepper.back():
-            raise UsageError("this is the beginning")
+        with self._progress():
+            if not self.stepper.back():
+                raise UsageError("this is the beginning")
         self._say_where("Back to")
 
     def go_to(self, step: int) -> None:
@@ -95,13 +97,17 @@ class Walk:
         with self._folded():
             self.stepper.finish()
 
+    def _progress(self) -> Progress:
+        return Progress("Running", details=lambda: f"step {self.stepper.position:,}")
+
     @contextlib.contextmanager
     def _folded(self) -> Iterator[None]:
         """Context manager: shorten repetitive output, such as many rounds without a message."""
         if self._show_all:
-            yield
+            with self._progress():
+                yield
             return
-        with contextlib.redirect_stdout(FoldedOutput(sys.stdout)) as output:
+        with self._progress(), contextlib.redirect_stdout(FoldedOutput(sys.stdout)) as output:
             try:
                 yield
             finally:

@@ -12,6 +12,7 @@ from typing import Protocol, TextIO
 from emulators.cli.step_commands import Walk, do, print_keys, say
 from emulators.errors import UsageError
 from emulators.input_limits import ARGUMENT_CHARACTERS
+from emulators.start.status_line import hidden
 from emulators.window.presenter_remote import DuplicateKeys
 
 _LOOK = 0.05
@@ -42,7 +43,8 @@ def by_lines(walk: Walk, stream: TextIO | None) -> None:
         if interactive:
             print("> ", end="", flush=True)
         try:
-            line = stream.readline(ARGUMENT_CHARACTERS)
+            with hidden():
+                line = stream.readline(ARGUMENT_CHARACTERS)
         except (OSError, ValueError):
             line = ""
         if not line:

@@ -14,7 +14,6 @@ from emulators.cli.last_line import print_last
 from emulators.cli.listing import print_if_asked
 from emulators.cli.options_to_config import config_from, prepare_data
 from emulators.cli.parser import write_json
-from emulators.cli.progress_bar import progress_bar
 from emulators.cli.signal_handlers import ENDINGS, handling, suspend
 from emulators.cli.stress_options import bounds_from, check_options, models_from, parser
 from emulators.cli.stuck_run import OutputOfOneThread, last_words
@@ -25,6 +24,7 @@ from emulators.processes.child_process import cores
 from emulators.runs.config import RunConfig
 from emulators.runs.recording_reader import following, read_recording
 from emulators.start.file_locations import command
+from emulators.start.progress import Progress
 from emulators.stress import answer as words
 from emulators.stress.finds import Find, made_short, shorten
 from emulators.stress.model import Model
@@ -54,10 +54,9 @@ def main(arguments: list[str]) -> int:
 
 
 class _Patience:
-    """Progress bars of long work, which Ctrl-C ends after the present run; a second one at once."""
+    """Progress of long work, which Ctrl-C ends after the present run; a second one at once."""
 
-    def __init__(self, is_shown: bool) -> None:
-        self._is_shown = is_shown
+    def __init__(self) -> None:
         self.is_over = False
 
     def _interrupt(self, number: int, frame: object) -> None:
@@ -70,15 +69,17 @@ class _Patience:
         return handling(dict.fromkeys(ENDINGS, self._interrupt))
 
     @contextlib.contextmanager
-    def for_runs(self, title: str, total: int | None = None) -> Iterator[Callable[..., bool]]:
+    def for_runs(
+        self, title: str, total: int | None = None, budget: float | None = None
+    ) -> Iterator[Callable[..., bool]]:
         """Context manager: yield what counts runs (or one more), and says whether to go on."""
-        bar = progress_bar(self._is_shown, desc=title, total=total, unit=" runs", leave=False)
+        progress = Progress(title, total, "runs", budget=budget)
 
         def go_on(runs: int | None = None) -> bool:
-            bar.update(1 if runs is None else min(runs, total or runs) - bar.n)
+            progress.n = progress.n + 1 if runs is None else min(runs, total or runs)
             return not self.is_over
 
-        with bar, self.deferring():
+        with progress, self.deferring():
             yield go_on
 
 
@@ -89,7 +90,7 @@ class _Command:
         self._arguments, self._options = arguments, options
         self._is_kept = options.record is not None
         self._is_brief = options.quiet or options.json
-        self._patience, self._stdout = _Patience(not self._is_brief), sys.stdout
+        self._patience, self._stdout = _Patience(), sys.stdout
 
     def do(self) -> int:
         """Search, or make one run short; return the exit status."""
@@ -107,12 +108,13 @@ class _Command:
     def _answer(self, models: Sequence[Model]) -> Answer:
         options = self._options
         has_limit = options.runs is not None or options.budget is not None
-        with self._patience.for_runs("Searching", options.runs) as go_on:
+        budget = options.budget if has_limit else _BUDGET
+        with self._patience.for_runs("Searching", options.runs, budget) as go_on:
             answer = stress(
                 models,
                 seed=options.seed or 0,
                 runs=options.runs,
-                seconds=options.budget if has_limit else _BUDGET,
+                seconds=budget,
                 effort=0,
                 jobs=options.jobs or cores(),
                 cluster=options.cluster or "",
@@ -175,7 +177,7 @@ class _Command:
         """Print a find, and record it; return it for JSON. `again` finds it once more."""
         options, config = self._options, find.run.config
         options.checks = [*find.checks]  # for the page
-        with self._patience.deferring():
+        with Progress("Repeating the run that was found"), self._patience.deferring():
             story = story_of(config)
             is_saved = bool(options.record) and self._saved(replace(config, checks=find.checks))
         if not options.json:

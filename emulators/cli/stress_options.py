@@ -39,7 +39,7 @@ def parser() -> Parser:
         seed="the same seed gives the same runs (default: 0)",
         checks="a property, as in mutual_exclusion; FILE.py:NAME: one of your own; "
         "none: deadlocks and failures only (default: all that the algorithm promises)",
-        quiet="the answer only: no progress bar, and no steps of a run that was found",
+        quiet="the answer only: no steps of a run that was found",
         show_all="every step of a long run that was found",
         record="write a run that was found to a file; also --save, --out",
         replay="do not search: make this recording of a failing run short",

@@ -23,7 +23,6 @@ from emulators.cli.listing import print_if_asked
 from emulators.cli.option_types import number_of_seeds
 from emulators.cli.options_to_config import config_from, prepare_data
 from emulators.cli.parser import Parser, write_json
-from emulators.cli.progress_bar import progress_bar
 from emulators.cli.run_options import (
     OF_ONE_RUN,
     UNUSED_BY_MANY,
@@ -35,6 +34,7 @@ from emulators.course.declaration import NO_LECTURE
 from emulators.runs.config import RunConfig, load
 from emulators.runs.run import prepared
 from emulators.simulation.simulation import Simulation
+from emulators.start.progress import Progress
 from emulators.stdlib.loader import capture_output
 from emulators.trace.events import Observer, RawEvent
 from emulators.usage_error import UsageError
@@ -55,7 +55,7 @@ def parser() -> Parser:
         seed="the first seed (default: 1)",
         checks="judge each run by a property, as in mutual_exclusion or safety.py:one_leader; "
         "all: those of the algorithm",
-        quiet="the table only: no heading, and no progress bar",
+        quiet="the table only: no heading",
     )
     made.add_argument(
         "--devices", dest="sizes", default="3", metavar="N,N…", help="numbers of devices"
@@ -107,9 +107,8 @@ def main(arguments: list[str]) -> int:
     rows: list[Row] = []
     interrupted = False
     try:
-        rows.extend(
-            _row(config, point, seeds, measures, todos) for point in _watched(grid, options.quiet)
-        )
+        with Progress("Measuring", len(grid) * seeds, "runs") as progress:
+            rows.extend(_row(config, point, seeds, measures, todos, progress) for point in grid)
     except KeyboardInterrupt:
         interrupted = True
     if rows or not interrupted:
@@ -130,15 +129,13 @@ def _measures(asked: str | None, config: RunConfig, point: Point) -> list[str]:
     return list(getattr(module, "MEASURES", ("messages", "rounds")))
 
 
-def _watched(grid: list[Point], quiet: bool) -> Iterator[Point]:
-    with progress_bar(not quiet, total=len(grid), leave=False) as bar:
-        for point in grid:
-            yield point
-            bar.update()
-
-
 def _row(
-    config: RunConfig, point: Point, seeds: int, measures: list[str], todos: dict[str, None]
+    config: RunConfig,
+    point: Point,
+    seeds: int,
+    measures: list[str],
+    todos: dict[str, None],
+    progress: Progress,
 ) -> Row:
     """Run one combination of parameters with all seeds, and return its row of the table."""
     first = config.seed or 0
@@ -166,6 +163,7 @@ def _row(
             failed += result.ended == "failed"
             todos.update(dict.fromkeys(result.todos))
             values.append([measure(name, result.emulator, entries) for name in measures])
+        progress.update()
     told = {
         name: summary(column)
         for name, column in zip(measures, zip(*values, strict=True), strict=True)

@@ -12,6 +12,7 @@ from emulators.errors import shown_path
 from emulators.grading.grader import Judging, prepare_data
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, lectures, suite
+from emulators.start.progress import counted
 from emulators.usage_error import UsageError
 
 
@@ -22,7 +23,7 @@ def solved_templates(numbers: Iterable[int]) -> Iterator[str]:
     """
     course = current_course()
     suites = dict(_suites())
-    for number in numbers:
+    for number in counted("Looking for solved templates", [*numbers], "lectures"):
         template = course.template(number)
         classes = find_algorithms(template) if template.is_file() else []
         for lecture, cases in suites.items() if classes else ():

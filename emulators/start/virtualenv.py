@@ -21,6 +21,7 @@ from typing import NoReturn
 
 from emulators.start import obstacles
 from emulators.start.file_locations import INSTALLED, command_line
+from emulators.start.progress import Progress
 from emulators.start.required_packages import (
     MAY_FAIL,
     OLDEST,
@@ -33,6 +34,7 @@ from emulators.start.required_packages import (
     missing,
     say,
 )
+from emulators.start.status_line import hidden
 
 VENV = Path(ROOT, ".venv")
 PYTHON = VENV / obstacles.PYTHON_IN_VENV
@@ -177,7 +179,8 @@ def _pip(python: str, arguments: list[str]) -> str:
     if uv := shutil.which("uv"):
         ways.append([[uv, "pip", "install", "--python", python, "pip", *arguments]])
     for steps in ways:
-        problem = next(filter(None, map(_run, steps)), "")
+        with Progress("Installing"):
+            problem = next(filter(None, map(_run, steps)), "")
         if not _NO_INSTALLER.search(problem):
             return problem
     advice = "install pip"
@@ -217,8 +220,9 @@ def _alone() -> Iterator[None]:
         file.seek(1 << 30)  # Windows locks bytes against reading: none that this file has
         if not _locked(file.fileno()):
             say("Another command is installing packages; waiting for it.")
-            while not _locked(file.fileno()):
-                time.sleep(0.1)
+            with Progress("Waiting"):
+                while not _locked(file.fileno()):
+                    time.sleep(0.1)
         yield
 
 
@@ -323,10 +327,11 @@ def shown(path: Path) -> str:
 def restart(command: list[str], environment: dict[str, str]) -> NoReturn:
     """Replace this process by another command; on Windows, run it and exit with its status."""
     print(end="", flush=True)  # also where there is no standard output
-    if os.name != "nt":
-        os.execve(command[0], command, {**os.environ, **environment})
-    process = subprocess.Popen(command, env={**os.environ, **environment})
-    while process.poll() is None:
-        with contextlib.suppress(KeyboardInterrupt):  # the command has got it too
-            process.wait()
+    with hidden():
+        if os.name != "nt":
+            os.execve(command[0], command, {**os.environ, **environment})
+        process = subprocess.Popen(command, env={**os.environ, **environment})
+        while process.poll() is None:
+            with contextlib.suppress(KeyboardInterrupt):  # the command has got it too
+                process.wait()
     sys.exit(process.returncode)

@@ -25,6 +25,7 @@ from emulators.cli.run_options import (
 from emulators.cli.signal_handlers import interruptible
 from emulators.runs.config import RunConfig, load
 from emulators.runs.run import prepared
+from emulators.start.progress import Progress
 from emulators.stdlib.loader import capture_output
 from emulators.usage_error import UsageError
 from lectures.lecture15_game.score import GameResult, Score
@@ -106,7 +107,10 @@ def main(arguments: list[str]) -> int:
     if config.type == "stepping":
         raise UsageError("a game runs by itself: --type sync or async")
     config = replace(config, seed=1 if config.seed is None else config.seed, checks=())
-    levels = [_played(config, level, options.seeds) for level in _levels(config)]
+    levels = _levels(config)
+    with Progress("Playing", len(levels) * options.seeds, "runs") as progress:
+        for level in levels:
+            _play(config, level, options.seeds, progress)
     _print(config, levels, options)
     return 1 if any(level.lost or level.failures for level in levels) else 0
 
@@ -123,8 +127,8 @@ def _levels(config: RunConfig) -> list[Level]:
     return [Level(*one) for one in titles.items() if asked in (None, one[0])]
 
 
-def _played(config: RunConfig, level: Level, seeds: int) -> Level:
-    """Run one level of the game with all seeds, and return its result."""
+def _play(config: RunConfig, level: Level, seeds: int, progress: Progress) -> None:
+    """Run one level of the game with all seeds, and enter its results."""
     settings = {**config.settings, "level": level.number}
     first = config.seed or 0
     for seed in range(first, first + seeds):
@@ -142,7 +146,7 @@ def _played(config: RunConfig, level: Level, seeds: int) -> Level:
             if not scores:
                 raise UsageError(f"{config.algorithm} has no Gateway that keeps the score")
             level.runs[seed] = scores[0].points()
-    return level
+        progress.update()
 
 
 # -- what is printed

@@ -216,14 +216,6 @@ def test_there_is_colour_on_a_terminal_that_wants_it(monkeypatch, no_color, kind
     assert colored == ("\x1b" in sys.stdout.getvalue()) == (not no_color and kind == "xterm")
 
 
-def test_quiet_shows_a_progress_bar_on_a_terminal_only(monkeypatch, endless):
-    options = [*endless, "Ring", "--quiet", "--max-rounds", "300"]
-    assert command(*options).err == ""
-    monkeypatch.setattr(sys, "stderr", Terminal())
-    main(options)
-    assert "/300" in sys.stderr.getvalue()
-
-
 def test_a_pace_waits_at_every_message(monkeypatch):
     waits: list[float] = []
     monkeypatch.setattr(time, "sleep", waits.append)

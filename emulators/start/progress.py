@@ -1,0 +1,75 @@
+"""Progress of a piece of work, in words for the status line of a terminal."""
+
+from __future__ import annotations
+
+import contextlib
+import time
+from collections.abc import Callable, Collection, Iterator
+from typing import TypeVar
+
+from emulators.start.status_line import showing
+
+Item = TypeVar("Item")
+_BAR = 12
+"""Characters of a bar."""
+
+
+class Progress:
+    """Context manager: work that the status line shows, unless other work is begun within it.
+
+    `n` of `total` pieces are done, which `unit` names. `details` returns more words, and is called
+    by another thread. The work ends after `budget` seconds at the latest.
+    """
+
+    def __init__(
+        self,
+        title: str,
+        total: int | None = None,
+        unit: str = "",
+        *,
+        details: Callable[[], str] = str,
+        budget: float | None = None,
+    ) -> None:
+        self.title, self.total, self.details, self.n = title, total, details, 0
+        self._unit, self._budget = unit, budget
+        self._began = time.monotonic()
+        self._shown = contextlib.ExitStack()
+
+    def __enter__(self) -> Progress:  # noqa: PYI034  (Self is younger than Python 3.10)
+        self._shown.enter_context(showing(self.__str__))
+        return self
+
+    def __exit__(self, *problem: object) -> None:
+        self._shown.close()
+
+    def update(self, count: int = 1) -> None:
+        """Count pieces that are done."""
+        self.n += count
+
+    def __str__(self) -> str:
+        done, total, elapsed = self.n, self.total, time.monotonic() - self._began
+        count, clock = f"{done:,} {self._unit}" if done else "", _clock(elapsed)
+        if total:
+            bar = "#" * (_BAR * min(done, total) // total)
+            count = f"[{bar:-<{_BAR}}] {done:,} of {total:,} {self._unit}"
+        if self._budget is not None and elapsed < self._budget:
+            clock += f" of at most {_clock(self._budget)}"
+        elif total and 0 < done < total and elapsed >= 1:
+            clock += f", about {_clock(elapsed * min(total / done - 1, 1e9) + 1)} left"
+        words = ", ".join(filter(None, (count.strip(), self.details())))
+        return f"{self.title}{': ' if words else ''}{words} ({clock})"
+
+
+def counted(title: str, items: Collection[Item], unit: str = "") -> Iterator[Item]:
+    """Return some items, and show how many of them have been dealt with."""
+    with Progress(title, len(items), unit) as progress:
+        for item in items:
+            yield item
+            progress.update()
+
+
+def _clock(seconds: float) -> str:
+    minutes, rest = divmod(int(seconds), 60)
+    return (
+        f"{minutes // 60}:{minutes % 60:02}:{rest:02}" if minutes >= 60 else f"{minutes}:{rest:02}"
+    )
