@@ -94,7 +94,8 @@ def _check(folder: Path) -> None:
 def write_site(folder: Path, numbers: Sequence[int] | None = None) -> int:
     """Write the site with some lectures or all, and return how many bytes its files have."""
     numbers = numbers or chosen_lectures(None)
-    given, warnings = student_files(numbers)
+    with Progress("Collecting the files for students"):
+        given, warnings = student_files(numbers)
     lectures = [site_lecture(number, given) for number in numbers]
     with temporary_folder() as temporary:
         with Progress("Fetching Python for browsers"):

@@ -12,7 +12,7 @@ from emulators.grading.mutants import Mutant, mutants, write_seed
 from emulators.grading.submission import Submission
 from emulators.grading.suites import suite
 from emulators.grading.verdict import CouldNotRun, Outcome
-from emulators.start.progress import counted
+from emulators.start.progress import Progress, counted
 
 _MARKS = {
     Outcome.PASSED: ".",
@@ -35,9 +35,12 @@ def table(lecture: int, seeds: int | None) -> int:
     print(
         "\n  X failed, - could not run, t not yet implemented, . passed; [X] is meant to catch it\n"
     )
-    survivors = [
-        mutant for mutant in counted("Grading", chosen, "mutants") if not _line(mutant, seeds)
-    ]
+    survivors = []
+    with Progress("Grading", len(chosen), "mutants") as progress:
+        for mutant in chosen:
+            if not _line(mutant, seeds, progress):
+                survivors.append(mutant)
+            progress.update()
     print(f"\n{len(chosen)} mutants, {len(survivors)} survive{_named(survivors)}")
     return 1 if survivors else 0
 
@@ -81,12 +84,15 @@ def _of(lecture: int) -> list[Mutant]:
     return chosen
 
 
-def _line(mutant: Mutant, seeds: int | None) -> bool:
+def _line(mutant: Mutant, seeds: int | None, progress: Progress) -> bool:
     """Print the result of each case for a mutant; return whether the intended cases catch it."""
     with temporary_folder() as folder:
         submission = Submission(mutant.lecture, mutant.write(folder), seeds=seeds, evidence=False)
         judging = Judging(suite(mutant.lecture), submission)
-        outcomes = {one.case.name: one.outcome for one in judging.verdicts()}
+        outcomes: dict[str, Outcome] = {}
+        progress.details = lambda: f"{len(outcomes)} of {len(judging.cases)} cases"
+        for verdict in judging.verdicts():
+            outcomes[verdict.case.name] = verdict.outcome
     meant = {name: ("[", "]") if name in mutant.caught_by else (" ", " ") for name in judging.cases}
     marks = (f"{a}{_mark(outcomes.get(name))}{z}" for name, (a, z) in meant.items())
     print(f"  {''.join(marks)}  {mutant.name}", flush=True)

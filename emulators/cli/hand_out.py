@@ -12,6 +12,7 @@ from emulators.handout.front_pages import is_for_a_grader
 from emulators.handout.student_files import student_files
 from emulators.handout.template_points import solved_templates
 from emulators.start.file_locations import command
+from emulators.start.progress import Progress
 from emulators.usage_error import UsageError, warn
 
 
@@ -22,7 +23,8 @@ def main(arguments: list[str]) -> int:
     if folder is None:
         raise UsageError(f"handout needs a folder, as in: {command('handout', '../students')}")
     numbers = chosen_lectures(options.lectures)
-    files, warnings = student_files(numbers, options.with_hidden_cases)
+    with Progress("Collecting the files for students"):
+        files, warnings = student_files(numbers, options.with_hidden_cases)
     try:
         changes = changes_in(folder, files)
         if options.with_hidden_cases:
