@@ -126,7 +126,7 @@ def grade(options: argparse.Namespace) -> Report:
         raise UsageError(str(error)) from None
     confirm(options, f"Grading lecture {options.lecture}, {lecture.title}: {file}")
     prepare_data(options.lecture)
-    judging = Judging(cases, submission)
+    judging = Judging(cases, submission, full=options.full or _is_own_solution(submission))
     _say_template(options, judging.template)
     if words := judging.submission.remark:
         print(words)
@@ -135,6 +135,13 @@ def grade(options: argparse.Namespace) -> Report:
         verdicts.append(verdict)
         confirm(options, terminal.line(verdict, sys.stdout))
     return Report(submission, tuple(verdicts), judging.template)
+
+
+def _is_own_solution(submission: Submission) -> bool:
+    """Return whether the author of a lecture checks its solution, and with that its template."""
+    course, lecture = current_course(), submission.lecture
+    is_solution = submission.file.resolve() == course.solution(lecture).resolve()
+    return is_solution and course.is_own(lecture)
 
 
 def _say_template(options: argparse.Namespace, template: str) -> None:
@@ -170,6 +177,7 @@ def grade_apart(options: argparse.Namespace) -> Report:
         limits,
         names=tuple(names.items()),
         rests_on=options.template,
+        full=options.full,
     )
     prepare([entry])
     record = judge(job)
@@ -211,6 +219,8 @@ def parser() -> Parser:
         "(default: decided for each file)",
     )
     own.add_argument("--seeds", type=number_of_seeds, metavar="N", help="runs of each test")
+    full = "test given classes in full, also where they are unchanged"
+    own.add_argument("--full", action="store_true", help=full)
     recordings = "folder for the recordings of failed runs (default: grading)"
     add_record(own, recordings, "DIR", default=Path("grading"))
     add_quiet(own, "no line for each case: what went wrong, and the points")
@@ -287,7 +297,7 @@ def _check_options(options: argparse.Namespace) -> None:
     if options.template == ORIGINAL and not has_original(options.lecture):
         current_course().lecture(options.lecture)
         raise UsageError(f"--template original: lecture {options.lecture} has only one template")
-    alone = ("algorithm", *FORMS, "json_file")
+    alone = ("algorithm", "full", *FORMS, "json_file")
     of_sheet = ("to", "grade_column", "comment_column", "scale")
     for name in () if options.fill else (name for name in of_sheet if getattr(options, name)):
         raise UsageError(f"--{name.replace('_', '-')} is for a sheet: --fill FILE is missing")

@@ -21,6 +21,7 @@ from emulators.course.mistakes import located, mistake_in_course, part_of_course
 from emulators.course.template_choice import has_original
 from emulators.course.unfinished import has_given_mistake, is_given
 from emulators.errors import Unresponsive, describe, is_engine_file, location_of_error
+from emulators.grading.given_classes import BriefTest, unchanged_classes
 from emulators.grading.runs import SENTENCES_OF_ANY_RUN
 from emulators.grading.stand_ins import with_stand_ins
 from emulators.grading.submission import Submission
@@ -70,6 +71,7 @@ class Report:
 
 REPORT = "this is a fault of the framework and not of the submission: please report it"
 
+_BRIEFLY = "unchanged, so tested briefly"
 _UNTESTED = (Outcome.NOT_YET_IMPLEMENTED, Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED)
 _NO_MERIT = (Outcome.FAILED, Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED)
 
@@ -77,7 +79,8 @@ _NO_MERIT = (Outcome.FAILED, Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED)
 class Judging:
     """Tests one submission by the cases of a suite, each case only once.
 
-    `judge` makes a verdict on one case, in place of `judged`.
+    `judge` makes a verdict on one case, in place of `judged`. Unless it is `full`, a case about
+    given code is tested briefly where its class is `unchanged` and no number of seeds is asked for.
     """
 
     def __init__(
@@ -85,11 +88,13 @@ class Judging:
         cases: Iterable[Case],
         submission: Submission,
         judge: Callable[[Case, Submission], Verdict] | None = None,
+        full: bool = True,
     ) -> None:
         self._judge = judge or judged
         self.cases = {case.name: case for case in cases}
         self.submission = submission
         self._verdicts: dict[str, Verdict] = {}
+        self.unchanged = [] if full or submission.seeds else self._find_unchanged()
         with contextlib.suppress(NotPassed):  # each case says why the file cannot be read
             self._find_stand_ins()
 
@@ -100,6 +105,19 @@ class Judging:
             return self.submission.template_name if has_original(self.submission.lecture) else ""
         except NotPassed:
             return ""
+
+    def _find_unchanged(self) -> list[str]:
+        """Return the given classes that are unchanged. That loads the file, so it is a case."""
+        given = [case for case in self.cases.values() if case.given and self.is_asked_for(case)]
+        names = dict.fromkeys(case.algorithm for case in given)
+        found: list[str] = []
+
+        def compare(submission: Submission) -> None:
+            found[:] = unchanged_classes(submission, names)
+
+        for case in given[:1]:
+            self._judge(replace(case, name="", judge=compare), self.submission)
+        return found
 
     def _find_stand_ins(self) -> None:
         cases = list(self.cases.values())
@@ -166,10 +184,18 @@ class Judging:
         if case.name not in self._verdicts:
             blocked = self._blocked(case)
             began = time.perf_counter()
-            verdict = blocked or self._judge(case, self.submission)
+            verdict = blocked or self._tested(case)
             seconds = time.perf_counter() - began
             self._verdicts[case.name] = replace(verdict, seconds=seconds)
         return self._verdicts[case.name]
+
+    def _tested(self, case: Case) -> Verdict:
+        """Test a case. Whatever does not pass a brief test gets the verdict of a full one."""
+        if case.given and case.algorithm in self.unchanged:
+            verdict = self._judge(case, BriefTest.of(self.submission, self.unchanged))
+            if verdict.outcome is Outcome.PASSED:
+                return replace(verdict, looked_at=f"{_BRIEFLY}: {verdict.looked_at}".strip(": "))
+        return self._judge(case, self.submission)
 
     def _blocked(self, case: Case) -> Verdict | None:
         """Return the verdict on a case that needs one which has not passed, or else None."""
@@ -178,7 +204,7 @@ class Judging:
             if need.outcome in _UNTESTED and not need.earns:
                 return Verdict(case, need.outcome, need.happened)  # the cause, not its consequence
             if not need.earns:
-                tried = self._judge(case, self.submission) if case.anyway else None
+                tried = self._tested(case) if case.anyway else None
                 if tried and tried.outcome not in _NO_MERIT:
                     return tried
                 return Verdict(

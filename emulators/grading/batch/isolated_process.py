@@ -68,8 +68,8 @@ _at_work: set[object] = set()
 class Job:
     """Order to grade one submission, with all its files, so that another machine can do it.
 
-    `names` and `rests_on` are as in a `Submission`. `course` is the folder
-    of the course, if that is not the framework's; the other machine must have it there.
+    `names` and `rests_on` are as in a `Submission`, `full` as in a `Judging`. `course` is the
+    folder of the course, if that is not the framework's; the other machine must have it there.
     """
 
     lecture: int
@@ -81,6 +81,7 @@ class Job:
     names: tuple[tuple[str, str], ...] = ()
     course: str = field(default_factory=lambda: "".join(current_course().homes[:-1]))
     rests_on: str = ""
+    full: bool = False
 
 
 def judge(job: Job) -> Record:
@@ -173,6 +174,7 @@ def _run(job: Job, course: Course, own: Path, wall: str, secret: str) -> _Ended:
         "seeds": job.seeds,
         "names": job.names,
         "rests_on": job.rests_on,
+        "full": job.full,
         "limits": asdict(job.limits),
     }
     with (own / "errors.txt").open("wb") as errors:

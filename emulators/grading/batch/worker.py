@@ -81,7 +81,7 @@ def main() -> int:
     confinement.begin()
     tell("begun", None)
     told = 0
-    judging = Judging(cases, submission, judge)
+    judging = Judging(cases, submission, judge, job["full"])
     tell("remark", judging.submission.remark)
     tell("template", judging.template)
     for verdict in judging.verdicts():

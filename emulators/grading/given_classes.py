@@ -1,0 +1,147 @@
+"""Given classes that a submission has not changed, and the brief test that is enough for them."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterable
+from contextlib import suppress
+from dataclasses import dataclass, fields
+from pathlib import Path
+from types import CodeType, ModuleType, SimpleNamespace
+from typing import Any
+
+from emulators.course.catalog import current_course
+from emulators.course.given_templates import given_text
+from emulators.errors import Unresponsive
+from emulators.grading.alike import are_alike
+from emulators.grading.runs import Runs, Schedules
+from emulators.grading.stress_case import Stress
+from emulators.grading.submission import Submission
+from emulators.kernel.decisions import Seeded
+from emulators.kernel.scheduler import active
+from emulators.runs.config import RunConfig, network_of
+from emulators.simulation.watchdog import Watchdog
+from emulators.stdlib.loader import Loader, capture_output
+
+_RUNS, _STATES = 2, 20
+"""What a brief test has in place of each series of runs, and of each search."""
+
+
+class NeedsFullTest(Exception):
+    """Raised where a brief test is not enough, or where it cannot be told whether it is."""
+
+
+def unchanged_classes(submission: Submission, names: Iterable[str]) -> list[str]:
+    """Return those of some classes that are as in the template, with all that they can reach.
+
+    Both files are loaded, and what they hold is compared. In doubt a class counts as changed.
+    """
+    config = RunConfig(submission.lecture, "", exercises=submission.folder)
+    template = current_course().template(submission.lecture)
+    loading = SimpleNamespace(progress=lambda: len(sys.modules))
+    scheduler = config.scheduler(Seeded(0))
+    with suppress(Exception, SystemExit, Unresponsive):  # the cases say what is wrong with the file
+        file = submission.file
+        with capture_output(), active(scheduler), Watchdog(loading):
+            ours = Loader(template.parent, _GivenProgram(submission.lecture, file.parent))
+            given, given_setting = ours.load(template.stem), _setting(config, ours)
+            before = _shared()
+            theirs = Loader(file.parent)
+            own, own_setting = theirs.load(file.stem), _setting(config, theirs)
+            if scheduler.inputs or scheduler.tasks or scheduler.timers or _is_patched(before):
+                return []  # the next run may load something else, or run beside something else
+            return [
+                name
+                for name in names
+                if are_alike(
+                    (getattr(given, name, False), given_setting),
+                    (getattr(own, submission.name_of(name), None), own_setting),
+                )
+            ]
+    return []
+
+
+def _setting(config: RunConfig, loader: Loader) -> list[object]:
+    """Return what a lecture takes from a program beside the class: network, and what it `reads`."""
+    namespaces = [vars(module) for module in loader.modules()]
+    read = (
+        next((namespace[name] for namespace in namespaces if name in namespace), None)
+        for name in config.declaration.reads
+    )
+    return [network_of(config, loader), *read]
+
+
+class _GivenProgram(dict[Path, CodeType]):
+    """The code of a course's exercise files as they were given to whoever works in `folder`."""
+
+    def __init__(self, lecture: int, folder: Path) -> None:
+        self._homes, self._folder = current_course().homes_of(lecture), folder
+
+    def __contains__(self, path: Any) -> bool:
+        folders = (Path(home, "exercises").resolve() for home in current_course().homes)
+        for folder in filter(path.is_relative_to, folders):
+            name = path.relative_to(folder).as_posix()
+            own = self._folder / name
+            text = given_text(name, own if own.exists() else self._folder, self._homes)
+            if text is None:  # the student's file may be all that is left of it
+                raise NeedsFullTest
+            self[path] = compile(text, path, "exec", dont_inherit=True)
+        return super().__contains__(path)
+
+
+def _shared() -> list[tuple[Any, dict[str, Any]]]:
+    """Return the modules and classes that all programs share, each with what it holds now."""
+    modules = [module for module in list(sys.modules.values()) if type(module) is ModuleType]
+    values = (value for module in modules for value in vars(module).values())
+    classes = {id(value): value for value in values if issubclass(type(value), type)}
+    return [(owner, dict(vars(owner))) for owner in (*modules, *classes.values())]
+
+
+def _is_patched(before: list[tuple[Any, dict[str, Any]]]) -> bool:
+    """Return whether a shared module or class has changed; an import is no change."""
+    return any(
+        held.keys() - vars(owner).keys()
+        or any(
+            held[name] is not value if name in held else type(value) is not ModuleType
+            for name, value in vars(owner).items()
+        )
+        for owner, held in before
+    )
+
+
+@dataclass(frozen=True)
+class BriefTest(Submission):
+    """Submission of which a case gets few runs and states, and only of `unchanged` classes."""
+
+    unchanged: tuple[str, ...] = ()
+
+    @classmethod
+    def of(cls, submission: Submission, unchanged: Iterable[str]) -> BriefTest:
+        """Return the brief test of a submission. It shows no evidence: a full one follows then."""
+        kept = {field.name: getattr(submission, field.name) for field in fields(Submission)}
+        kept |= {"seeds": _RUNS, "in_turns": True, "evidence": False, "out": None}
+        return cls(**kept, unchanged=tuple(map(submission.name_of, unchanged)))
+
+    def runs(self, algorithm: str = "", **options: Any) -> Runs:
+        """Return few runs. Raises `NeedsFullTest` if another class takes part in them."""
+        runs = super().runs(algorithm, **options)
+        for config in runs.configs:
+            self._require_unchanged(config)
+        return runs
+
+    def schedules(self, algorithm: str = "", **options: Any) -> Schedules:
+        """Return a short search. Raises `NeedsFullTest` if it is about another class."""
+        schedules = super().schedules(algorithm, **options | {"states": _STATES, "moves": 0})
+        self._require_unchanged(schedules.config)
+        return schedules
+
+    def stress(self, algorithm: str = "", **options: Any) -> Stress:
+        """Return few runs against the adversary. Raises `NeedsFullTest` as `runs` does."""
+        stress = super().stress(algorithm, **options)
+        for model in stress.models:
+            self._require_unchanged(model.config)
+        return stress
+
+    def _require_unchanged(self, config: RunConfig) -> None:
+        if config.algorithm not in self.unchanged or (config.network and config.network.byzantine):
+            raise NeedsFullTest
