@@ -33,7 +33,7 @@ def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[s
     Raises SyntaxError and OSError.
     """
     symbols, tree = _read_file(path)
-    makers = {made.get_name() for made in symbols.get_children() if _makes_devices(made)}
+    makers = _makers(symbols)
     imported = list(_imported_devices(tree, symbols, (*importers, os.path.abspath(path))))
     devices = {*_ROOTS, *imported}
     found = []
@@ -120,6 +120,11 @@ def _statement(lines: list[bytes], number: int) -> bytes:
             break
         text += b"\n" + line
     return text
+
+
+@lru_cache(maxsize=64)
+def _makers(symbols: symtable.SymbolTable) -> frozenset[str]:
+    return frozenset(made.get_name() for made in symbols.get_children() if _makes_devices(made))
 
 
 def _makes_devices(made: symtable.SymbolTable) -> bool:

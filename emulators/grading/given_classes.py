@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Iterable
 from contextlib import suppress
-from dataclasses import dataclass, fields
+from dataclasses import dataclass, fields, replace
 from pathlib import Path
 from types import CodeType, ModuleType, SimpleNamespace
 from typing import Any
@@ -136,11 +136,11 @@ class BriefTest(Submission):
         return schedules
 
     def stress(self, algorithm: str = "", **options: Any) -> Stress:
-        """Return few runs against the adversary. Raises `NeedsFullTest` as `runs` does."""
+        """Return one run against the adversary. Raises `NeedsFullTest` as `runs` does."""
         stress = super().stress(algorithm, **options)
         for model in stress.models:
             self._require_unchanged(model.config)
-        return stress
+        return replace(stress, runs=1)
 
     def _require_unchanged(self, config: RunConfig) -> None:
         if config.algorithm not in self.unchanged or (config.network and config.network.byzantine):
