@@ -4,42 +4,51 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
+import math
 import sys
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from time import perf_counter, process_time
+from typing import Any
 
 _MOST_GROWTH = 300_000_000
 """Bytes by which the process may grow during a run."""
-_SELDOM = 200
-"""Calls between two looks at the memory."""
+_MOST_CALLS = 97
+"""Calls for which a timed one stands; a prime, so that no rhythm of a run hides the slow ones."""
+_MOST_SECONDS = 0.01
+"""Time that these calls may seem to take together: one that was held up counts only once."""
 _LOOK = 0.1
 
 
 class Exhausted(BaseException):
-    """Raised inside `Allowance.watched` when it is used up. No ``except Exception`` swallows it."""
+    """Raised when an allowance is used up. No ``except Exception`` swallows it."""
 
 
 class Allowance:
-    """Seconds of processor time for the events of a run, and as many again for its end."""
+    """Seconds of processor time for the events of a run, and as many again for its end.
+
+    To read the clock takes longer than to judge most events, so only a sample of them is timed.
+    """
 
     def __init__(self, seconds: float) -> None:
-        self._seconds = seconds
-        self._spent, self._calls = 0.0, 0
+        self._seconds, self._spent = seconds, 0.0
         self._began, self._memory = (perf_counter(), process_time()), _peak_memory()
 
-    def spend(self, real_seconds: float) -> bool:
-        """Count the time of one call; return whether something is left."""
-        self._spent += real_seconds
-        self._calls += 1
-        if self._calls % _SELDOM == 0 and self._has_grown():
-            return False
-        return self._spent < self._seconds or self._spent * self._share() < self._seconds
+    def timed(self, work: Callable[[Any], object], argument: object) -> int:
+        """Do some work, and return for how many calls it stands. Raises `Exhausted`."""
+        began = perf_counter()
+        work(argument)
+        seconds = max(perf_counter() - began, 1e-9)
+        calls = min(_MOST_CALLS, math.ceil(_MOST_SECONDS / seconds))
+        self._spent += calls * seconds
+        if self._has_grown() or (self._spent >= self._seconds and self._used() >= self._seconds):
+            raise Exhausted
+        return calls
 
-    def _share(self) -> float:
-        """Return how much of the real time this process has worked: a busy machine costs none."""
-        real, worked = self._began
-        return min(1.0, (process_time() - worked) / max(perf_counter() - real, 1e-9))
+    def _used(self) -> float:
+        """Return the processor time in the real time that was spent: a busy machine costs none."""
+        real, worked = perf_counter() - self._began[0], process_time() - self._began[1]
+        return worked * min(1.0, self._spent / max(real, 1e-9))
 
     def _has_grown(self) -> bool:
         return _peak_memory() - self._memory > _MOST_GROWTH

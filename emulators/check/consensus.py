@@ -57,6 +57,10 @@ class Consensus(Property):
         only_shown = kind == "end" or (kind == "send" and type(self).on_send is Consensus.on_send)
         return not only_shown and super().hears(kind)
 
+    def ignores(self, kind: str) -> bool:
+        """Return whether events of a kind are of no use: messages, where nobody lies."""
+        return kind == "send" and not self.hears(kind) and not self.faulty
+
     def on_send(self, event: RawEvent) -> None:
         """Keep what a liar sends."""
         if event[2] in self.faulty and event[2] not in self._reasons:
@@ -334,7 +338,8 @@ class OneChosen(Property):
         """Note which acceptor accepts which proposal; a majority chooses the value."""
         if not is_a(event[3], "AcceptMessage"):
             return
-        number, value = (frozen(required_field(event[3], name)) for name in ("uid", "value"))
+        number = frozen(required_field(event[3], "uid"))
+        value = frozen(required_field(event[3], "value"))
         said = self.accepted.setdefault((number, value), set())
         if event[2] in said:
             return

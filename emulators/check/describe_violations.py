@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from types import CodeType, FrameType
 from typing import Any
 
@@ -88,12 +88,14 @@ def describe_message(envelope: Any) -> str:
 Seen = tuple[int, tuple[tuple[CodeType, int], ...]]
 """The round of an event, and the calls that led to it: each as its code and its instruction."""
 _MOST_CALLS = 8
+_OF_CODE = ("send", "receive", "call", "ask", "enter", "leave", "log")
 
 
 class SourceLocations(Observer):
     """Observer that notes the round of each event, and the line of code that caused it.
 
-    That is the student's own line, where it has called code that `is_given`.
+    That is the student's own line, where it has called code that `is_given`. Unless it
+    `is_complete`, it has stopped before the end of the run.
     """
 
     def __init__(self) -> None:
@@ -101,9 +103,14 @@ class SourceLocations(Observer):
         self._round = 0
         self._seen: dict[Any, Seen] = {}
         self._kinds: dict[str, str] = {}  # by file: the hash of code is slow
-        self.on_send = self.on_receive = self.on_call = self._remember
-        self.on_ask = self.on_enter = self.on_leave = self.on_log = self._remember
+        self.is_complete = True
+        for kind in _OF_CODE:
+            setattr(self, f"on_{kind}", self._listener())
         self.on_end = self._remember_round
+
+    def _listener(self) -> Callable[[RawEvent], None]:
+        """Return what is to be told the events of one kind."""
+        return self._remember
 
     def on_round(self, event: RawEvent) -> None:
         """Store the number of the round."""
@@ -140,6 +147,10 @@ class SourceLocations(Observer):
         """Return the line of the student's code that caused an event, if it is known."""
         _, calls = self._seen.get(_key(event), (0, ()))
         return location_among(((code, _line_at(code, at)) for code, at in calls), self.is_given)
+
+    def has_missed(self, event: RawEvent) -> bool:
+        """Return whether an event has a line of code, and came too late to be noted."""
+        return not self.is_complete and event[0] in _OF_CODE and _key(event) not in self._seen
 
     def line(self, event: RawEvent, liars: Collection[int] = ()) -> str:
         """Return an event as one line of text: time, device, what happens, line of code."""
@@ -186,6 +197,8 @@ def violation_lines(
     yield f"  {violation.reason}"
     for event in violation.events:
         yield f"    {witness.line(event, liars)}"
+    if any(map(witness.has_missed, violation.events)):
+        yield f"    (--check {violation.property} names the lines of code in so long a run, too)"
     if violation.hint:
         yield f"  try: {violation.hint}"
 

@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 import contextlib
-from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import replace
-from functools import partial
-from time import perf_counter
+from functools import cached_property, partial
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
@@ -41,10 +39,25 @@ if TYPE_CHECKING:  # what a run without properties does not need is imported whe
     from emulators.simulation.simulation import Simulation
 
 
+_HANDLERS = {
+    kind: ("on_event", f"on_{kind}") if kind in KINDS else (f"on_{kind}",)
+    for kind in (*KINDS, CALL, CHANGE, QUIET)
+}
+Listener = Callable[[Any], object]
+
+
 def handlers(judge: Property, kind: str) -> list[Callable[[RawEvent], Any]]:
     """Return the methods of a property for a kind of event; `on_event` gets those of a trace."""
-    names = ("on_event", f"on_{kind}") if kind in KINDS else (f"on_{kind}",)
+    names = _HANDLERS.get(kind, ())
     return [method for name in names if (method := getattr(judge, name, None)) is not None]
+
+
+def takes_raw_events(judge: Property) -> bool:
+    """Return whether the methods of a property can be called with the events of a run as they are."""
+    kind = type(judge)
+    of_its_file = (base for base in kind.__mro__ if base.__module__ == kind.__module__)
+    is_declared = any(vars(base).get("raw_events") for base in of_its_file)
+    return not is_outside(judge) or (is_declared and not judge.sealed)
 
 
 def follows_devices(judge: Property) -> bool:
@@ -54,7 +67,11 @@ def follows_devices(judge: Property) -> bool:
 
 def has_end(judge: Property) -> bool:
     """Return whether a property has an `end` of its own."""
-    return getattr(judge.end, "__qualname__", "") != "Property.end"
+    return _has_own(judge, "end")
+
+
+def _has_own(judge: Property, name: str) -> bool:
+    return getattr(getattr(judge, name), "__qualname__", "") != f"Property.{name}"
 
 
 class _RunWithCopies:
@@ -114,6 +131,40 @@ def without_endless_loop(is_watched: bool = True) -> contextlib.AbstractContextM
     return Watchdog(_Standstill()) if is_watched else contextlib.nullcontext()
 
 
+class _Ear:
+    """Does some work for a guard with each event, while its property listens, and never raises.
+
+    `method` is the one of the property that the work calls; `calls` says how often it was done.
+    """
+
+    __slots__ = ("_guard", "_judge", "_method", "_next_timed", "_work", "calls")
+
+    def __init__(self, guard: SafeProperty, work: Listener, method: object = None) -> None:
+        self._guard, self._judge, self._work, self._method = guard, guard.judge, work, method
+        self.calls, self._next_timed = 0, _NEVER if guard.allowance is None else 1
+
+    def hear(self, event: object) -> None:
+        """Do the work. This is the path of every event to every property."""
+        if self._guard.fault is None and (self._judge.violation is None or not self._judge.final):
+            self.calls = calls = self.calls + 1
+            work = self._work
+            try:
+                if calls != self._next_timed:
+                    work(event)
+                elif allowance := self._guard.allowance:
+                    self._next_timed += allowance.timed(work, event)
+            except (Exception, Exhausted, Unresponsive) as error:
+                self._guard.keep(error, self._method)
+
+
+_NEVER = 0
+
+
+def _all_of(ears: list[_Ear]) -> Listener:
+    """Return a function that lets one or more ears hear an event."""
+    return ears[0].hear if len(ears) == 1 else lambda event: [ear.hear(event) for ear in ears]
+
+
 class SafeProperty(Observer):
     """Passes the events of a run to a property, and catches the exceptions that it raises.
 
@@ -132,7 +183,7 @@ class SafeProperty(Observer):
         patience: float | None = None,
     ) -> None:
         self.allowance = None if patience is None else Allowance(patience)
-        self._told: Counter[str] = Counter()
+        self._is_outside = is_outside(judge)
         self.is_over = self._end_has_looked = False
         self._judgement: Judgement | None = None
         self.judge = judge
@@ -140,31 +191,39 @@ class SafeProperty(Observer):
         self.fault: Exception | None = None
         self._raises = raises
         self._translate = translation_into(modules) if modules else None
-        self._is_outside, follows = is_outside(judge), follows_devices(judge)
+        self._is_raw, follows = takes_raw_events(judge), follows_devices(judge)
         self._copies_events = judge.sealed or follows
-        self._watcher: RunWatcher | None = None
-        self._handlers = {kind: handlers(judge, kind) for kind in (*KINDS, CALL, CHANGE, QUIET)}
-        if self._handlers[QUIET]:
+        self._run: Simulation | None = None
+        self._ears = {
+            kind: [self._ear(kind, method) for method in methods]
+            for kind in _HANDLERS
+            if (methods := handlers(judge, kind)) and not (self._is_raw and judge.ignores(kind))
+        }
+        self._listeners = {kind: _all_of(ears) for kind, ears in self._ears.items()}
+        if QUIET in self._listeners:
             judge.awaits_quiet = True
-        hear = self._follow if follows else self._tell
-        for kind in (*KINDS, CALL):
-            if follows or self._handlers[kind]:
-                setattr(self, f"on_{kind}", self._timed(hear))
+        following = _Ear(self, self._follow).hear
+        heard = dict.fromkeys(_HANDLERS, following) if follows else self._listeners
+        for kind, hear in heard.items():
+            setattr(self, f"on_{kind}", hear)
 
-    def _timed(self, work: Callable[[Any], None]) -> Callable[[Any], None]:
-        """Return a function that does some work as long as the allowance lasts."""
-        allowance = self.allowance
-        if allowance is None:
-            return work
+    def _ear(self, kind: str, method: Listener) -> _Ear:
+        return _Ear(self, method if self._is_raw else self._asking(kind, method), method)
 
-        def timed(argument: object) -> None:
-            if self.fault is None:
-                began = perf_counter()
-                work(argument)
-                if not allowance.spend(perf_counter() - began) and self._is_listening:
-                    self.fault = self._too_slow()
+    def _asking(self, kind: str, method: Listener) -> Listener:
+        """Return a function that calls a method with a named event, the devices, and no run."""
+        judge, copied = self.judge, None
+        if self._copies_events and kind not in (CHANGE, QUIET):
+            from emulators.check.value_snapshot import private_subject as copied
 
-        return timed
+        def asking(event: RawEvent) -> None:
+            if kind == QUIET:
+                judge.awaits_quiet = False
+            if copied is not None:
+                event = (*event[:3], copied(event[3], self._translate))
+            ask(judge, method, self._devices(), tuple.__new__(Event, event))
+
+        return asking
 
     def _too_slow(self) -> CannotTell:
         return CannotTell("the run is too large to be judged unasked", f"--check {self.name}")
@@ -180,56 +239,39 @@ class SafeProperty(Observer):
 
     def attach_to(self, run: Simulation) -> SafeProperty:
         """Let the property see the devices of a run; return what is to be told of the run."""
-        from emulators.check.run_watcher import RunWatcher
-
-        follows, listens = bool(self._handlers[CHANGE]), bool(self._handlers[QUIET])
-        watcher = self._watcher = RunWatcher(run, self._tell, follows, listens)
-        if watcher.follows:
-            run.scheduler.after_step.append(self._timed(partial(self._watch, watcher.after_step)))
+        self._run = run
+        if follows_devices(self.judge):
+            run.scheduler.after_step.append(_Ear(self, self._watcher.after_step).hear)
         return self
 
-    def _devices(self) -> Mapping[int, Any]:
-        watcher = self._watcher
-        return DeviceCopies(watcher.indices, watcher.snapshot, self._translate) if watcher else {}
+    @cached_property
+    def _watcher(self) -> RunWatcher:
+        """Made when it is needed: most properties never look at a device."""
+        from emulators.check.run_watcher import RunWatcher
 
-    def _watch(self, look: Callable[[Any], None], argument: object) -> None:
-        if self._is_listening:
-            try:
-                look(argument)
-            except Exception as error:
-                self.fault = error
+        assert self._run is not None
+        return RunWatcher(self._run, self._listeners.get(CHANGE), self._listeners.get(QUIET))
+
+    def _devices(self) -> Mapping[int, Any]:
+        if self._run is None:
+            return {}
+        return DeviceCopies(self._indices, self._snapshot, self._translate)
+
+    def _indices(self) -> list[int]:
+        return self._watcher.indices()
+
+    def _snapshot(self, index: int) -> Any:
+        return self._watcher.snapshot(index)
 
     def _follow(self, event: RawEvent) -> None:
-        assert self._watcher is not None
-        self._watch(self._watcher.before, event)
-        self._tell(event)
-        self._watch(self._watcher.after, event)
+        self._watcher.around(event, self._listeners.get(event[0]))
 
-    def _tell(self, event: RawEvent) -> None:
-        judge, kind = self.judge, event[0]
-        for method in self._handlers[kind]:
-            if self.fault is not None or (judge.violation and judge.final):
-                return
-            try:
-                if self._is_outside:
-                    if kind == QUIET:
-                        judge.awaits_quiet = False
-                    self._told[kind] += 1
-                    ask(judge, method, self._devices(), self._named(event))
-                else:
-                    method(event)
-            except (Exception, Unresponsive) as error:
-                self._keep(error, method)
-
-    def _named(self, event: RawEvent) -> Event:
-        if not self._copies_events:
-            return Event._make(event)
-        from emulators.check.value_snapshot import private_subject
-
-        return Event(*event[:3], private_subject(event[3], self._translate))
-
-    def _keep(self, error: BaseException, method: object) -> None:
-        found = blamed(error, self.judge, method)
+    def keep(self, error: BaseException, method: object) -> None:
+        """Keep what a method of the property has raised as its `fault`; None is the watcher."""
+        if isinstance(error, Exhausted):
+            self.fault = self._too_slow() if self._is_listening else self.fault
+            return
+        found = error if method is None else blamed(error, self.judge, method)
         if not isinstance(found, Exception):
             raise error
         self.fault = found
@@ -243,7 +285,7 @@ class SafeProperty(Observer):
         """Prepare the property for a run. Raises `PropertyMistake`."""
         self.judge.number_of_devices = number_of_devices
         try:
-            with without_endless_loop(self.judge.sealed):
+            with without_endless_loop(self.judge.sealed and _has_own(self.judge, "begin")):
                 ask(self.judge, self.judge.begin, {}, number_of_devices)
         except Exception as error:
             if self.allowance is None and not isinstance(error, CannotTell):
@@ -334,7 +376,8 @@ class SafeProperty(Observer):
         looked_at = str(ask(judge, judge.looked_at, devices) or "")
         if looked_at or not self._is_outside:
             return HOLDS, looked_at
-        told = [_counted(kind, self._told[kind]) for kind in own_kinds(judge) if self._told[kind]]
+        calls = {kind: sum(ear.calls for ear in ears) for kind, ears in self._ears.items()}
+        told = [_counted(kind, calls[kind]) for kind in own_kinds(judge) if calls.get(kind)]
         if told or self._end_has_looked:
             return HOLDS, listed([*told, *(["the end of the run"] * self._end_has_looked)])
         return NOTHING, never_told(judge)
@@ -353,7 +396,7 @@ def own_kinds(judge: Property) -> list[str]:
     """Return the kinds of events for which a property has a method of its own."""
     return [
         kind
-        for kind in (*KINDS, CALL, CHANGE, QUIET)
+        for kind in _HANDLERS
         if any(getattr(method, "__qualname__", "") != _OF_ALL for method in handlers(judge, kind))
     ]
 

@@ -79,18 +79,17 @@ def _reporting(name: str, member: Any, running: set[tuple[str, int, int]]) -> An
     @functools.wraps(member)
     def method(self: Any, *arguments: Any, **named: Any) -> Any:
         emulator = active_emulator()
-        call = (name, id(self), id(emulator and emulator.scheduler and emulator.scheduler.task()))
-        is_inner = call in running or (isinstance(self, Device) and not _is_outermost(self))
-        if is_inner or emulator is None:
+        if emulator is None or (isinstance(self, Device) and not _is_outermost(self)):
+            return member(self, *arguments, **named)
+        call = (name, id(self), id(emulator.scheduler and emulator.scheduler.current))
+        if call in running:
             return member(self, *arguments, **named)
         running.add(call)
         try:
-            values = [*arguments, *named.values()]
-            if values:
-                emulator.report_call(name, values[0])
-            result = member(self, *arguments, **named)
-            if not values:
-                emulator.report_call(name, result)
+            if arguments or named:
+                emulator.report_call(name, (arguments or [*named.values()])[0])
+                return member(self, *arguments, **named)
+            emulator.report_call(name, result := member(self))
             return result
         finally:
             running.discard(call)

@@ -6,6 +6,7 @@ enters and leaves, so these properties know no algorithm.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from typing import TYPE_CHECKING
 
 from emulators.check.property import Property
@@ -129,7 +130,9 @@ class EveryoneEnters(Waiting):
 
     def on_receive(self, event: RawEvent) -> None:
         """Note how slow the network is."""
-        self._slowest = longest_way((event[3],), self._slowest)
+        way = event[3][0] - event[3][7]
+        if way > self._slowest:
+            self._slowest = way
 
     def on_lose(self, event: RawEvent) -> None:
         """Note when a message was lost: it takes time to notice that, and to send it again."""
@@ -187,7 +190,7 @@ class Fairness(Waiting):
         super().__init__()
         self._most = most
         self.overtaken: dict[int, dict[int, int]] = {}
-        self._on_their_way: dict[int, set[int]] = {}  # sender -> numbers of its messages
+        self._on_their_way: dict[int, set[int]] = defaultdict(set)  # sender -> numbers
         self._unheard: set[int] = set()
 
     def hears(self, kind: str) -> bool:
@@ -201,11 +204,11 @@ class Fairness(Waiting):
 
     def on_send(self, event: RawEvent) -> None:
         """Note that a message is on its way."""
-        self._on_their_way.setdefault(event[2], set()).add(event[3][1])
+        self._on_their_way[event[2]].add(event[3][1])
 
     def on_receive(self, event: RawEvent) -> None:
         """Note that a message is on its way no more."""
-        self._on_their_way.get(event[3][2], set()).discard(event[3][1])
+        self._on_their_way[event[3][2]].discard(event[3][1])
 
     def on_lose(self, event: RawEvent) -> None:
         """Note a device whose request may have been lost."""

@@ -99,12 +99,16 @@ class Contents:
 
     def see(self, event: RawEvent) -> Seen | None:
         """Return the content of a call of `send` or `deliver`; None for other events."""
-        if event[0] != CALL or event[3][0] not in self.calls:
+        if event[0] != CALL:
             return None
-        content = frozen(event[3][1])
-        if isinstance(content, tuple) and len(content) == 3 and type(content[0]) is int:
-            content = content[2]
-        return event[3][0], event[2], content
+        name, content = event[3]
+        if name not in self.calls:
+            return None
+        if type(content) is not str:
+            content = frozen(content)
+            if isinstance(content, tuple) and len(content) == 3 and type(content[0]) is int:
+                content = content[2]
+        return name, event[2], content
 
     def show(self, content: Hashable) -> str:
         """Return the content as text."""
@@ -120,9 +124,9 @@ def seen_among(view: View, event: RawEvent, sent: Collection[Hashable]) -> Seen 
     `sent` are the contents so far. Exactly one must be in the tuple, or among the words of a text.
     """
     seen = view.see(event)
-    if seen is None or seen[0] == "send" or not isinstance(view, Contents):
+    if seen is None or seen[2] in sent or seen[0] == "send":
         return seen
-    if view.is_exact or seen[2] in sent:
+    if not isinstance(view, Contents) or view.is_exact:
         return seen
     texts = [f" {part} " for part in parts(seen[2]) if isinstance(part, str)]
     inside = [one for text in texts for one in sent if isinstance(one, str) and f" {one} " in text]
@@ -206,6 +210,10 @@ class Ordered(Property):
     def hears(self, kind: str) -> bool:
         """Return whether events of a kind can matter, given what counts as a delivery."""
         return kind in self._view.kinds or (kind not in SENDING and super().hears(kind))
+
+    def ignores(self, kind: str) -> bool:
+        """Return whether events of a kind are neither sends nor deliveries in this view."""
+        return kind in SENDING and kind not in self._view.kinds
 
     def show(self, content: Hashable) -> str:
         """Return a content in words."""
@@ -291,8 +299,9 @@ class Causal(Ordered):
         known, clock = self.known[device], self.clocks[device]
         if known[sender] >= stamp[sender]:
             self._report(device, content, event)
-        known[:] = map(max, known, stamp)
-        clock[:] = map(max, clock, stamp)
+        for other, count in enumerate(stamp):
+            if count > known[other]:  # which is never ahead of the clock
+                known[other], clock[other] = count, max(count, clock[other])
 
     def _report(self, device: int, content: Hashable, event: RawEvent) -> None:
         sender, stamp = self.stamps[content]
@@ -347,7 +356,7 @@ class TotalOrder(Ordered):
         if kind == "send":  # of a broadcast each message is sent, and it is one
             self.times[content] = self.times[content] + 1 if self.calls else 1
             return
-        count = self.counts[device, content] + 1
+        count = self.counts.get((device, content), 0) + 1
         if count > self.times[content]:
             return  # it is delivered too often, which is no question of order
         self.counts[device, content] = count

@@ -28,7 +28,7 @@ from emulators.check.readers import (
 from emulators.check.violation import CannotTell, Missing, Violation
 from emulators.former_names import moved_names
 from emulators.kernel.time_units import seconds
-from emulators.trace.events import CHANGE, QUIET, Observer, RawEvent
+from emulators.trace.events import CHANGE, IMMUTABLE, QUIET, Observer, RawEvent, all_immutable
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -107,6 +107,10 @@ class Property(Observer):
     sealed = False
     """Whether it gets copies of all events, and a search compares all that it remembers."""
 
+    raw_events = False
+    """Whether its methods for events take plain tuples, and neither look at devices nor run code of
+    the program. That is much faster. Only subclasses in the same file inherit this."""
+
     awaits_quiet = False
     """Whether it has `on_quiet`, and the network of its run has not been quiet so far."""
 
@@ -129,6 +133,10 @@ class Property(Observer):
         A search joins what only differs in events that matter to nobody.
         """
         return hasattr(self, f"on_{kind}") or hasattr(self, "on_event")
+
+    def ignores(self, kind: str) -> bool:
+        """Return whether, with `raw_events`, the method for a kind would do nothing in this run."""
+        return False
 
     def on_round(self, event: RawEvent) -> None:
         """Store the number of the round, to name it in a report."""
@@ -237,6 +245,10 @@ def frozen(value: Any, depth: int = 3) -> Hashable:
     That of an object which is equal only to itself is what it holds, so that a copy has the same;
     `depth` objects deep, because such objects may refer to each other.
     """
+    if type(value) in IMMUTABLE:
+        return value  # type: ignore[no-any-return]
+    if type(value) is tuple and all_immutable(map(type, value)):
+        return value
     if isinstance(value, dict):
         return frozenset((frozen(key, depth), frozen(item, depth)) for key, item in value.items())
     if isinstance(value, (set, frozenset)):

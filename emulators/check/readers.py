@@ -7,27 +7,32 @@ a program may lack, and return None.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
+from functools import lru_cache
 from pathlib import Path
 from types import ModuleType
 from typing import Any
 
 from emulators.check.violation import Missing
+from emulators.EmulatorStub import set_active_emulator
+from emulators.kernel.scheduler import set_active_scheduler
 from emulators.trace.events import RawEnvelope, open_envelope
 
 
 def is_a(envelope: RawEnvelope, *names: str) -> bool:
     """Return whether a message is of a class with one of these names, or of a subclass."""
-    return any(base.__name__ in names for base in envelope[4].__mro__)
+    return not class_names(envelope[4]).isdisjoint(names)
+
+
+@lru_cache(maxsize=64)
+def class_names(kind: type) -> frozenset[str]:
+    """Return the names of a class and of its base classes."""
+    return frozenset(base.__name__ for base in kind.__mro__)
 
 
 def field(envelope: RawEnvelope, name: str) -> Any:
     """Return the value of a message field with one of these names, or None."""
-    fields = envelope[5]
-    for known in (name, f"_{name}"):
-        if known in fields:
-            return fields[known]
-    return _read(open_envelope(envelope), name)
+    return _field(envelope, name, _read)
 
 
 def attribute(owner: Any, name: str) -> Any:
@@ -47,10 +52,22 @@ def required(owner: Any, name: str) -> Any:
 def required_field(envelope: RawEnvelope, name: str) -> Any:
     """Return a field of a message. Raises `Missing`."""
     fields = envelope[5]
-    for known in (name, f"_{name}"):
-        if known in fields:
-            return fields[known]
-    return required(open_envelope(envelope), name)
+    return fields[name] if name in fields else _field(envelope, name, required)
+
+
+def _field(envelope: RawEnvelope, name: str, read: Callable[[Any, str], Any]) -> Any:
+    """Return a field of a message, or else what `read` finds: code that does not reach the run."""
+    fields = envelope[5]
+    if name in fields:
+        return fields[name]
+    if (private := "_" + name) in fields:
+        return fields[private]
+    emulator, scheduler = set_active_emulator(None), set_active_scheduler(None)
+    try:
+        return read(open_envelope(envelope), name)
+    finally:
+        set_active_emulator(emulator)
+        set_active_scheduler(scheduler)
 
 
 def missing_in(owner: Any, name: str) -> Missing:

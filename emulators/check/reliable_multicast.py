@@ -19,7 +19,7 @@ from emulators.check.property import Property, frozen
 from emulators.check.readers import carried
 from emulators.check.slowest_message import longest_way
 from emulators.kernel.time_units import ROUND
-from emulators.trace.events import RawEvent
+from emulators.trace.events import CALL, RawEvent
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -66,11 +66,24 @@ class Multicast(Property):
 
     def on_send(self, event: RawEvent) -> None:
         """Note that a device sends or delivers a content."""
-        seen = seen_among(self._view, event, self.senders)
-        if seen is None:
-            self._note_message(event)
-            return
-        kind, device, content = seen
+        kind, time, device, subject = event
+        if kind in self._view.kinds:
+            if seen := seen_among(self._view, event, self.senders):
+                self._note_content(event, *seen)
+        elif kind != CALL:
+            if subject[0] - subject[7] > _QUICK:  # of one that is held back, only on arrival
+                self._slowest = longest_way((subject,), self._slowest)
+                self._slow_until = max(self._slow_until, subject[0])
+            if kind == "receive":
+                self._heard[device] = time
+                if len(self._received) < _KEPT:
+                    self._received.append(event)
+            elif self._members == ADDRESSED:
+                self._note_addressed(event)
+
+    on_receive = on_call = on_send
+
+    def _note_content(self, event: RawEvent, kind: str, device: int, content: Hashable) -> None:
         if kind == "send":
             self.senders.setdefault(content, device)
             self.times[content] += 1
@@ -80,24 +93,11 @@ class Multicast(Property):
             self.given.setdefault(content, []).append(device)
             self._events.setdefault((content, device), event)
 
-    on_receive = on_call = on_send
-
     def hears(self, kind: str) -> bool:
         """Return whether events of a kind can matter, given what counts as a delivery."""
         if kind == "send" and self._members == ADDRESSED:
             return True
         return kind in self._view.kinds or (kind not in SENDING and super().hears(kind))
-
-    def _note_message(self, event: RawEvent) -> None:
-        if event[0] in ("send", "receive") and (way := longest_way((event[3],))) > _QUICK:
-            self._slowest = max(self._slowest, way)  # of one that is held back, only on arrival
-            self._slow_until = max(self._slow_until, event[3][0])
-        if event[0] == "receive":
-            self._heard[event[2]] = event[1]
-            if len(self._received) < _KEPT:
-                self._received.append(event)
-        elif event[0] == "send" and self._members == ADDRESSED:
-            self._note_addressed(event)
 
     def _note_addressed(self, event: RawEvent) -> None:
         """Note which devices a content is sent to."""
@@ -161,19 +161,25 @@ class Integrity(Multicast):
     sentence = "A content is delivered at most once, and only if it was sent."
     vacuous = ("given", "nothing was delivered")
 
+    def ignores(self, kind: str) -> bool:
+        """Return whether events of a kind are neither sends nor deliveries in this view."""
+        return kind in SENDING and kind not in self._view.kinds
+
+    def _delivers(self, device: int, content: Hashable) -> str:
+        return f"device {device} {self._view.verb} {self._view.show(content)}"
+
     def delivered(self, device: int, content: Hashable, event: RawEvent) -> None:
         """Report a content that nobody has sent, or that the device delivers a second time."""
-        shown = self._view.show(content)
         if content not in self.senders:
             self.violated(
-                f"device {device} {self._view.verb} {shown}, which nobody has sent",
+                f"{self._delivers(device, content)}, which nobody has sent",
                 event,
                 hint="what is handed up is the content, as the sender handed it down",
             )
         elif self.given.get(content, []).count(device) >= self.times[content]:
             again = "a second time" if self.times[content] == 1 else "more often than it was sent"
             self.violated(
-                f"device {device} {self._view.verb} {shown} {again} {self.when(event)}",
+                f"{self._delivers(device, content)} {again} {self.when(event)}",
                 self._events[content, -1],
                 self._events[content, device],
                 event,
@@ -181,7 +187,7 @@ class Integrity(Multicast):
             )
         elif callable(self._members) and device not in self._members(content):
             self.violated(
-                f"device {device} {self._view.verb} {shown}, which was sent to a group that it "
+                f"{self._delivers(device, content)}, which was sent to a group that it "
                 "does not belong to",
                 self._events[content, -1],
                 event,

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from emulators.check.value_snapshot import Snapshot
     from emulators.simulation.simulation import Simulation
 
+Tell = Callable[[RawEvent], object]
 FAULTS_OF_CHANNELS = frozenset({"lose", "duplicate", "corrupt", "delay", "pick"})
 """Kinds of events that name a device, although it does nothing."""
 
@@ -26,14 +27,12 @@ FAULTS_OF_CHANNELS = frozenset({"lose", "duplicate", "corrupt", "delay", "pick"}
 class RunWatcher:
     """Knows the devices of a run that have not crashed, from the moment when all are constructed.
 
-    If it `follows` them, it calls `tell` with each change; if it `listens`, with each quiet.
+    It calls `on_change` with each change of a device, and `on_quiet` with each quiet.
     """
 
-    def __init__(
-        self, run: Simulation, tell: Callable[[RawEvent], None], follows: bool, listens: bool
-    ) -> None:
-        self._run, self._tell = run, tell
-        self.follows, self._listens = follows or listens, listens
+    def __init__(self, run: Simulation, on_change: Tell | None, on_quiet: Tell | None) -> None:
+        self._run, self._on_change, self._on_quiet = run, on_change, on_quiet
+        self._listens = on_quiet is not None
         self._snapshots: dict[int, Snapshot | PlainSnapshot] = {}
         self._lens = next((lens for lens in run.observers if isinstance(lens, Lens)), Lens())
         if self._lens not in run.observers:  # where the watchers of other properties find it
@@ -52,11 +51,12 @@ class RunWatcher:
         """Return a device as it is now."""
         return self._snapshots.get(index) or self._lens.snapshot(index, self._run.device_at(index))
 
-    def before(self, event: RawEvent) -> None:
-        """Look at the device of an event, before the property hears of the event."""
+    def around(self, event: RawEvent, tell: Tell | None) -> None:
+        """Look at the device of an event, `tell` the event, and see whether a fault brings quiet."""
         kind, _, index, _ = event
         if kind == "round":
-            self._begin()
+            if not self._has_begun:
+                self._begin()
             for present in self.indices():  # `after_round` may have changed it
                 self._look(present)
         elif self._has_begun and index is not None:
@@ -67,15 +67,15 @@ class RunWatcher:
                 self._look(index)
                 if self._listens:
                     self._rests[index].stir()
-
-    def after(self, event: RawEvent) -> None:
-        """See whether a fault has made the network quiet."""
-        if event[0] in ("lose", "crash") and self._has_begun and self._run.scheduler.task() is None:
+        if tell is not None:
+            tell(event)
+        if kind in ("lose", "crash") and self._has_begun and self._run.scheduler.task() is None:
             self._listen()
 
     def after_step(self, item: Resumable | None) -> None:
         """Look at the device that has just run, and see whether the network is quiet."""
-        self._begin()
+        if not self._has_begun:
+            self._begin()
         scheduler = self._run.scheduler
         if scheduler.stopped not in ("", "ended"):
             return
@@ -92,25 +92,30 @@ class RunWatcher:
                 self._listen()
 
     def _begin(self) -> None:
-        if not self._has_begun:
-            self._snapshots = {index: self.snapshot(index) for index in self.indices()}
-            self._has_begun = True
-            for index in self._snapshots:
-                self._tell((CHANGE, self._run.scheduler.now, index, None))
+        self._snapshots = {index: self.snapshot(index) for index in self.indices()}
+        self._has_begun = True
+        for index in self._snapshots:
+            self._changed(index)
 
     def _look(self, index: int) -> None:
         before = self._snapshots.get(index)
-        now = self._snapshots[index] = self._lens.snapshot(index, self._run.device_at(index))
-        if before is not now and (before is None or before.key != now.key):
-            self._has_news = True
-            if self._listens:
-                self._rests[index].stir()
-            self._tell((CHANGE, self._run.scheduler.now, index, None))
+        now = self._lens.snapshot(index, self._run.ports[index].device)
+        if before is not now:
+            self._snapshots[index] = now
+            if before is None or before.key != now.key:
+                self._changed(index)
+
+    def _changed(self, index: int) -> None:
+        self._has_news = True
+        if self._listens:
+            self._rests[index].stir()
+        if self._on_change is not None:
+            self._on_change((CHANGE, self._run.scheduler.now, index, None))
 
     def _listen(self) -> None:
-        if self._listens and self._has_news and self._run.is_settled and self._is_quiet():
+        if self._on_quiet and self._has_news and self._run.is_settled and self._is_quiet():
             self._has_news = False
-            self._tell((QUIET, self._run.scheduler.now, None, None))
+            self._on_quiet((QUIET, self._run.scheduler.now, None, None))
 
     def _is_quiet(self) -> bool:
         run = self._run

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from types import ModuleType
 
@@ -15,8 +15,8 @@ from emulators.trace.events import RawEvent
 
 PATIENCE = 3.0
 """Seconds of processor time that a promise may add to a run, and once more to its end."""
-_MOST_PLACES = 100_000
-"""Events whose lines of code are kept. A report names the first violation."""
+_MOST_PLACES = 3_000
+"""Events of each kind whose lines of code are kept: to find a line takes as long as the event."""
 
 
 def with_promises(config: RunConfig) -> RunConfig:
@@ -56,10 +56,15 @@ class _Unmade(Property):
 class FirstSourceLocations(SourceLocations):
     """Observer that notes the lines of code of a run's first events, and never fails."""
 
-    _left = _MOST_PLACES
+    def _listener(self) -> Callable[[RawEvent], None]:
+        left = _MOST_PLACES
 
-    def _remember(self, event: RawEvent) -> None:
-        if self._left:
-            self._left -= 1
-            with contextlib.suppress(Exception):  # of the `__repr__` of a student's value
-                super()._remember(event)
+        def remember(event: RawEvent) -> None:
+            nonlocal left
+            if left:
+                left -= 1
+                self.is_complete &= left > 0
+                with contextlib.suppress(Exception):  # of the `__repr__` of a student's value
+                    self._remember(event)
+
+        return remember

@@ -103,6 +103,7 @@ class NothingInvented(Property):
     name = "no_secret_invented"
     sentence = "Nobody passes on a secret that it does not know."
     vacuous = ("own", "nobody has sent a secret")
+    raw_events = True
 
     def __init__(self) -> None:
         super().__init__()

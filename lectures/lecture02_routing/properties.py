@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter, deque
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
 from functools import cache, partial
+from itertools import repeat
 from typing import TYPE_CHECKING, Any
 
 from emulators.check.property import (
@@ -17,6 +18,7 @@ from emulators.check.property import (
     required_field,
     table,
 )
+from emulators.check.readers import class_names
 from emulators.kernel.time_units import seconds
 from emulators.trace.events import RawEnvelope, RawEvent
 
@@ -143,6 +145,7 @@ class ShortestRoutes(Property):
 
     name = "shortest_routes"
     sentence = "Every routing table leads to every device the shortest way."
+    raw_events = True
 
     def __init__(
         self, network: Callable[[Simulation], Network] = network_of, patient: bool = False
@@ -307,14 +310,14 @@ class AllRoutes(Property):
 
 def routed(envelope: RawEnvelope) -> Hashable:
     """Return an identifier for a message that is routed over several hops, or None."""
-    if is_a(envelope, "RoutableMessage"):
-        return tuple(
-            frozen(required_field(envelope, name))
-            for name in ("first_node", "last_node", "content")
-        )
-    if is_a(envelope, "DataMessage"):
-        return tuple(frozen(required_field(envelope, name)) for name in ("last", "data"))
-    return None
+    classes = class_names(envelope[4])
+    if "RoutableMessage" in classes:
+        names: tuple[str, ...] = ("first_node", "last_node", "content")
+    elif "DataMessage" in classes:
+        names = ("last", "data")
+    else:
+        return None
+    return frozen(tuple(map(required_field, repeat(envelope), names)))
 
 
 def last_of(envelope: RawEnvelope) -> Any:
@@ -331,6 +334,7 @@ class Delivery(Property):
 
     name = "delivery"
     sentence = "What is sent over many hops arrives at its last device."
+    raw_events = True
 
     def __init__(self, key: Key = routed, last: Callable[[RawEnvelope], Any] = last_of) -> None:
         super().__init__()
@@ -443,6 +447,7 @@ class NoLoops(Property):
     name = "no_loops"
     sentence = "No route leads in a circle."
     safety = True
+    raw_events = True
 
     def __init__(
         self,
@@ -537,6 +542,7 @@ class NeighborsOnly(Property):
     name = "neighbors_only"
     sentence = "Every device sends to its neighbors only."
     vacuous = ("used", "nothing was sent to another device")
+    raw_events = True
 
     def __init__(self, network: Callable[[Simulation], Network] = network_of) -> None:
         super().__init__()

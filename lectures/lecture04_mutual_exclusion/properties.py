@@ -24,6 +24,7 @@ class CarriesOn(Property):
     name = "carries_on"
     sentence = f"Every living device enters again and again, within {REPAIR} s of any failure."
     needs_clock = True
+    raw_events = True
 
     def __init__(self) -> None:
         super().__init__()

@@ -36,6 +36,7 @@ class ProposerRules(Property):
     name = "proposer_rules"
     sentence = "A proposer asks to accept one value: the newest that a majority has told it of."
     vacuous = ("proposed", "nobody has asked to accept a value")
+    raw_events = True
 
     def __init__(self) -> None:
         super().__init__()
@@ -99,6 +100,7 @@ class AcceptorRules(Property):
     name = "acceptor_rules"
     sentence = "An acceptor keeps its promises, and tells with each what it has accepted."
     vacuous = ("largest", "nobody has promised or accepted anything")
+    raw_events = True
 
     def __init__(self) -> None:
         super().__init__()

@@ -23,6 +23,7 @@ class OwnVote(consensus.Consensus):
     sentence = "The first vote of a correct device is the value that it proposes."
     final = True
     vacuous = ("_compared", "nobody has proposed a number, and then sent one")
+    raw_events = True
 
     def __init__(self, faulty: Collection[int] = ()) -> None:
         super().__init__(faulty=faulty)
@@ -65,6 +66,8 @@ class DecisionOfAMajority(consensus.Decision):
 
     An acceptor that crashes while it tells the learners may have convinced only some of them.
     """
+
+    raw_events = True
 
     def __init__(self) -> None:
         super().__init__()

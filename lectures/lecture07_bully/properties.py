@@ -16,6 +16,8 @@ if TYPE_CHECKING:
 class ByVotes(election.Election):
     """Base class of properties that know a winner by its first announcement."""
 
+    raw_events = True
+
     def on_send(self, event: RawEvent) -> None:
         """Note a device that announces itself."""
         super().on_send(event)
@@ -38,6 +40,7 @@ class ElectionEnds(Property):
     name = "election_ends"
     sentence = "The election comes to an end when all know their leader."
     vacuous = ("_last", "nothing was sent")
+    raw_events = True
 
     def __init__(self) -> None:
         super().__init__()

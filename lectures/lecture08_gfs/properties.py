@@ -79,6 +79,8 @@ def _count(number: int, noun: str) -> str:
 class Replicas(Property):
     """Base class for properties of chunks: notes their replicas, and what clients ask of them."""
 
+    raw_events = True
+
     def __init__(self) -> None:
         super().__init__()
         self.servers: dict[Any, tuple[int, ...]] = {}  # handle -> replicas, the primary first

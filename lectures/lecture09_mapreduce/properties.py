@@ -110,6 +110,7 @@ class WordCounts(Property):
 
     name = "word_counts"
     sentence = "Every word of every book is counted, and counted once."
+    raw_events = True
 
     def __init__(
         self, books: str = "ex9data/books", results: str = "ex9data/results", exact: bool = True

@@ -143,6 +143,8 @@ class OfMiners(Property):
     may not have heeded.
     """
 
+    raw_events = True
+
     def __init__(self) -> None:
         super().__init__()
         self.crashed: set[int] = set()

@@ -99,6 +99,8 @@ class Chord(Property):
     In a run that a limit has stopped, what the client still waits for may yet come.
     """
 
+    raw_events = True
+
     def __init__(self, bits: int = 6, client: int = 0) -> None:
         super().__init__()
         self._bits = bits

@@ -24,6 +24,7 @@ class DataArrives(Delivery):
     """
 
     sentence = "The data of every device arrives at the device that it is for."
+    raw_events = True
 
     def __init__(self, patient: bool = False) -> None:
         super().__init__()

@@ -32,6 +32,8 @@ def role_of(kind: type) -> str:
 class Snapshots(Property):
     """Base class for properties of snapshots: notes all transfers of money, and all cuts."""
 
+    raw_events = True
+
     def __init__(self) -> None:
         super().__init__()
         self.numbers: dict[int, int] = {}  # device of a node -> its number in the script

@@ -15,6 +15,7 @@ class OneToken(Property):
     name = "one_token"
     sentence = "Only who has the token sends it."
     vacuous = ("_sent", "no MonitorToken was sent")
+    raw_events = True
 
     def __init__(self) -> None:
         super().__init__()
@@ -62,6 +63,7 @@ class NoStarvation(Property):
     name = "no_starvation"
     sentence = "Once all have heard a request, no other device enters again and again before it."
     vacuous = ("_events", "no MonitorRequest was sent")
+    raw_events = True
 
     def __init__(self) -> None:
         super().__init__()
@@ -125,6 +127,7 @@ class WriterAlone(Property):
     name = "writer_alone"
     sentence = "While a device writes, no other one reads or writes."
     vacuous = ("_began", "no device logs that it reads or writes")
+    raw_events = True
 
     def __init__(self) -> None:
         super().__init__()
@@ -157,6 +160,7 @@ class StateOfAll(Property):
     name = "no_task_lost"
     sentence = "The state of the token shows every task that was executed, and each once."
     vacuous = ("_compared", "no MonitorToken with the state of the template was sent")
+    raw_events = True
 
     def __init__(self) -> None:
         super().__init__()

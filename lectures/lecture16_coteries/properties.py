@@ -20,6 +20,7 @@ class Voting(Property):
 
     messages: tuple[str, ...] = ()
     _lacking: tuple[str, ...] = ()
+    raw_events = True
 
     @classmethod
     def of_program(cls, names: Mapping[str, Any]) -> Voting:
