@@ -10,7 +10,6 @@ prints nothing, and the start of Python is not counted: there the judging has it
 
 from __future__ import annotations
 
-import contextlib
 import sys
 from collections.abc import Callable, Iterator
 from dataclasses import replace

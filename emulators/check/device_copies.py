@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from enum import Enum
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
@@ -21,7 +21,7 @@ class DeviceCopies(Mapping[int, Any]):
 
     def __init__(
         self,
-        indices: Callable[[], list[int]],
+        indices: Callable[[], Collection[int]],
         snapshot: Callable[[int], Snapshot | PlainSnapshot],
         translate: Translation | None = None,
     ) -> None:
@@ -29,18 +29,19 @@ class DeviceCopies(Mapping[int, Any]):
         self._copies: dict[int, Any] = {}
 
     def __iter__(self) -> Iterator[int]:
-        self._copies = {index: self._copies.get(index) for index in self._indices()}
+        self._copies = {index: self._copies.get(index) for index in sorted(self._indices())}
         return iter(self._copies)
 
     def __len__(self) -> int:
         return len(self._indices())
 
     def __getitem__(self, index: int) -> Any:
-        if self._copies.get(index) is None:
+        copied = self._copies.get(index)
+        if copied is None:
             if index not in self._copies and index not in self._indices():
                 raise KeyError(f"device {index!r} has crashed, or does not exist")
-            self._copies[index] = self._snapshot(index).copy(self._translate)
-        return self._copies[index]
+            copied = self._copies[index] = self._snapshot(index).copy(self._translate)
+        return copied
 
 
 class _Shown(threading.local):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import cached_property, partial
 from types import ModuleType
@@ -53,7 +53,7 @@ def handlers(judge: Property, kind: str) -> list[Callable[[RawEvent], Any]]:
 
 
 def takes_raw_events(judge: Property) -> bool:
-    """Return whether the methods of a property can be called with the events of a run as they are."""
+    """Return whether a property can be told the events of a run as they are."""
     kind = type(judge)
     of_its_file = (base for base in kind.__mro__ if base.__module__ == kind.__module__)
     is_declared = any(vars(base).get("raw_events") for base in of_its_file)
@@ -162,7 +162,12 @@ _NEVER = 0
 
 def _all_of(ears: list[_Ear]) -> Listener:
     """Return a function that lets one or more ears hear an event."""
-    return ears[0].hear if len(ears) == 1 else lambda event: [ear.hear(event) for ear in ears]
+
+    def hear(event: object) -> None:
+        for ear in ears:
+            ear.hear(event)
+
+    return ears[0].hear if len(ears) == 1 else hear
 
 
 class SafeProperty(Observer):
@@ -212,15 +217,15 @@ class SafeProperty(Observer):
 
     def _asking(self, kind: str, method: Listener) -> Listener:
         """Return a function that calls a method with a named event, the devices, and no run."""
-        judge, copied = self.judge, None
-        if self._copies_events and kind not in (CHANGE, QUIET):
-            from emulators.check.value_snapshot import private_subject as copied
+        judge, copies = self.judge, self._copies_events
+        if copies:
+            from emulators.check.value_snapshot import private_subject
 
         def asking(event: RawEvent) -> None:
             if kind == QUIET:
                 judge.awaits_quiet = False
-            if copied is not None:
-                event = (*event[:3], copied(event[3], self._translate))
+            if copies and event[3] is not None:
+                event = (*event[:3], private_subject(event[3], self._translate))
             ask(judge, method, self._devices(), tuple.__new__(Event, event))
 
         return asking
@@ -257,7 +262,7 @@ class SafeProperty(Observer):
             return {}
         return DeviceCopies(self._indices, self._snapshot, self._translate)
 
-    def _indices(self) -> list[int]:
+    def _indices(self) -> Collection[int]:
         return self._watcher.indices()
 
     def _snapshot(self, index: int) -> Any:

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict, deque
 from collections.abc import Iterable
 from enum import Enum
+from operator import is_
 from typing import Any
 
 from emulators.check.value_snapshot import Snapshot, Translation, plain_slots, snapshot_of
@@ -56,11 +57,20 @@ class _Attribute:
 
     __slots__ = ("copies", "originals", "recipe", "value")
 
-    def __init__(self, value: Any) -> None:
+    def __init__(self, value: Any, before: _Attribute | None) -> None:
         self.value = value
         self.originals: list[Any] = []
         self.copies: list[Any] = []
-        self.recipe = self._part(value, set(), 0)
+        is_longer = before is not None and before.is_beginning_of(value)
+        self.recipe = [list.copy, self._keep(value)] if is_longer else self._part(value, set(), 0)
+
+    def is_beginning_of(self, value: Any) -> bool:
+        """Return whether it is a list of what cannot change, and a value has more of that."""
+        if type(value) is not list or type(self.recipe) is not list:
+            return False
+        function, items = self.recipe
+        is_same = function is list.copy and all(map(is_, items, value))
+        return is_same and all(map(is_frozen, value[len(items) :]))
 
     def _keep(self, collection: Any) -> Any:
         self.originals.append(collection)
@@ -98,7 +108,7 @@ class _Attribute:
         copied = self._keep(table)
         if not all_immutable(map(type, table)) and not all(map(is_frozen, table)):
             raise _NotPlain
-        if all_immutable(map(type, table.values())):
+        if all_immutable(map(type, table.values())) or all(map(is_frozen, table.values())):
             return [dict, copied]
         return [_table, {key: self._part(item, seen, depth + 1) for key, item in table.items()}]
 
@@ -112,13 +122,15 @@ class PlainSnapshot:
         self._kind, own = type(device), vars(device)
         self.medium: Medium = before.medium if before else snapshot_of(device._medium).copy()
         self.attributes: dict[str, _Attribute] = {}
+        earlier = before.attributes if before else {}
         recipes, originals, copies = own.copy(), [own], [own.copy()]
         for name, value in own.items():
             if type(value) not in IMMUTABLE:
-                known = before and before.attributes.get(name)
+                known = earlier.get(name)
                 if not known or known.value is not value or known.originals != known.copies:
-                    known = _Attribute(value)
-                self.attributes[name], recipes[name] = known, known.recipe
+                    known = _Attribute(value, known)
+                self.attributes[name] = known
+                recipes[name] = known.recipe
                 originals += known.originals
                 copies += known.copies
         self._originals, self._copies = originals, copies
@@ -130,17 +142,20 @@ class PlainSnapshot:
 
     def copy(self, translate: Translation | None = None) -> Any:
         """Return a new copy of the device."""
-        made, recipes = object.__new__(self._kind), self.key[0]
-        own = made.__dict__
-        own.update(recipes)
+        recipes, finished, index, number_of_devices = self.key
+        made, own = object.__new__(self._kind), recipes.copy()
         for name in self.attributes:
-            if type(recipe := recipes[name]) is list:
+            if type(recipe := own[name]) is list:
                 own[name] = recipe[0](recipe[1])
-        for slot, value in zip(_SLOTS, (self.medium, *self.key[1:]), strict=True):
-            object.__setattr__(made, slot, value)
+        _set(made, "__dict__", own)
+        _set(made, "_medium", self.medium)
+        _set(made, "_finished", finished)
+        _set(made, "_id", index)
+        _set(made, "_number_of_devices", number_of_devices)
         return made if translate is None else Snapshot(made).copy(translate)
 
 
+_set = object.__setattr__
 _SLOTS = ("_medium", "_finished", "_id", "_number_of_devices")
 
 

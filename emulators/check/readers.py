@@ -24,10 +24,10 @@ def is_a(envelope: RawEnvelope, *names: str) -> bool:
     return not class_names(envelope[4]).isdisjoint(names)
 
 
-@lru_cache(maxsize=64)
-def class_names(kind: type) -> frozenset[str]:
-    """Return the names of a class and of its base classes."""
-    return frozenset(base.__name__ for base in kind.__mro__)
+class_names: Callable[[type], frozenset[str]] = lru_cache(maxsize=64)(
+    lambda kind: frozenset(base.__name__ for base in kind.__mro__)
+)
+"""Returns the names of a class and of its base classes."""
 
 
 def field(envelope: RawEnvelope, name: str) -> Any:

@@ -7,7 +7,7 @@ which a search looks at it, too.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from typing import TYPE_CHECKING
 
 from emulators.check.plain_snapshot import Lens, PlainSnapshot
@@ -40,10 +40,10 @@ class RunWatcher:
         self._rests: dict[int, Rest] = defaultdict(Rest)
         self._has_begun, self._has_news = False, True
 
-    def indices(self) -> list[int]:
-        """Return the devices that can be looked at."""
+    def indices(self) -> Collection[int]:
+        """Return the devices that can be looked at, in any order."""
         if self._has_begun:
-            return sorted(self._snapshots)
+            return self._snapshots
         ports = self._run.ports.values()
         return [port.index for port in ports if port.main is not None]
 
@@ -52,12 +52,12 @@ class RunWatcher:
         return self._snapshots.get(index) or self._lens.snapshot(index, self._run.device_at(index))
 
     def around(self, event: RawEvent, tell: Tell | None) -> None:
-        """Look at the device of an event, `tell` the event, and see whether a fault brings quiet."""
+        """Look at the device of an event, `tell` the event, and see whether it brings quiet."""
         kind, _, index, _ = event
         if kind == "round":
             if not self._has_begun:
                 self._begin()
-            for present in self.indices():  # `after_round` may have changed it
+            for present in sorted(self._snapshots):  # `after_round` may have changed it
                 self._look(present)
         elif self._has_begun and index is not None:
             self._has_news = True

@@ -75,6 +75,17 @@ def test_to_change_a_copy_changes_neither_the_device_nor_the_next_copy():
     assert device.log == snapshot.copy().log == [Box([1])]
 
 
+def test_what_can_change_is_copied_when_it_joins_what_cannot():
+    lens, device = Lens(), holding(log=[(1, 2)], last=None)
+    lens.snapshot(0, device)
+    device.last = [4]
+    assert lens.snapshot(0, device).copy().last is not device.last
+    device.log.append([3])
+    snapshot = lens.snapshot(0, device)
+    device.log[1].clear()
+    assert snapshot.copy().log == [(1, 2), [3]]
+
+
 def test_a_device_that_is_no_tree_of_plain_data_is_copied_all_the_same():
     device = holding(lock=threading.Lock(), part=Box(None))
     device.part.content = device
