@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import contextlib
+from collections import deque
+from collections.abc import Iterable
 from dataclasses import replace
+from itertools import islice
 from pathlib import Path
 from typing import Any
 
@@ -16,13 +19,15 @@ from emulators.page.run_data import RunRecorder, shown
 from emulators.runs.config import options_for
 from emulators.runs.run import RunConfig
 from emulators.start.file_locations import command
-from emulators.trace.events import MESSAGE_KINDS, Event
+from emulators.trace.events import MESSAGE_KINDS, Event, RawEvent
 from emulators.trace.recording import Recorded
 
 LINES = 12
 """Events that are shown before the one that completes a failure, at most."""
 MOST_PLAYED = 500
 """Events that the page of a failed case plays at most: those before it fails."""
+MOST_REPEATED = 50_000
+"""Messages of a run that is still repeated, to be recorded and played."""
 _HIDDEN = frozenset({"todo", "round"})
 _OF_CODE = frozenset({"send", "receive"})
 
@@ -32,18 +37,20 @@ def evidence(run: GradedRun, context: str, recording: Path | None) -> Evidence:
 
     `context` says how many runs failed.
     """
-    witness, wanted = SourceLocations(), recording is not None
-    played = None
-    if run.hangs:
+    length, wanted = run.length, recording is not None
+    events = _leading_up(run, length)
+    witness, played = _Witness(filter(None, events)), None
+    is_costly = run.hangs or run.statistics.sent > MOST_REPEATED
+    if is_costly:
         recording = None
     else:
-        recording, played = _recorded(run, recording, witness)
+        recording, played = _recorded(run, length, recording, witness)
     replay = replay_of(recording, run.config) if recording is not None else ""
-    if run.hangs or (wanted and not replay):
+    if is_costly or (wanted and not replay):
         replay = _same_run(run.config)
     return Evidence(
         run=f"{described(run.config)}; {context}",
-        lines=tuple(excerpt(run, witness)),
+        lines=tuple(_excerpt(run, events, witness)),
         recording=recording,
         replay=replay,
         window=f"{replay} --gui" if replay else "",
@@ -52,11 +59,23 @@ def evidence(run: GradedRun, context: str, recording: Path | None) -> Evidence:
     )
 
 
+class _Witness(SourceLocations):
+    """Observer that notes the lines of code behind some events only: a flood has too many."""
+
+    def __init__(self, events: Iterable[Event]) -> None:
+        super().__init__()
+        self._wanted = set(map(identity, events))
+
+    def _remember(self, event: RawEvent) -> None:
+        if identity(event) in self._wanted:
+            super()._remember(event)
+
+
 def _recorded(
-    run: GradedRun, file: Path | None, witness: SourceLocations
+    run: GradedRun, length: int, file: Path | None, witness: SourceLocations
 ) -> tuple[Path | None, dict[str, Any] | None]:
     """Repeat a run; return its recording, if that is complete, and the data of its page."""
-    recorder = RunRecorder(max(0, run.length - MOST_PLAYED), min(run.length, MOST_PLAYED))
+    recorder = RunRecorder(max(0, length - MOST_PLAYED), min(length, MOST_PLAYED))
     try:
         if file is not None:
             file.parent.mkdir(parents=True, exist_ok=True)
@@ -67,7 +86,7 @@ def _recorded(
     except (OSError, UsageError):  # the disk is full, or may not be written
         if file is None:
             raise
-        return _recorded(run, None, witness)
+        return _recorded(run, length, None, witness)
     return file, _with_verdict(again.played, run, recorder)
 
 
@@ -102,10 +121,13 @@ def replay_of(recording: Path, config: RunConfig) -> str:
 def _same_run(config: RunConfig) -> str:
     """Return the command line that repeats a run, or an empty text if there is none."""
     plain = RunConfig(config.lecture, config.algorithm, config.type, config.devices, config.seed)
-    if replace(config, exercises=plain.exercises, checks=(), stands_for="", template="") != plain:
+    limits = {name: getattr(config, name) for name in ("max_rounds", "max_time", "max_messages")}
+    bare = replace(config, exercises=plain.exercises, checks=(), stands_for="", template="")
+    if bare != replace(plain, **limits):
         return ""
-    what = ("lecture", "algorithm", "type", "devices", "seed")
-    parts = [part for name in what for part in (f"--{name}", str(getattr(config, name)))]
+    what = ("lecture", "algorithm", "type", "devices", "seed", *filter(limits.get, limits))
+    options = {f"--{name.replace('_', '-')}": str(getattr(config, name)) for name in what}
+    parts = [part for option in options.items() for part in option]
     return command(*parts, *options_for(config.exercises), *_checks(config))
 
 
@@ -116,19 +138,32 @@ def _checks(config: RunConfig) -> list[str]:
 # -- the trace in words
 
 
-def excerpt(run: GradedRun, witness: SourceLocations) -> list[str]:
-    """Return the events that lead to the failure as lines; ``>`` marks the ones that violate.
+def _guilty(run: GradedRun) -> set[Any]:
+    return set(map(identity, run.violations[0].events)) if run.violations else set()
+
+
+def _leading_up(run: GradedRun, length: int) -> list[Event | None]:
+    """Return the last of so many events, and guilty ones before them; None stands for the rest."""
+    guilty, has_gap = _guilty(run), False
+    before: deque[Event] = deque(maxlen=LINES)
+    last: deque[Event] = deque()
+    for event in islice(run.trace, length):
+        if _matters(event, run):
+            last.append(event)
+        if len(last) > LINES:
+            is_guilty = identity(earlier := last.popleft()) in guilty
+            has_gap = has_gap or not is_guilty or len(before) == LINES
+            before.extend([earlier] * is_guilty)
+    return [*before, *[None] * has_gap, *last]
+
+
+def _excerpt(run: GradedRun, events: list[Event | None], witness: SourceLocations) -> list[str]:
+    """Return events as lines; ``>`` marks the ones that violate.
 
     A witness of the same run knows the lines of code behind them.
     """
-    guilty = set(map(identity, run.violations[0].events)) if run.violations else set()
-    events = [event for event in list(run.trace)[: run.length] if _matters(event, run)]
-    shown = events[-LINES:]
-    before = [event for event in events[:-LINES] if identity(event) in guilty][-LINES:]
-    lines = [_line(event, guilty, witness, run.liars) for event in before]
-    if len(events) > len(shown) + len(before):
-        lines.append("  …")
-    return lines + [_line(event, guilty, witness, run.liars) for event in shown]
+    guilty = _guilty(run)
+    return [_line(event, guilty, witness, run.liars) if event else "  …" for event in events]
 
 
 def _matters(event: Event, run: GradedRun) -> bool:

@@ -20,11 +20,14 @@ from emulators.check.mistakes import mistakes_of
 from emulators.check.property import CannotTell, Missing, Property, Violation
 from emulators.Device import Device
 from emulators.errors import Failure, Unresponsive
+from emulators.grading.long_runs import work_of
 from emulators.MessageStub import MessageStub
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import exercise_file
 from emulators.runs.run import Result, Run, RunConfig, prepared
 from emulators.simulation.adversary import Adversary
+from emulators.simulation.memory import MOST_GROWTH, growth_of_memory
+from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import TextCapture, capture_output
 from emulators.trace.events import MESSAGE_KINDS, Event, Observer, RawEvent, Trace
 from emulators.trace.statistics import Statistics
@@ -38,25 +41,34 @@ MOST_CPU_OF_ALL = 60.0
 CPU_OF_EACH = 3.0
 """… and so many for each of its runs."""
 REASONABLE_EFFORT = "A run gets to its end, or to its limit, with a reasonable effort."
+LONG_RUN = 2_000
+"""Messages after which, again and again, a run is stopped if it has failed for good."""
+_LOOK = 0.02
+"""Real seconds between two looks at processor time and memory."""
 
 
 class Effort(Observer):
-    """Observer that stops a graded run which is too slow, sends too much or loops endlessly.
+    """Observer that stops a graded run which costs too much, or goes on long after it has failed.
 
-    `reached` says that it did. `violation` is why; an endless loop has a failure of its own.
+    `reached` says that it cost too much. `violation` is why; an endless loop has a failure of its
+    own. `is_decided` says that it was stopped because nothing could make up for a violation.
+    `growth` returns the bytes that the run has taken.
     """
 
-    def __init__(self) -> None:
-        self.reached = False
+    def __init__(self, growth: Callable[[], int]) -> None:
+        self.reached = self.is_decided = False
         self.violation: Violation | None = None
         self._began = time.process_time()
-        self._soonest = time.monotonic() + MOST_CPU
+        self._next_look = time.monotonic() + min(_LOOK, MOST_CPU)
+        self._growth = growth
         self._statistics = Statistics(0)
         self._stop: Callable[[str], object] = lambda reason: None
+        self._judges: list[Property] = []
 
-    def watch(self, statistics: Statistics, stop: Callable[[str], object]) -> None:
-        """Set the statistics to check, and the function that stops the run."""
-        self._statistics, self._stop = statistics, stop
+    def watch(self, emulator: Simulation) -> None:
+        """Set the run to check and to stop."""
+        self._statistics, self._stop = emulator.statistics, emulator.scheduler.stop
+        self._judges = [guard.judge for guard in emulator.properties]
 
     def on_fail(self, event: RawEvent) -> None:
         """Stop the run after an endless loop, since each further one would cost as much time."""
@@ -65,7 +77,7 @@ class Effort(Observer):
             self._stop("hang")
 
     def on_send(self, event: RawEvent) -> None:
-        """Stop the run if too many bytes were sent, or if it is too slow."""
+        """Stop the run if it has sent too many bytes, has failed for good, or costs too much."""
         if self._statistics.bytes > MOST_BYTES:
             self._give_up(
                 f"{self._statistics.sent} messages have {self._statistics.bytes:,} bytes together "
@@ -74,25 +86,41 @@ class Effort(Observer):
                 "does what a message carries double again and again?",
                 event,
             )
+        if not event[3][1] % LONG_RUN and any(map(_is_final, self._judges)):
+            self.is_decided = True
+            self._stop("interrupted")
         self.on_receive(event)
 
     def on_receive(self, event: RawEvent) -> None:
-        """Stop the run if it is too slow."""
-        if time.monotonic() < self._soonest:  # quicker to ask for than processor time
+        """Stop the run if it is too slow or too large."""
+        if time.monotonic() < self._next_look:  # quicker to ask for than what follows
             return
+        self._next_look = time.monotonic() + _LOOK
+        who = "" if event[2] is None else f"; device {event[2]} is at work when it is stopped"
         if time.process_time() - self._began > MOST_CPU:
             self._give_up(
-                f"a run takes more than {MOST_CPU:.0f} s of processor time; "
-                f"device {event[2]} is at work when it is stopped",
+                f"a run takes more than {MOST_CPU:.0f} s of processor time{who}",
                 "what is gone through again and again, and does it grow without end?",
                 event,
             )
+        if self._growth() > MOST_GROWTH:
+            self._give_up(
+                f"a run takes more than {MOST_GROWTH // 1_000_000} MB of memory{who}",
+                "what does a device keep that grows without end?",
+                event,
+            )
+
+    on_round = on_receive
 
     def _give_up(self, reason: str, hint: str, event: RawEvent) -> None:
         if not self.reached:
             self.reached = True
             self.violation = Violation("effort", REASONABLE_EFFORT, reason, (event,), hint)
             self._stop("interrupted")  # what is not over is not judged
+
+
+def _is_final(judge: Property) -> bool:
+    return judge.final and judge.violation is not None
 
 
 def too_slow(runs: int, began: float) -> Violation | None:
@@ -161,6 +189,7 @@ class GradedRun:
     `exempted` has the devices that were not judged, and `unjudged` the judgements that had nothing
     to judge, each with the reason; `judged` names the others.
     `doubt` is why a judgement cannot tell. `liars` are the devices that the scenario lets lie.
+    `stopped_by` names the limit at which it was stopped, such as ``messages``.
     """
 
     config: RunConfig
@@ -182,6 +211,12 @@ class GradedRun:
     unjudged: dict[str, str] = field(default_factory=dict)
     doubt: CannotTell | None = None
     liars: set[int] = field(default_factory=set)
+    stopped_by: str = ""
+
+    @property
+    def work(self) -> int:
+        """What the run has cost, counted in messages."""
+        return work_of(self.statistics.sent, self.config.devices, self.statistics.time)
 
     @property
     def results(self) -> list[str]:
@@ -229,7 +264,8 @@ class GradedRun:
     def length(self) -> int:
         """Number of events up to the violation, to find the shortest failed run."""
         guilty = {identity(event) for one in self.violations[:1] for event in one.events}
-        places = (n for n, event in enumerate(self.trace, start=1) if identity(event) in guilty)
+        events = enumerate(self.trace if guilty else (), start=1)
+        places = (n for n, event in events if identity(event) in guilty)
         return max(places, default=len(self.trace))
 
     @property
@@ -269,12 +305,12 @@ def graded_run(
     asked = [_new(one) for one in judgements if not isinstance(one, str)]
     properties = [one for one in asked if isinstance(one, Property)]
     output = BoundedText()
-    effort = Effort()
     with (
+        growth_of_memory() as growth,
         capture_output(output),
         prepared(
             config,
-            observers=[effort, *observers, *([recorder] if recorder else [])],
+            observers=[effort := Effort(growth), *observers, *([recorder] if recorder else [])],
             properties=properties,
             quiet=True,
             trace=True,
@@ -282,7 +318,7 @@ def graded_run(
             adversary=adversary,
         ) as made,
     ):
-        effort.watch(made.emulator.statistics, made.emulator.scheduler.stop)
+        effort.watch(made.emulator)
         if recorder is not None:
             recorder.watch(made.emulator)
         if repair is not None:
@@ -295,11 +331,19 @@ def graded_run(
         printed = _printed(result)
         raise_if_ours(result.failures)
         run = _as_graded(made, result, output.getvalue(), printed)
-        run.violations += result.violations
+        is_cut = effort.is_decided and result.ended == "interrupted"
+        run.violations += [
+            judge.violation
+            for judge in result.properties
+            if judge.violation is not None and (judge.final or not is_cut)
+        ]
         run.played = None if recorder is None else recorder.data(result)
         run.hangs = effort.reached
         if effort.violation is not None:
             run.violations.append(effort.violation)
+            return run
+        if is_cut:  # what is not over is not judged, and a repetition ends here, too
+            run.config = replace(run.config, max_messages=made.emulator.sent)
             return run
         for judge in result.properties:
             _note(run, judge.name, "" if judge.violation else judge.not_judged())
@@ -373,6 +417,7 @@ def _as_graded(made: Run, result: Result, output: str, printed: list[str]) -> Gr
         printed=printed,
         warnings=result.emulator.warnings,
         liars=result.emulator.liars,
+        stopped_by=result.emulator.stopped_by,
     )
 
 

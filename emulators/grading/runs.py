@@ -7,7 +7,7 @@ import gc
 import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from itertools import groupby
+from itertools import count, groupby, islice
 from pathlib import Path
 from typing import Any
 
@@ -29,16 +29,21 @@ from emulators.grading.graded_run import (
     graded_run,
     too_slow,
 )
+from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.reached_code import reached_lines
 from emulators.grading.suites import Case
 from emulators.grading.verdict import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
 from emulators.runs.config import NO_CHECKS, UnknownAlgorithm, exercise_file
 from emulators.runs.run import RunConfig
 from emulators.simulation.adversary import Adversary
-from emulators.stress.finds import shorten
+from emulators.stress.finds import GoOn, shorten
 
 EFFORT = 8_000
 """What it may cost to make the evidence of a case short, in steps of the scheduler: a second."""
+LONGEST = 3_000
+"""Messages up to the failure of a run that is still made short: that repeats it many times."""
+_VARIED = 20_000
+"""Messages of all its variants, if each were as long as the run."""
 _SHORT = 12
 """Messages of a run that is shown as it is."""
 _FAILS = "no_failure"
@@ -48,6 +53,8 @@ SENTENCES_OF_ANY_RUN = (_NO_FAILURE, _SOME_MESSAGES, REASONABLE_EFFORT)
 _DEADLOCK = "all devices wait for ever"
 _FLOOD = 10_000
 """So many messages of a run that was stopped for their number: more such runs show no more."""
+_OF_FAILED = 5_000
+"""Work of runs that have failed, after which no shorter one is looked for among the rest."""
 
 
 @dataclass
@@ -76,8 +83,9 @@ class Runs:
     def satisfy(self, *judgements: Judgement, each: bool = False) -> None:
         """Do all runs, and raise `Failed` for one that fails or violates a judgement.
 
-        All runs with the smallest number of devices that fails are done, and the shortest of them
-        is reported. Runs in which nobody sends anything fail, unless the case is about given code.
+        The runs with the smallest number of devices that fails are done, all of them unless those
+        that fail are long, and the shortest is reported. After runs that do not end, others are cut
+        short. Runs in which nobody sends anything fail, unless the case is about given code.
         If no run has anything to judge, the case could not run; with `each`, one idle judgement is
         enough for that.
         Raises `Failed`, `NotYetImplemented` or `CouldNotRun`.
@@ -90,9 +98,10 @@ class Runs:
         # Given code may be stuck by design in some runs: what its case has judged before counts.
         judged = self.coverage.judged & {*map(_name_of, judgements)} if is_given else set()
         unjudged: dict[str, str] = {}
+        long_runs = LongRuns(len(self))
         for _, configs in by_size:
             same, failed, shortest = 0, 0, None
-            for run in self._done(list(configs), judgements):
+            for run in self._done(list(configs), judgements, long_runs):
                 same += 1
                 judged.update(run.judged)
                 unjudged |= run.unjudged
@@ -160,8 +169,11 @@ class Runs:
         if run.hangs or run.statistics.received <= _SHORT or not (is_promise or name == _FAILS):
             return run, ""
         checks = (name,) * is_promise
+        messages = sum(event.kind == "send" for event in islice(run.trace, run.length))
+        if (messages := run.statistics.sent if run.violations[0].at_end else messages) > LONGEST:
+            return run, ""
         with contextlib.suppress(UsageError, NotPassed, CannotTell):
-            find = shorten(replace(config, checks=checks or (NO_CHECKS,)), EFFORT)
+            find = shorten(replace(config, checks=checks or (NO_CHECKS,)), EFFORT, affordable(messages))
             if find is not None and find.shortening:
                 short = self.one(replace(find.run.config, checks=()), checks)
                 if _kind(short) == _kind(run):
@@ -175,20 +187,50 @@ class Runs:
         return _run(config, judgements, self.case, self.judged_apart, self.repair)
 
     def _done(
-        self, configs: Sequence[RunConfig], judgements: Sequence[Judgement]
+        self,
+        configs: Sequence[RunConfig],
+        judgements: Sequence[Judgement],
+        long_runs: LongRuns | None = None,
     ) -> Iterator[GradedRun]:
-        began, floods = time.process_time(), 0
+        """Do some runs, as long as more of them may show more; `long_runs` cuts them short."""
+        began, floods, of_failed = time.process_time(), 0, 0
+        asked = (*judgements, *self.always)
         for number, config in enumerate(configs, start=1):
-            asked = (*judgements, *self.always)
-            adversary = self.adversary and self.adversary(config)
-            run = _run(config, asked, self.case, self.judged_apart, self.repair, adversary)
+            run = self._cut_short(config, asked, long_runs) or self._attacked(config, asked)
+            if long_runs is not None:
+                long_runs.note(run.config, run.stopped_by, run.work)
             self.coverage.add(run)
             slow = too_slow(number, began)
             run.violations += [slow] if slow is not None else []
             yield run
-            floods += run.statistics.sent >= _FLOOD and run.ended.endswith(" messages")
-            if run.hangs or slow is not None or floods > (0 if run.violations else 2):
+            floods += run.statistics.sent >= _FLOOD and run.stopped_by == "messages"
+            of_failed += run.work if run.violations else 0
+            if run.hangs or slow is not None or floods > 2 or of_failed > _OF_FAILED:
                 return
+
+    def _attacked(self, config: RunConfig, judgements: Sequence[Judgement]) -> GradedRun:
+        adversary = self.adversary and self.adversary(config)
+        return _run(config, judgements, self.case, self.judged_apart, self.repair, adversary)
+
+    def _cut_short(
+        self, config: RunConfig, judgements: Sequence[Judgement], long_runs: LongRuns | None
+    ) -> GradedRun | None:
+        """Do the beginning of a run where that is due; return it unless the rest is needed."""
+        if long_runs is None or not long_runs.cuts:
+            return None
+        short = long_runs.cut(config)
+        if short.limits == config.limits:
+            return None
+        try:
+            run = self._attacked(short, judgements)
+        except (NotPassed, CannotTell):
+            return None
+        if run.hangs:
+            return run
+        if run.violations or run.unjudged.keys() - self.coverage.judged:
+            return None
+        self.coverage.note(CUT_SHORT)
+        return run
 
 
 def _run(
@@ -208,6 +250,8 @@ def _run(
         raise
     except UsageError as error:
         raise CouldNotRun(str(error)) from None
+    if run.statistics.sent >= _FLOOD:
+        gc.collect()  # what such a run leaves has become old meanwhile
     failures = [one for one in run.failures if _counts(one, run, judged_apart)]
     if run.violations or run.hangs or not (case and case.parts):
         about = failures
@@ -221,6 +265,12 @@ def _run(
     if run.doubt is not None and not run.violations:
         raise run.doubt
     return run
+
+
+def affordable(messages: int) -> GoOn:
+    """Return what says whether one more variant of a run with so many messages may be tried."""
+    variants = count()
+    return lambda: next(variants) * messages < _VARIED
 
 
 def _kind(run: GradedRun) -> tuple[str, str] | None:

@@ -8,13 +8,14 @@ from dataclasses import dataclass, replace
 from emulators.check.mistakes import PropertyMistake
 from emulators.errors import UsageError, listed
 from emulators.grading.graded_run import Judgement
-from emulators.grading.runs import EFFORT, Runs
+from emulators.grading.long_runs import CUT_SHORT, LongRuns, work_of
+from emulators.grading.runs import EFFORT, LONGEST, Runs, affordable
 from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
 from emulators.stress.finds import made_short
 from emulators.stress.model import Model, named_checks
 from emulators.stress.series import Attacker, Found, Series, Tally
-from emulators.stress.shorten import Shortener, only
-from emulators.stress.storm import Storm
+from emulators.stress.shorten import FailingRun, Shortener, only
+from emulators.stress.trial import Flaw
 
 SEED = 0
 """That of every case: the same submission gets the same verdict."""
@@ -58,18 +59,21 @@ class Stress:
     def _storms(self, judgements: Sequence[Judgement], each: bool) -> None:
         models = self._judged_by(())
         makers = Attacker(models).storms(Series(models, SEED, self.first, self.runs))
-        storms: dict[int | None, Storm] = {(storm := make()).config.seed: storm for make in makers}
-        configs = sorted((storm.config for storm in storms.values()), key=lambda run: run.devices)
-        runs = replace(self.plain, configs=configs, adversary=lambda config: storms[config.seed])
+        made = [(make().config, make) for make in makers]
+        storms = {config.seed: make for config, make in made}
+        configs = sorted((config for config, _ in made), key=lambda run: run.devices)
+        runs = replace(self.plain, configs=configs, adversary=lambda config: storms[config.seed]())
         runs.satisfy(*judgements, each=each)
         self.plain.coverage.note(f"{len(configs)} of the runs {self._against()}")
 
     def _search(self, checks: tuple[str, ...], each: bool) -> None:
         models = self._judged_by(checks)
         attacker = Attacker(models)
-        _, tally, found = attacker.do(Series(models, SEED, self.first, self.runs))
-        if found is not None:
-            raise self._blame(found, attacker)
+        tally, long_runs = Tally(), LongRuns(self.runs)
+        self._attack(attacker, tally, long_runs)
+        if long_runs.cuts:
+            self._attack_briefly(attacker, tally, long_runs)
+            self._attack(attacker, tally)
         idle = [reason for name, reason in tally.unjudged.items() if name not in tally.judged]
         if tally.todos or not tally.messages or (idle and (each or not tally.judged)):
             calm = replace(models[0].config, checks=(), seed=1)
@@ -77,6 +81,33 @@ class Stress:
         if tally.todos:
             raise NotYetImplemented("; ".join(tally.todos))
         self._note(tally)
+
+    def _rest(self, models: Sequence[Model], tally: Tally) -> Series:
+        return Series(models, SEED, self.first + tally.runs, self.runs - tally.runs)
+
+    def _attack(self, attacker: Attacker, tally: Tally, long_runs: LongRuns | None = None) -> None:
+        """Do the runs that are left, until `long_runs` wants them cut short. Raises `Failed`."""
+        rest = self._rest(attacker.models, tally)
+        for number, model, trial, flaw in attacker.runs(rest, tally, lambda: not tally.todos):
+            run = trial.emulator
+            if flaw is not None:
+                found = Found(number, model, trial.config, flaw.kind)
+                raise self._blame(found, flaw, run.sent, attacker)
+            if long_runs is not None and not run.timing.has_own_clocks:
+                work = work_of(run.sent, len(run.ids), run.scheduler.now)
+                long_runs.note(model.config, run.stopped_by, work)
+                if long_runs.cuts:
+                    return
+
+    def _attack_briefly(self, attacker: Attacker, tally: Tally, long_runs: LongRuns) -> None:
+        """Do the beginnings of the runs that are left; count those before one that has a flaw."""
+        models = [replace(model, config=long_runs.cut(model.config)) for model in attacker.models]
+        while tally.runs < self.runs and not tally.todos:
+            _, brief, found = attacker.do(self._rest(models, tally)._replace(runs=1))
+            if found is not None:
+                return
+            tally.add(brief)
+            self.plain.coverage.note(CUT_SHORT)
 
     def _note(self, tally: Tally) -> None:
         sizes = " to ".join(map(str, sorted({min(tally.sizes), max(tally.sizes)})))
@@ -90,17 +121,23 @@ class Stress:
         faults = sorted(self.models[0].faults)
         return f"against an adversary ({listed(faults) if faults else 'no faults'})"
 
-    def _blame(self, found: Found, attacker: Attacker) -> Failed:
-        find = made_short(found, attacker, EFFORT) if self.plain.shown else None
-        failing = (
-            find.run if find else Shortener(found.model, attacker.program).measured(found.config)
-        )
+    def _blame(self, found: Found, flaw: Flaw, messages: int, attacker: Attacker) -> Failed:
+        config, shortening = found.config, ""
+        if messages <= LONGEST and not flaw.is_costly:
+            failing, shortening = self._repeated(found, messages, attacker)
+            config, flaw = failing.config, failing.flaw
+        run = self.plain.one(replace(config, checks=()), only(config.checks, flaw))
+        context = f"run {found.number} against an adversary fails{shortening}"
+        violation = None if run.violations else flaw.violation
+        return self.plain.blame(run, context, violation, shortens=False)
+
+    def _repeated(self, found: Found, messages: int, attacker: Attacker) -> tuple[FailingRun, str]:
+        """Return a run that was found, made short if it is shown, and in words what was done."""
+        if self.plain.shown and (find := made_short(found, attacker, EFFORT, affordable(messages))):
+            return find.run, find.shortening
+        failing = Shortener(found.model, attacker.program).measured(found.config)
         if failing is None:
             raise CouldNotRun(
                 "a run fails, but not when it is repeated: is the program deterministic?"
             )
-        violation = failing.flaw.violation
-        checks = only(failing.config.checks, failing.flaw)
-        run = self.plain.one(replace(failing.config, checks=()), checks)
-        context = f"run {found.number} against an adversary fails{find.shortening if find else ''}"
-        return self.plain.blame(run, context, None if run.violations else violation, shortens=False)
+        return failing, ""

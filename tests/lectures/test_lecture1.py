@@ -15,11 +15,17 @@ WHO_TELLS = (
     "who should have told it: did that device know by then, and was this one still listening?"
 )
 CHATTY = 300  # messages among 10 devices: task 1 allows that, but 50 devices would take too long
+BRIEF = {"max_time": 20, "max_messages": 3_000}
+
+
+def limited(config):
+    """A run with many times the messages that a chatty solution needs: a flood ends soon."""
+    return replace(config, max_messages=min(300 * max(3, config.devices) ** 2, 100_000))
 
 
 def trial(submission):
     """One short run, which shows how a class behaves."""
-    return next(iter(submission.runs(devices=(7,), seeds=1, types=("async",), max_time=20)))
+    return next(iter(submission.runs(devices=(7,), seeds=1, types=("async",), **BRIEF)))
 
 
 def time_for(submission):
@@ -34,15 +40,18 @@ def time_for(submission):
 
 def runs(submission, **options):
     """Runs in async, which the tasks are for."""
-    return submission.runs(types=("async",), max_time=time_for(submission), **options)
+    made = submission.runs(types=("async",), max_time=time_for(submission), **options)
+    return replace(made, configs=[limited(config) for config in made.configs])
 
 
 def attacked(submission, devices, seeds=10, **options):
     """Runs against the adversary; plain ones for the original course, which asks for less."""
     if submission.is_original:
         return runs(submission, devices=devices, seeds=seeds, **options)
-    limits = Limits(rounds=1000, time=time_for(submission), messages=100_000)
-    return submission.stress(runs=2 * seeds, devices=devices, limits=limits)
+    limits = Limits(rounds=1000, time=time_for(submission))
+    made = submission.stress(runs=2 * seeds, devices=devices, limits=limits)
+    models = [replace(model, config=limited(model.config)) for model in made.models]
+    return replace(made, models=models)
 
 
 def termination(submission, *before):

@@ -13,7 +13,7 @@ from lectures.lecture13_bank.properties import role_of
 BANK = "Bank"
 START = ("begin_snapshot",)
 TOKENS = ("begin_snapshot", "receive_token")
-LONG = {"max_rounds": 2000, "max_time": 200}
+LONG = {"max_rounds": 2000, "max_time": 200, "max_messages": 20_000}
 ALL = ("complete_records", "conservation", "channel_states", "consistent_cut", Termination)
 
 

@@ -17,8 +17,15 @@ from emulators.grading.submission import BOTH
 ASK = ("MonitorDevice.request", "MonitorDevice.handle_request")
 HAND_ON = ("MonitorDevice.handle_token", "MonitorDevice.release")
 ALL = (*ASK, *HAND_ON)
-LONG = {"max_rounds": 5000, "max_time": 500}
+LONG = {"max_rounds": 5000, "max_time": 500, "max_messages": 30_000}
+BRIEF = {"max_rounds": 60, "max_time": 6, "max_messages": 10_000}
 BUSY = {"ENTRIES": 8, "THINKING": 0}
+
+
+def attacked(submission, seconds=200, **options):
+    """Runs against the adversary, which a flood does not keep busy for long."""
+    limits = Limits(10 * seconds, seconds, LONG["max_messages"])
+    return submission.stress(limits=limits, **options)
 
 
 def traffic(run):
@@ -76,7 +83,7 @@ def nobody_asks_anew(run):
 )
 def test_who_needs_the_token_asks_all_others(submission):
     """Whoever needs the token asks every other device, and numbers its requests."""
-    submission.runs(devices=(2, 3, 5), seeds=2, max_rounds=60, max_time=6).satisfy(asks_everybody)
+    submission.runs(devices=(2, 3, 5), seeds=2, **BRIEF).satisfy(asks_everybody)
 
 
 def gives_it_away(run):
@@ -96,7 +103,7 @@ def gives_it_away(run):
 )
 def test_a_token_that_is_not_used_is_given_away(submission):
     """Who has the token and does not use it gives it to a device that asks."""
-    submission.runs(devices=(2, 3), seeds=5, max_rounds=60, max_time=6).satisfy(
+    submission.runs(devices=(2, 3), seeds=5, **BRIEF).satisfy(
         "one_token", gives_it_away
     )
 
@@ -129,7 +136,7 @@ def test_never_two_are_inside(submission):
     submission.runs(devices=(2, 3, 5), seeds=2, **LONG).satisfy(
         MutualExclusion, "one_token", the_token_is_used
     )
-    submission.stress(runs=10).satisfy("mutual_exclusion", "one_token")
+    attacked(submission, runs=10).satisfy("mutual_exclusion", "one_token")
 
 
 @case(
@@ -154,7 +161,7 @@ def test_everybody_gets_in(submission):
         return None
 
     submission.runs(devices=(2, 3, 8), seeds=2, **LONG).satisfy(Termination, all_tasks_are_executed)
-    submission.stress(runs=16).satisfy("termination")
+    attacked(submission, runs=16).satisfy("termination")
 
 
 @case(
@@ -169,7 +176,7 @@ def test_everybody_gets_in_when_all_want_to(submission):
     """Every device gets in and nobody starves, also when all want to all the time."""
     busy = submission.runs(devices=(2, 5, 12), seeds=2, settings=BUSY, **LONG)
     busy.satisfy(Termination, "no_task_lost", "no_starvation")
-    submission.stress(runs=10, settings=BUSY).satisfy()
+    attacked(submission, runs=10, settings=BUSY).satisfy()
 
 
 def nothing_twice(items):
@@ -197,7 +204,7 @@ def nothing_twice(items):
 )
 def test_no_task_is_lost(submission):
     """{algorithm}: the state in the token knows every task that was executed."""
-    submission.stress(runs=12, types=BOTH).satisfy("no_task_lost")
+    attacked(submission, runs=12, types=BOTH).satisfy("no_task_lost")
 
 
 @case(
@@ -240,7 +247,7 @@ def one_request_for_an_entry(run):
 )
 def test_an_entry_costs_no_more_than_it_must(submission):
     """An entry costs nothing, or a request to each other device and the token."""
-    submission.stress(runs=16, types=BOTH).satisfy(one_request_for_an_entry)
+    attacked(submission, runs=16, types=BOTH).satisfy(one_request_for_an_entry)
 
 
 def who_gets_the_token_has_asked(run):
@@ -339,7 +346,7 @@ def test_a_writer_is_alone(submission):
     submission.runs(devices=(2, 3, 6), seeds=2, **READING).satisfy(
         "mutual_exclusion", "writer_alone", all_read_and_write
     )
-    submission.stress(runs=10).satisfy("mutual_exclusion", "writer_alone")
+    attacked(submission, runs=10).satisfy("mutual_exclusion", "writer_alone")
 
 
 @case(
@@ -406,7 +413,7 @@ REPAIRED = (MutualExclusion, those_that_live_are_done, the_counter_is_right)
 @case(SAFE, bonus=True, points=1, task="6", hint="a request can be repeated: its number stays")
 def test_lost_messages_stop_nobody(submission):
     """With lost messages every device executes all its tasks."""
-    lossy = {"network": {"loss": 0.05}, "max_rounds": 3000, "max_time": 300}
+    lossy = {"network": {"loss": 0.05}, **LONG, "max_rounds": 3000, "max_time": 300}
     submission.runs(devices=(3, 4), seeds=3, settings=SIX, **lossy).satisfy(*REPAIRED)
 
 
@@ -419,4 +426,4 @@ def test_lost_messages_stop_nobody(submission):
 )
 def test_a_device_that_fails_stops_nobody(submission):
     """When a device fails, with the token or without it, the others go on, one at a time."""
-    submission.stress(runs=20, types=BOTH, faults=("crash",), settings=SIX).satisfy(*REPAIRED)
+    attacked(submission, 300, runs=20, types=BOTH, faults=("crash",), settings=SIX).satisfy(*REPAIRED)

@@ -16,6 +16,7 @@ from emulators.simulation.adversary import Adversary
 GATEWAY = 0
 CLIENTS = 3
 FIRST = GATEWAY + CLIENTS + 1  # the first node
+LIMITS = Limits(rounds=5000, time=500, messages=60_000)
 CRASH = 40  # the round in which a node crashes
 CALM = 150  # rounds after which whoever takes over has done so
 
@@ -79,10 +80,16 @@ class KeepsAWriteSecret(Adversary):
                 self.lose(event)
 
 
+def attacked(submission, **options):
+    """Runs against the adversary, which a flood does not keep busy for long."""
+    return submission.stress(limits=LIMITS, **options)
+
+
 def runs(submission, settings=(), **options):
     """Runs with as many clients as the scenarios count on."""
     is_changed = submission.constant("NUMBER_OF_CLIENTS", CLIENTS) != CLIENTS
     clients = {"NUMBER_OF_CLIENTS": CLIENTS} if is_changed else {}
+    options = {"max_messages": LIMITS.messages, **options}
     return submission.runs(settings={**clients, **dict(settings)}, **options)
 
 
@@ -266,7 +273,7 @@ def test_no_read_misses_a_finished_write(submission):
 def test_the_register_is_linearizable(submission):
     """All operations fit one order, also while writes are slow: linearizable."""
     five_nodes = {"devices": (9,), "settings": {"NUMBER_OF_CLIENTS": CLIENTS}}
-    submission.stress(runs=100, faults=("delay",), **five_nodes).satisfy()
+    attacked(submission, runs=100, faults=("delay",), **five_nodes).satisfy()
     runs(submission, devices=(7,), seeds=5, network=ONE_IS_SLOW).satisfy("linearizable")
 
 
@@ -306,7 +313,7 @@ def test_lost_messages_are_sent_again(submission):
 def test_all_levels_are_linearizable(submission):
     """With loss, a crash, partitions and doubled messages, too, it is linearizable."""
     with_a_secret_write(submission).satisfy("linearizable")
-    submission.stress(runs=40, devices=(7,), longest_delay=4).satisfy()
+    attacked(submission, runs=40, devices=(7,), longest_delay=4).satisfy()
     for number in (3, 4, 5, 6):
         played(submission, number, devices=(8,), seeds=1).satisfy("linearizable")
 
@@ -369,4 +376,4 @@ def test_another_leader_takes_over(submission):
 def test_two_leaders_do_no_harm(submission):
     """Though leaders are cut off and come back, it is linearizable."""
     with_a_secret_write(submission, LED).satisfy("linearizable")
-    submission.stress(runs=40, devices=(7,), faults=("delay", "loss", "partition")).satisfy()
+    attacked(submission, runs=40, devices=(7,), faults=("delay", "loss", "partition")).satisfy()

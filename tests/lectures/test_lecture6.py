@@ -8,13 +8,16 @@ from emulators.check import consensus
 from emulators.check.property import Missing, frozen
 from emulators.grading import case
 from emulators.grading.verdict import CouldNotRun, Failed, NotAsked, NotYetImplemented
+from emulators.kernel.time_units import Limits
 from emulators.network.byzantine import Divider, Pretender, Stubborn, TwoFaced
 from lectures.lecture06_consensus import original_properties as original
 
 APART = {"judged_apart": "consensus_reached"}  # it raises where two decide differently
-LONG = {"types": ("async",), "max_time": 60, **APART}
+LONG = {"types": ("async",), "max_time": 60, "max_messages": 20_000, **APART}
+MANY = {**LONG, "max_messages": 120_000}
 LATE = {**LONG, "latency": (0, 1)}
-ROUNDS = {"types": ("sync",), "max_rounds": 100, **APART}
+ROUNDS = {"types": ("sync",), "max_rounds": 100, "max_messages": 20_000, **APART}
+ATTACKED = Limits(rounds=200, time=100, messages=20_000)
 ROLES = (
     "Proposer.check_prepare",
     "Proposer.handle_promise",
@@ -117,7 +120,7 @@ def among_the_honest(submission, *kinds, faulty=(), devices, also=(), **options)
 
 def attacked(submission, **options):
     """Runs against the adversary, in which properties tell of a disagreement."""
-    stress = submission.stress(**options)
+    stress = submission.stress(limits=ATTACKED, **options)
     return replace(stress, plain=replace(stress.plain, **APART))
 
 
@@ -374,7 +377,7 @@ def test_paxos_chooses_one_value(submission):
     """PAXOS: only one value is ever accepted by a majority, and it was proposed."""
     late_paxos(submission, 80).satisfy("one_value_chosen", "acceptor_rules", something_is_accepted)
     if not submission.is_original:  # with a clock for each device, too
-        submission.stress(runs=110).satisfy(
+        submission.stress(runs=110, limits=ATTACKED).satisfy(
             "one_value_chosen", "agreement", "validity", "proposer_rules", "acceptor_rules"
         )
 
@@ -405,7 +408,7 @@ def test_paxos_decides(submission):
 )
 def test_paxos_decides_among_many(submission):
     """PAXOS: 20 and 30 devices in async decide, too."""
-    paxos_runs(submission, (20, 30), decide=True, seeds=1, **LONG).satisfy(
+    paxos_runs(submission, (20, 30), decide=True, seeds=1, **MANY).satisfy(
         "agreement", "termination"
     )
 

@@ -9,8 +9,9 @@ from emulators.grading.verdict import Failed, NotAsked
 from emulators.kernel.time_units import ROUND
 from lectures.lecture07_bully import original
 
-ROUNDS = {"types": ("sync",), "max_rounds": 1000}  # the textbook counts on a bound for delays
-ASYNC = {"types": ("async",), "max_time": 100}
+# The textbook counts on a bound for delays. An election among 9 devices takes 80 messages.
+ROUNDS = {"types": ("sync",), "max_rounds": 1000, "max_messages": 5_000}
+ASYNC = {"types": ("async",), "max_time": 100, "max_messages": 10_000}
 
 
 def one_has_failed(devices, seed):
@@ -192,7 +193,7 @@ def test_a_leader_that_fails_in_the_election(submission):
     first = settings | ({"STARTER": 0} if submission.constant("STARTER", 0) > 0 else {})
     late = submission.runs(devices=(4,), seeds=1, network=no_starter, settings=first, **ROUNDS)
     replace(late, case=None).satisfy(somebody_else_starts)  # silence has a reason of its own
-    long = Limits(ROUNDS["max_rounds"])
+    long = Limits(ROUNDS["max_rounds"], messages=ROUNDS["max_messages"])
     submission.stress(
         runs=20, types=("sync",), devices=(3, 4), limits=long, settings=settings
     ).satisfy()

@@ -29,7 +29,7 @@ from lectures.lecture09_mapreduce.properties import (
 
 BOOKS = "tests/lectures/books"  # as with --set: relative to the project, and there for a replay
 MASTER = 1
-BRIEF = {"max_time": 20}
+BRIEF = {"max_time": 20, "max_messages": 20_000}
 LONG = {"max_time": 60, "max_messages": 20_000}
 OVERTAKING = {"types": ("async",), "latency": (0, 2), **LONG}
 COUNTS = (3, 5, 9)  # reducers, for 12 devices

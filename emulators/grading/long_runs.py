@@ -1,0 +1,64 @@
+"""Runs that do not end: once they have cost enough, the next ones are cut short.
+
+A case about safety passes although no run ends, and would do each of them up to a limit that is
+meant to be generous. What a run that was cut short seems to do wrong proves nothing: whoever cuts
+one does it again in full then. So a cut never costs a point.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import replace
+
+from emulators.kernel.time_units import ROUND, seconds
+from emulators.runs.config import RunConfig
+
+FREE = 5_000
+"""Work of runs that do not end, before the first one is cut."""
+SHARED = 12_000
+"""Work that the runs share from then on …"""
+LEAST = 200
+"""… and what each of them gets at least."""
+CUT_SHORT = "some runs with lower limits, after others had not ended"
+_LIMITS = ("rounds", "time", "messages")
+_WAITS = 5
+"""Rounds of a device that cost as much as a message."""
+
+
+def work_of(messages: int, devices: int, time: int) -> int:
+    """Return what a run of so many ticks costs, in messages. It is the same on every machine."""
+    return messages + devices * (time // ROUND) // _WAITS
+
+
+class LongRuns:
+    """The work of those among so many `runs` that have not ended, and the limits of the next."""
+
+    def __init__(self, runs: int) -> None:
+        self._share = max(LEAST, SHARED // runs)
+        self._in_vain = 0
+        self._longest: Counter[str] = Counter()
+
+    def note(self, config: RunConfig, stopped_by: str, work: int) -> None:
+        """Count a run. One that need not end is expected to reach its limit of time."""
+        if stopped_by == "messages" or (stopped_by in _LIMITS and "termination" in config.promises):
+            self._in_vain += work
+        else:
+            self._longest[config.type] = max(self._longest[config.type], work)
+
+    @property
+    def cuts(self) -> bool:
+        """Whether the next runs are to be cut short."""
+        return self._in_vain > FREE
+
+    def cut(self, config: RunConfig) -> RunConfig:
+        """Return a run with its share as the limit, or twice the longest that has ended."""
+        work, limits = max(self._share, 2 * self._longest[config.type]), config.limits
+        config = replace(config, max_messages=min(work, limits.messages or work))
+        if "termination" not in config.promises:
+            return config
+        rounds = max(1, work * _WAITS // config.devices)
+        return replace(
+            config,
+            max_rounds=limits.rounds and min(limits.rounds, rounds),
+            max_time=limits.time and min(limits.time, seconds(rounds * ROUND)),
+        )
