@@ -110,7 +110,7 @@ class Runs:
                     failed += 1
                     shortest = run if shortest is None or run.length < shortest.length else shortest
             if shortest is not None:
-                is_silent = silent and shortest.violations[0].property != _FAILS
+                is_silent = silent and shortest.violations[0].property not in (_FAILS, "effort")
                 why = _silence(shortest) if is_silent else None
                 raise self.blame(shortest, f"{failed} of {same} such runs fail", why)
         if silent:

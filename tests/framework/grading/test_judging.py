@@ -147,7 +147,7 @@ def test_messages_that_double_are_stopped(tmp_path):
     ("limits", "words"),
     [
         ((), ""),
-        (("MOST_CPU",), "a run takes more than 0 s of processor time; device "),
+        (("MOST_CPU",), "a run takes more than 0 s of processor time"),
         (("MOST_CPU_OF_ALL", "CPU_OF_EACH"), "the runs of this case take more than 0 s of proc"),
     ],
 )

@@ -1,0 +1,129 @@
+"""A wrong solution costs little: runs that flood, never end or have failed are not done in full."""
+
+import sys
+from dataclasses import replace
+
+import pytest
+
+from emulators.check.property import Property
+from emulators.grading import evidence, graded_run, long_runs, runs
+from emulators.grading.long_runs import CUT_SHORT
+from emulators.grading.verdict import Failed
+from emulators.kernel.time_units import Limits
+from emulators.simulation.simulation import Simulation
+from tests.framework.grading.submitting import CASES, handed_in
+
+FLOOD = "while True: self.medium.send(MessageStub(self.index, 0))"
+STAYS = "while True: self.medium.wait_for_next_round()"
+TEN = {"types": ("sync",), "devices": (2,), "seeds": 10}
+
+
+@pytest.fixture(autouse=True)
+def done(monkeypatch):
+    """All simulations that are run; the budgets are a tenth of the real ones."""
+    for module, names in (
+        (long_runs, ("FREE", "SHARED", "LEAST")),
+        (runs, ("_OF_FAILED", "LONGEST")),
+        (graded_run, ("LONG_RUN",)),
+    ):
+        for name in names:
+            monkeypatch.setattr(module, name, getattr(module, name) // 10)
+    made, run = [], Simulation.run
+    monkeypatch.setattr(Simulation, "run", lambda self: (made.append(self), run(self))[1])
+    return made
+
+
+def submitted(folder, then, **options):
+    return handed_in(folder, then, **options).judged_by(CASES[0])
+
+
+def failed(asked, *judgements):
+    with pytest.raises(Failed) as error:
+        asked.satisfy(*judgements)
+    return error.value
+
+
+def sent(done):
+    return [run.sent for run in done]
+
+
+def test_after_a_flood_that_passes_the_other_runs_are_short_and_the_verdict_says_so(tmp_path, done):
+    submission = submitted(tmp_path, FLOOD)
+    submission.runs(**TEN, max_messages=1_000).satisfy(lambda run: None)
+    assert sent(done) == [1_000] + [120] * 9
+    assert str(submission.coverage) == f"10 runs, sync, 2 devices; {CUT_SHORT}"
+
+
+def test_after_a_run_that_should_have_ended_the_others_get_less_time(tmp_path, done):
+    submitted(tmp_path, STAYS).runs(**TEN, max_rounds=2_000).satisfy(lambda run: None)
+    assert [run.statistics.rounds for run in done] == [2_000] + [300] * 9
+
+
+def test_runs_that_need_not_end_keep_their_time(tmp_path):
+    (config,) = submitted(tmp_path, STAYS).runs(**{**TEN, "seeds": 1}).configs
+    budget = long_runs.LongRuns(10)
+    budget.note(replace(config, lecture=5, algorithm="BasicMulticast"), "rounds", 100_000)
+    assert not budget.cuts
+
+
+def test_a_run_is_not_cut_below_those_that_have_ended(tmp_path):
+    (config,) = submitted(tmp_path, STAYS).runs(**{**TEN, "seeds": 1}).configs
+    budget = long_runs.LongRuns(10)
+    budget.note(config, "", 400)
+    assert budget.cut(config).limits.messages == 800
+
+
+def test_what_only_a_cut_run_does_wrong_costs_no_point(tmp_path):
+    asked = submitted(tmp_path, FLOOD).runs(**{**TEN, "seeds": 3}, max_messages=600)
+    asked.satisfy(lambda run: "too few" if run.statistics.sent < 600 else None)
+
+
+def test_a_mistake_at_the_beginning_of_a_later_run_is_still_found(tmp_path):
+    asked = submitted(tmp_path, FLOOD).runs(**TEN, max_messages=600)
+    error = failed(asked, lambda run: "bad luck" if run.config.seed == 7 else None)
+    assert error.evidence.run.endswith("seed 7; 1 of 7 such runs fail")
+
+
+def test_runs_against_the_adversary_are_cut_short_too(tmp_path, done):
+    submission = submitted(tmp_path, STAYS)
+    bounds = {"types": ("sync",), "devices": (2,), "faults": (), "limits": Limits(rounds=2_000)}
+    submission.stress(runs=10, **bounds).satisfy("none")
+    assert [run.number_of_rounds for run in done[-10:]] == [2_000] + [300] * 9
+    assert CUT_SHORT in str(submission.coverage)
+
+
+class Quiet(Property):
+    name = "quiet"
+
+    def on_send(self, event):
+        self.violated("somebody sends", event)
+
+
+def test_a_run_that_has_failed_for_good_is_stopped_and_so_is_its_repetition(tmp_path, done):
+    asked = submitted(tmp_path, FLOOD).runs(**TEN, max_messages=50_000)
+    error = failed(asked, Quiet, lambda run: pytest.fail("what is not over is not judged"))
+    assert error.happened == "somebody sends"
+    assert error.evidence.run.endswith("3 of 3 such runs fail")
+    assert max(sent(done)) < 300
+
+
+def test_a_long_run_is_repeated_only_to_be_recorded(tmp_path, done):
+    asked = submitted(tmp_path, FLOOD).runs(**TEN, max_messages=600)
+    assert "(line 11)" in failed(asked, "termination").evidence.lines[-1]
+    assert sent(done) == [600, 600]
+
+
+def test_a_very_long_run_is_not_repeated_but_has_its_command(tmp_path, done, monkeypatch):
+    monkeypatch.setattr(evidence, "MOST_REPEATED", 500)
+    asked = submitted(tmp_path, FLOOD).runs(**TEN, max_messages=600)
+    assert "--seed 1 --max-messages 600" in failed(asked, "termination").evidence.replay
+    assert sent(done) == [600]
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="only the peak is known, and tests raise it")
+def test_a_state_that_grows_is_stopped(tmp_path, monkeypatch):
+    monkeypatch.setattr(graded_run, "_LOOK", 0)
+    monkeypatch.setattr(graded_run, "MOST_GROWTH", 20_000_000)
+    grows = "self.kept = b'x' * 40_000_000; self.medium.wait_for_next_round()"
+    error = failed(submitted(tmp_path, grows).runs(**TEN))
+    assert error.happened.startswith("a run takes more than 20 MB of memory")
