@@ -11,6 +11,7 @@ import re
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 from types import ModuleType
 from typing import Any
@@ -67,7 +68,7 @@ class Effort(Observer):
 
     def watch(self, emulator: Simulation) -> None:
         """Set the run to check and to stop."""
-        self._statistics, self._stop = emulator.statistics, emulator.scheduler.stop
+        self._statistics, self._stop = emulator.statistics, partial(_stop, emulator)
         self._judges = [guard.judge for guard in emulator.properties]
 
     def on_fail(self, event: RawEvent) -> None:
@@ -117,6 +118,12 @@ class Effort(Observer):
             self.reached = True
             self.violation = Violation("effort", REASONABLE_EFFORT, reason, (event,), hint)
             self._stop("interrupted")  # what is not over is not judged
+
+
+def _stop(emulator: Simulation, reason: str) -> None:
+    """Stop a run, also where a device sends and sends without ever waiting."""
+    emulator.scheduler.stop(reason)
+    emulator.most_messages = min(emulator.most_messages, emulator.sent)
 
 
 def _is_final(judge: Property) -> bool:

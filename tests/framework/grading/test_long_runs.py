@@ -1,7 +1,6 @@
 """A wrong solution costs little: runs that flood, never end or have failed are not done in full."""
 
 import sys
-from dataclasses import replace
 
 import pytest
 
@@ -10,11 +9,12 @@ from emulators.grading import evidence, graded_run, long_runs, runs
 from emulators.grading.long_runs import CUT_SHORT
 from emulators.grading.verdict import Failed
 from emulators.kernel.time_units import Limits
+from emulators.runs.config import RunConfig
 from emulators.simulation.simulation import Simulation
 from tests.framework.grading.submitting import CASES, handed_in
 
 FLOOD = "while True: self.medium.send(MessageStub(self.index, 0))"
-STAYS = "while True: self.medium.wait_for_next_round()"
+STAYS = "for _ in range(10**9): self.medium.wait_for_next_round()"
 TEN = {"types": ("sync",), "devices": (2,), "seeds": 10}
 
 
@@ -59,15 +59,14 @@ def test_after_a_run_that_should_have_ended_the_others_get_less_time(tmp_path, d
     assert [run.statistics.rounds for run in done] == [2_000] + [300] * 9
 
 
-def test_runs_that_need_not_end_keep_their_time(tmp_path):
-    (config,) = submitted(tmp_path, STAYS).runs(**{**TEN, "seeds": 1}).configs
+def test_runs_that_need_not_end_keep_their_time():
     budget = long_runs.LongRuns(10)
-    budget.note(replace(config, lecture=5, algorithm="BasicMulticast"), "rounds", 100_000)
+    budget.note(RunConfig(5, "BasicMulticast"), "rounds", 100_000)
     assert not budget.cuts
 
 
-def test_a_run_is_not_cut_below_those_that_have_ended(tmp_path):
-    (config,) = submitted(tmp_path, STAYS).runs(**{**TEN, "seeds": 1}).configs
+def test_a_run_is_not_cut_below_those_that_have_ended():
+    config = RunConfig(0, "PingPong")
     budget = long_runs.LongRuns(10)
     budget.note(config, "", 400)
     assert budget.cut(config).limits.messages == 800
