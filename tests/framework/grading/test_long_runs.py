@@ -84,7 +84,7 @@ def test_a_mistake_at_the_beginning_of_a_later_run_is_still_found(tmp_path):
 
 
 def test_runs_against_the_adversary_are_cut_short_too(tmp_path, done):
-    submission = submitted(tmp_path, STAYS)
+    submission = submitted(tmp_path, f"self.medium.receive_all()\n        {STAYS}")
     bounds = {"types": ("sync",), "devices": (2,), "faults": (), "limits": Limits(rounds=2_000)}
     submission.stress(runs=10, **bounds).satisfy("none")
     assert [run.number_of_rounds for run in done[-10:]] == [2_000] + [300] * 9
