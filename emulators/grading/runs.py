@@ -169,11 +169,14 @@ class Runs:
         if run.hangs or run.statistics.received <= _SHORT or not (is_promise or name == _FAILS):
             return run, ""
         checks = (name,) * is_promise
-        messages = sum(event.kind == "send" for event in islice(run.trace, run.length))
-        if (messages := run.statistics.sent if run.violations[0].at_end else messages) > LONGEST:
+        until = None if run.violations[0].at_end else run.length
+        messages = sum(event.kind == "send" for event in islice(run.trace, until))
+        if messages > LONGEST:
             return run, ""
         with contextlib.suppress(UsageError, NotPassed, CannotTell):
-            find = shorten(replace(config, checks=checks or (NO_CHECKS,)), EFFORT, affordable(messages))
+            find = shorten(
+                replace(config, checks=checks or (NO_CHECKS,)), EFFORT, affordable(messages)
+            )
             if find is not None and find.shortening:
                 short = self.one(replace(find.run.config, checks=()), checks)
                 if _kind(short) == _kind(run):

@@ -13,6 +13,7 @@ from emulators.check.mutex import MutualExclusion
 from emulators.check.property import is_a, required
 from emulators.grading import case
 from emulators.grading.submission import BOTH
+from emulators.kernel.time_units import Limits
 
 ASK = ("MonitorDevice.request", "MonitorDevice.handle_request")
 HAND_ON = ("MonitorDevice.handle_token", "MonitorDevice.release")
@@ -103,9 +104,7 @@ def gives_it_away(run):
 )
 def test_a_token_that_is_not_used_is_given_away(submission):
     """Who has the token and does not use it gives it to a device that asks."""
-    submission.runs(devices=(2, 3), seeds=5, **BRIEF).satisfy(
-        "one_token", gives_it_away
-    )
+    submission.runs(devices=(2, 3), seeds=5, **BRIEF).satisfy("one_token", gives_it_away)
 
 
 def the_token_is_used(run):
@@ -426,4 +425,6 @@ def test_lost_messages_stop_nobody(submission):
 )
 def test_a_device_that_fails_stops_nobody(submission):
     """When a device fails, with the token or without it, the others go on, one at a time."""
-    attacked(submission, 300, runs=20, types=BOTH, faults=("crash",), settings=SIX).satisfy(*REPAIRED)
+    attacked(submission, 300, runs=20, types=BOTH, faults=("crash",), settings=SIX).satisfy(
+        *REPAIRED
+    )

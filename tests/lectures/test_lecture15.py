@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from emulators.check.property import carried, field, is_a
 from emulators.grading import case
-from emulators.kernel.time_units import ROUND
+from emulators.kernel.time_units import ROUND, Limits
 from emulators.network.scenario import Network
 from emulators.simulation.adversary import Adversary
 

@@ -5,31 +5,34 @@ import sys
 import pytest
 
 from emulators.check.property import Property
-from emulators.grading import evidence, graded_run, long_runs, runs
-from emulators.grading.long_runs import CUT_SHORT
+from emulators.course import Limits
+from emulators.grading import Submission, graded_run
 from emulators.grading.verdict import Failed
-from emulators.kernel.time_units import Limits
-from emulators.runs.config import RunConfig
-from emulators.simulation.simulation import Simulation
+from emulators.SyncEmulator import SyncEmulator
 from tests.framework.grading.submitting import CASES, handed_in
 
-FLOOD = "while True: self.medium.send(MessageStub(self.index, 0))"
+SENDS = "self.medium.send(MessageStub(self.index, 0))"
+FLOOD = f"while True: {SENDS}"
 STAYS = "for _ in range(10**9): self.medium.wait_for_next_round()"
 TEN = {"types": ("sync",), "devices": (2,), "seeds": 10}
+BUDGETS = {
+    "long_runs.FREE": 500,
+    "long_runs.SHARED": 1_200,
+    "long_runs.LEAST": 20,
+    "runs._OF_FAILED": 500,
+    "runs.LONGEST": 300,
+    "graded_run.LONG_RUN": 200,
+}
+CUT_SHORT = "some runs with lower limits, after others had not ended"
 
 
 @pytest.fixture(autouse=True)
 def done(monkeypatch):
     """All simulations that are run; the budgets are a tenth of the real ones."""
-    for module, names in (
-        (long_runs, ("FREE", "SHARED", "LEAST")),
-        (runs, ("_OF_FAILED", "LONGEST")),
-        (graded_run, ("LONG_RUN",)),
-    ):
-        for name in names:
-            monkeypatch.setattr(module, name, getattr(module, name) // 10)
-    made, run = [], Simulation.run
-    monkeypatch.setattr(Simulation, "run", lambda self: (made.append(self), run(self))[1])
+    for name, value in BUDGETS.items():
+        monkeypatch.setattr(f"emulators.grading.{name}", value)
+    made, run = [], SyncEmulator.run
+    monkeypatch.setattr(SyncEmulator, "run", lambda self: (made.append(self), run(self))[1])
     return made
 
 
@@ -59,17 +62,16 @@ def test_after_a_run_that_should_have_ended_the_others_get_less_time(tmp_path, d
     assert [run.statistics.rounds for run in done] == [2_000] + [300] * 9
 
 
-def test_runs_that_need_not_end_keep_their_time():
-    budget = long_runs.LongRuns(10)
-    budget.note(RunConfig(5, "BasicMulticast"), "rounds", 100_000)
-    assert not budget.cuts
+def test_runs_that_need_not_end_keep_their_time(done):
+    Submission(4).runs("TokenRing", **{**TEN, "seeds": 2}, max_rounds=1_300).satisfy()
+    assert [run.statistics.rounds for run in done] == [1_300, 1_300]
 
 
-def test_a_run_is_not_cut_below_those_that_have_ended():
-    config = RunConfig(0, "PingPong")
-    budget = long_runs.LongRuns(10)
-    budget.note(config, "", 400)
-    assert budget.cut(config).limits.messages == 800
+def test_a_run_is_not_cut_below_twice_the_longest_that_has_ended(tmp_path, done):
+    flood = f"while self.number_of_devices > 2: {SENDS}\n        for _ in range(99): {SENDS}"
+    asked = submitted(tmp_path, flood).runs(**{**TEN, "devices": (2, 3)}, max_messages=1_000)
+    asked.satisfy(lambda run: None)
+    assert sent(done) == [200] * 10 + [1_000] + [400] * 9
 
 
 def test_what_only_a_cut_run_does_wrong_costs_no_point(tmp_path):
@@ -113,7 +115,7 @@ def test_a_long_run_is_repeated_only_to_be_recorded(tmp_path, done):
 
 
 def test_a_very_long_run_is_not_repeated_but_has_its_command(tmp_path, done, monkeypatch):
-    monkeypatch.setattr(evidence, "MOST_REPEATED", 500)
+    monkeypatch.setattr("emulators.grading.evidence.MOST_REPEATED", 500)
     asked = submitted(tmp_path, FLOOD).runs(**TEN, max_messages=600)
     assert "--seed 1 --max-messages 600" in failed(asked, "termination").evidence.replay
     assert sent(done) == [600]
