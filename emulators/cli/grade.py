@@ -6,8 +6,10 @@ import argparse
 import contextlib
 import os
 import sys
+from collections.abc import Iterable
 from pathlib import Path
 
+from emulators.cli.case_crew import Crew
 from emulators.cli.closed_pipe import outlive_reader
 from emulators.cli.option_types import number_of_seeds, path, positive_number, whole_number
 from emulators.cli.parser import (
@@ -20,6 +22,7 @@ from emulators.cli.parser import (
     confirm,
     warn_of_ignored,
 )
+from emulators.cli.signal_handlers import handling, suspend
 from emulators.cli.stuck_run import last_words, say
 from emulators.course.catalog import LECTURES, current_course, default_exercises, using_course
 from emulators.course.earlier_templates import ORIGINAL, OURS, TEMPLATES
@@ -35,8 +38,10 @@ from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, known_suites, names_for, suite
 from emulators.grading.verdict import CouldNotRun
 from emulators.input_limits import LONGEST_TIME
+from emulators.processes.child_process import cores
 from emulators.start.course_folders import brings_lectures
 from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS
+from emulators.start.progress import Progress
 from emulators.usage_error import missing_folder, warn
 
 __getattr__ = moved_names(__name__)
@@ -91,7 +96,7 @@ def _grade_one(options: argparse.Namespace) -> int:
         if any(getattr(options, form) for form in FOR_OTHERS):
             report = grade_apart(options)
         else:
-            with last_words(say):
+            with last_words(say), handling({"SIGTSTP": suspend}):
                 report = grade(options)
         for text in () if options.json else terminal.rest(report, sys.stdout):
             print(text)
@@ -130,11 +135,36 @@ def grade(options: argparse.Namespace) -> Report:
     _say_template(options, judging.template)
     if words := judging.submission.remark:
         print(words)
-    verdicts = []
-    for verdict in judging.verdicts():
-        verdicts.append(verdict)
-        confirm(options, terminal.line(verdict, sys.stdout))
-    return Report(submission, tuple(verdicts), judging.template)
+    chosen = [case for case in cases if judging.is_asked_for(case)]
+    _test_and_print(options, judging, chosen)
+    return Report(submission, tuple(map(judging.verdict, chosen)), judging.template)
+
+
+def _test_and_print(options: argparse.Namespace, judging: Judging, cases: list[Case]) -> None:
+    """Test cases. A terminal gets each line at once; a pipe or file in the order of the suite."""
+    crew, unprinted = Crew(judging, cases, _jobs(options)), [case.name for case in cases]
+    progress = Progress("Grading", len(cases), "cases", details=lambda: _testing(crew.at_work))
+    with progress, contextlib.closing(crew.verdicts()) as verdicts:
+        for verdict in verdicts:
+            progress.update()
+            if sys.stdout.isatty():
+                confirm(options, terminal.line(verdict, sys.stdout))
+                continue
+            while unprinted and unprinted[0] in judging.known:
+                confirm(options, terminal.line(judging.known[unprinted.pop(0)], sys.stdout))
+
+
+def _testing(names: Iterable[str]) -> str:
+    return ", ".join(names).replace("_", " ")
+
+
+def _jobs(options: argparse.Namespace) -> int:
+    """Return how many cases of one submission may be tested at a time."""
+    assumes = current_course()[options.lecture].assumes
+    if sys.platform in ("emscripten", "wasi") or (assumes and assumes.shares_files):
+        return 1
+    is_debugged = sys.gettrace() is not None or not {"pdb", "debugpy"}.isdisjoint(sys.modules)
+    return min(options.jobs or (1 if is_debugged else cores()), cores())
 
 
 def _is_own_solution(submission: Submission) -> bool:
@@ -180,10 +210,16 @@ def grade_apart(options: argparse.Namespace) -> Report:
         full=options.full,
     )
     prepare([entry])
-    record = judge(job)
+    chosen = [case for case in cases if not names or case.algorithm in names]
+    with Progress("Grading", len(chosen), "cases") as progress:
+
+        def watch(done: int, at_work: str) -> None:
+            progress.n, progress.details = done, lambda: _testing([at_work])
+
+        record = judge(job, watch)
     if record.trouble:  # a file would be taken for a grade
         sys.exit(f"{note(record)}; no file was written: give the command again")
-    report = record.report([one for one in cases if not names or one.algorithm in names])
+    report = record.report(chosen)
     for verdict in report.verdicts:
         confirm(options, terminal.line(verdict, sys.stdout))
     if words := note(record):
@@ -221,6 +257,8 @@ def parser() -> Parser:
     own.add_argument("--seeds", type=number_of_seeds, metavar="N", help="runs of each test")
     full = "test given classes in full, also where they are unchanged"
     own.add_argument("--full", action="store_true", help=full)
+    jobs = "cases at a time; in a class, submissions (default, and at most: one for each core)"
+    own.add_argument("--jobs", type=positive_number, metavar="N", help=jobs)
     recordings = "folder for the recordings of failed runs (default: grading)"
     add_record(own, recordings, "DIR", default=Path("grading"))
     add_quiet(own, "no line for each case: what went wrong, and the points")
@@ -250,8 +288,6 @@ def _add_many(group: argparse._ArgumentGroup) -> None:
     group.add_argument("--decisions", type=path, metavar="FILE", help=decisions)
     again = "grade this student again, although nothing has changed"
     group.add_argument("--again", action="append", metavar="NAME", help=again)
-    jobs = "at a time (default, and at most: one for each core)"
-    group.add_argument("--jobs", type=positive_number, metavar="N", help=jobs)
     group.add_argument("--cluster", metavar="ADDRESS", help="spread over a Dask cluster")
 
 
@@ -301,7 +337,7 @@ def _check_options(options: argparse.Namespace) -> None:
     of_sheet = ("to", "grade_column", "comment_column", "scale")
     for name in () if options.fill else (name for name in of_sheet if getattr(options, name)):
         raise UsageError(f"--{name.replace('_', '-')} is for a sheet: --fill FILE is missing")
-    many = ("gradebook", "results", "decisions", "again", "jobs", "cluster", "fill", "feedback")
+    many = ("gradebook", "results", "decisions", "again", "cluster", "fill", "feedback")
     wrong = [
         name.removesuffix("_file")
         for name in (alone if options.submissions else many)
@@ -316,6 +352,7 @@ def _check_options(options: argparse.Namespace) -> None:
         warn_of_ignored(options, ["jobs"] if options.cluster else [], "on a cluster")
     elif any(getattr(options, form) for form in FOR_OTHERS):
         warn_of_ignored(options, ("record",), "for a platform, which gets no recordings")
+        warn_of_ignored(options, ("jobs",), "for a platform, where a submission has one process")
     else:
         where = "here: it is for --submissions, --gradescope and --classroom"
         warn_of_ignored(options, ("cpu", "budget", "memory"), where)

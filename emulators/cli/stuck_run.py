@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from emulators.runs.run import Result
     from emulators.simulation.simulation import Simulation
 
-_ENDLESS = "let the loop end, and do not catch every exception in it"
+ENDLESS = "let the loop end, and do not catch every exception in it"
 
 
 class Made(Protocol):
@@ -63,15 +63,19 @@ def _hopeless(made: Made, place: SourceLocation) -> Failure:
         when=made.emulator.when(),
         problem=f"{Unresponsive()}, and it cannot be interrupted",
         place=place,
-        hint=_ENDLESS,
+        hint=ENDLESS,
     )
+
+
+def does_not_end(place: SourceLocation) -> str:
+    """Return in words that the code at a place cannot be interrupted."""
+    return f"the code at {place} does not end and cannot be interrupted"
 
 
 def say(place: SourceLocation) -> None:
     """Print that a constructor or `print_result` does not end, and in which line."""
     print(
-        f"The run cannot go on: the code at {place} does not end and cannot be interrupted\n"
-        f"      {place.source}\n  try: {_ENDLESS}",
+        f"The run cannot go on: {does_not_end(place)}\n      {place.source}\n  try: {ENDLESS}",
         file=sys.stderr,
     )
 

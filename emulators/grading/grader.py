@@ -81,6 +81,7 @@ class Judging:
 
     `judge` makes a verdict on one case, in place of `judged`. Unless it is `full`, a case about
     given code is tested briefly where its class is `unchanged` and no number of seeds is asked for.
+    `known` has the verdicts so far, by the names of their cases.
     """
 
     def __init__(
@@ -93,7 +94,7 @@ class Judging:
         self._judge = judge or judged
         self.cases = {case.name: case for case in cases}
         self.submission = submission
-        self._verdicts: dict[str, Verdict] = {}
+        self.known: dict[str, Verdict] = {}
         self.unchanged = [] if full or submission.seeds else self._find_unchanged()
         with contextlib.suppress(NotPassed):  # each case says why the file cannot be read
             self._find_stand_ins()
@@ -179,15 +180,24 @@ class Judging:
         except NotPassed:
             return True  # the verdict says why it is not known
 
+    def first_step(self, case: Case) -> Case:
+        """Return the case that has to be tested next on the way to a verdict on `case`."""
+        for name in case.needs:
+            if name not in self.known:
+                return self.first_step(self.cases[name])
+            if not self.known[name].earns:
+                break
+        return case
+
     def verdict(self, case: Case) -> Verdict:
         """Return the verdict on a case, after testing the cases that it depends on."""
-        if case.name not in self._verdicts:
+        if case.name not in self.known:
             blocked = self._blocked(case)
             began = time.perf_counter()
             verdict = blocked or self._tested(case)
             seconds = time.perf_counter() - began
-            self._verdicts[case.name] = replace(verdict, seconds=seconds)
-        return self._verdicts[case.name]
+            self.known[case.name] = replace(verdict, seconds=seconds)
+        return self.known[case.name]
 
     def _tested(self, case: Case) -> Verdict:
         """Test a case. Whatever does not pass a brief test gets the verdict of a full one."""

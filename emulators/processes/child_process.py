@@ -336,11 +336,7 @@ class ChildProcess:
 
     def how_it_ended(self) -> str:
         """Return how the process ended, as a sentence for a failure report."""
-        status = self.process.returncode
-        if status < 0:
-            with contextlib.suppress(ValueError):
-                return f"its process was ended by the signal {signal.Signals(-status).name}"
-        return f"its process ended by itself with status {status}"
+        return how_it_ended(self.process.returncode)
 
     def kill(self) -> None:
         """Kill the process on purpose, so that its end is not reported as a failure."""
@@ -360,6 +356,14 @@ Reports = queue.SimpleQueue["tuple[ChildProcess | None, Any]"]
 without a process for Ctrl-C."""
 
 
+def how_it_ended(status: int) -> str:
+    """Return in words what the exit status of a process means."""
+    if status < 0:
+        with contextlib.suppress(ValueError):
+            return f"its process was ended by the signal {signal.Signals(-status).name}"
+    return f"its process ended by itself with status {status}"
+
+
 def cores() -> int:
     """Return the number of processor cores that this process may use."""
     affinity = getattr(os, "sched_getaffinity", None)
@@ -369,7 +373,7 @@ def cores() -> int:
 def start(module: str) -> subprocess.Popen[bytes]:
     """Start a process that calls `main` of a module, with pipes to and from it."""
     environment = {**os.environ, "PYTHONHASHSEED": "0", "PYTHONIOENCODING": "utf-8"}
-    with _without_ctrl_c():
+    with without_ctrl_c():
         return subprocess.Popen(
             [sys.executable, "-c", f"{CHILD} from {module} import main; main()", str(PROJECT)],
             stdin=subprocess.PIPE,
@@ -392,7 +396,7 @@ def launch(module: str, index: int, life: int, reports: Reports) -> ChildProcess
 
 
 @contextlib.contextmanager
-def _without_ctrl_c() -> Iterator[None]:
+def without_ctrl_c() -> Iterator[None]:
     """Context manager: processes that are started in it ignore Ctrl-C at first.
 
     Ctrl-C is for the supervisor, which stops the devices in good order.

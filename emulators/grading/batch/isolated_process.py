@@ -10,6 +10,7 @@ from __future__ import annotations
 import contextlib
 import json
 import os
+import re
 import secrets
 import shutil
 import signal
@@ -53,6 +54,8 @@ _KILLS = frozenset({-9, 137, -15, 143, -1, 129, -2, 130})
 """How a process ends that somebody else has ended."""
 _KILLED = "unshare: sigprocmask"
 """What unshare complains about where its child was killed, and it cannot kill itself likewise."""
+_TESTING = re.compile(rb'\["\w+","testing",\[(\d{1,6}),"(.*)"\]\]\n')
+"""The line of an answer that says what a `Watch` is told."""
 _ROOM = 2**20
 """Bytes that have to be free when a submission was judged."""
 _MOST_ANSWER = 30_000_000
@@ -84,23 +87,27 @@ class Job:
     full: bool = False
 
 
-def judge(job: Job) -> Record:
+Watch = Callable[[int, str], None]
+"""Is told how many cases have a verdict, and the name of the one that is being tested."""
+
+
+def judge(job: Job, watch: Watch | None = None) -> Record:
     """Grade one submission in an isolated process, and return the result.
 
     Each file that may be the work gets a process. What the machine or the grader did wrong is tried
     once more. After that, `trouble` says it.
     """
     versions = (job.entry, *job.entry.rivals)
-    records = [_judged_with_care(replace(job, entry=version)) for version in versions]
+    records = [_judged_with_care(replace(job, entry=version), watch) for version in versions]
     return replace(version_that_counts(versions, records), digest=job.entry.digest)
 
 
-def _judged_with_care(job: Job) -> Record:
-    record = _judged_once(job)
-    return _judged_once(job) if record.trouble else record
+def _judged_with_care(job: Job, watch: Watch | None) -> Record:
+    record = _judged_once(job, watch)
+    return _judged_once(job, watch) if record.trouble else record
 
 
-def _judged_once(job: Job) -> Record:
+def _judged_once(job: Job, watch: Watch | None) -> Record:
     wall = job.wall or strongest()
     record = Record(job.entry.name, job.entry.digest, job.lecture, wall, remark=job.entry.remark)
     record.file, record.undecided = job.entry.file, job.entry.undecided
@@ -112,7 +119,7 @@ def _judged_once(job: Job) -> Record:
             course = _course_of(job)
             _write_files(own, job, course)
             secret = secrets.token_hex(16)
-            ended = _run(job, course, own, wall, secret)
+            ended = _run(job, course, own, wall, secret, watch)
             _read(_without(own, ended.answer), secret, record)
             if not record.problem and not record.done:
                 record.trouble = ended.trouble(own, job.limits)
@@ -156,7 +163,7 @@ def _write_files(own: Path, job: Job, course: Course) -> None:
 # -- the process
 
 
-def _run(job: Job, course: Course, own: Path, wall: str, secret: str) -> _Ended:
+def _run(job: Job, course: Course, own: Path, wall: str, secret: str, watch: Watch | None) -> _Ended:
     """Run the grading process until it has ended or is too slow."""
     folders = [os.path.dirname(PACKAGE), *package_folders(), ORIGINALS]
     python = [sys.executable, "-s", "-B", "-c", _START, *folders]
@@ -187,7 +194,7 @@ def _run(job: Job, course: Course, own: Path, wall: str, secret: str) -> _Ended:
             stderr=errors,
             start_new_session=True,
         )
-        return _attended(process, json.dumps(told).encode() + b"\n", job.limits.wall)
+        return _attended(process, json.dumps(told).encode() + b"\n", job.limits.wall, watch)
 
 
 def _environment(own: Path) -> dict[str, str]:
@@ -200,7 +207,7 @@ def _environment(own: Path) -> dict[str, str]:
     return {**kept, **folders, **threads, "PYTHONHASHSEED": "0", "PYTHONUTF8": "1"}
 
 
-def _attended(process: subprocess.Popen[bytes], told: bytes, seconds: float) -> _Ended:
+def _attended(process: subprocess.Popen[bytes], told: bytes, seconds: float, watch: Watch | None) -> _Ended:
     assert process.stdin is not None
     starved: list[bool] = []
 
@@ -215,7 +222,7 @@ def _attended(process: subprocess.Popen[bytes], told: bytes, seconds: float) -> 
         with contextlib.suppress(OSError):
             process.stdin.write(told)
             process.stdin.close()
-        answer = _limited_output(process)
+        answer = _limited_output(process, watch)
         status, used = _waited(process)
         too_slow = not timer.is_alive()
     finally:
@@ -260,11 +267,13 @@ def _waited(process: subprocess.Popen[bytes]) -> tuple[int, float]:
     return process.returncode, usage.ru_utime + usage.ru_stime
 
 
-def _limited_output(process: subprocess.Popen[bytes]) -> bytes:
+def _limited_output(process: subprocess.Popen[bytes], watch: Watch | None) -> bytes:
     """Return the output of a process; kill the process if it writes too much."""
     assert process.stdout is not None
     parts, size = [], 0
-    while part := process.stdout.read1(65536):  # type: ignore[attr-defined]
+    while part := process.stdout.readline(65536):
+        if watch and (testing := _TESTING.fullmatch(part)):
+            watch(int(testing[1]), legible(testing[2].decode("utf-8", "replace")))
         parts.append(part)
         size += len(part)
         if size > _MOST_ANSWER:
@@ -407,8 +416,13 @@ def _begun(record: Record, value: None) -> None:
     """Accept the first line, after which the submission is responsible for errors."""
 
 
+def _testing(record: Record, value: object) -> None:
+    """Accept a line that only shows the progress."""
+
+
 _TAKE: dict[str, Callable[[Record, Any], None]] = {
     "begun": _begun,
+    "testing": _testing,
     "verdict": _verdict,
     "offences": _offences,
     "tampered": _tampered,
