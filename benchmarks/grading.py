@@ -1,4 +1,4 @@
-"""What grading costs: each lecture's suite on one core, a class on one core, on two, on a cluster.
+"""What grading costs: one submission on one core and on all; a class on one, two, and a cluster.
 
     python3 benchmarks grading
 
@@ -10,6 +10,9 @@ them is not counted.
 from __future__ import annotations
 
 import contextlib
+import os
+import subprocess
+import sys
 import time
 from collections.abc import Iterator
 
@@ -18,6 +21,7 @@ from emulators.course.catalog import LECTURES
 from emulators.grading.batch.isolated_process import Job, judged
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.suites import lectures
+from emulators.processes.child_process import cores
 
 SOLUTIONS = ROOT / "tests" / "solutions"
 BAR = 20.0
@@ -80,6 +84,29 @@ def measure_suites() -> None:
     report("The suite of each lecture on one submission", heads, rows)
 
 
+def command_seconds(*options: object) -> tuple[float, float]:
+    """Return the real time of `grade`, and the processor time of all its processes."""
+    command = [sys.executable, "exercise_runner.py", "grade", *map(str, options)]
+    began, before = time.perf_counter(), sum(os.times()[2:4])
+    subprocess.run(command, cwd=ROOT, check=True, stdout=subprocess.DEVNULL)
+    return time.perf_counter() - began, sum(os.times()[2:4]) - before
+
+
+def measure_cores() -> None:
+    """Measure one submission on one core and on all, and print."""
+    submissions = {
+        **{f"solution of lecture {n}": (n, "--exercises", SOLUTIONS) for n in (1, 4, 5)},
+        "untouched lecture 4": (4,),
+    }
+    rows = []
+    for name, options in submissions.items():
+        alone, together = (command_seconds("--lecture", *options, "--jobs", n) for n in (1, cores()))
+        seconds = (alone[0], together[0], alone[1], together[1])
+        rows.append([name, *(f"{part:.1f} s" for part in seconds)])
+    heads = ["submission", "real, one", "real, all", "processor, one", "processor, all"]
+    report(f"One submission on one core, and on all {cores()}", heads, rows)
+
+
 def measure_class() -> None:
     """Measure a class, and print."""
     with two_workers() as address:
@@ -101,12 +128,11 @@ def measure_class() -> None:
 def main() -> None:
     """Measure and print."""
     measure_suites()
+    measure_cores()
     measure_class()
 
 
 if __name__ == "__main__":
-    import sys
-
     if sys.argv[1:]:
         print(judge_here(int(sys.argv[1])))
     else:

@@ -3,30 +3,31 @@
 from __future__ import annotations
 
 import contextlib
-import multiprocessing
-import os
+import queue
 import signal
 import sys
+import threading
 import time
 from collections.abc import Generator, Sequence
-from multiprocessing.connection import wait
-from typing import Any
+from typing import IO, Any
 
-from emulators.cli.case_worker import packed, unpacked, work, work_anew
+from emulators.cli import case_worker
+from emulators.cli.case_worker import Channel
+from emulators.cli.signal_handlers import handling
 from emulators.cli.stuck_run import ENDLESS, does_not_end
-from emulators.course.catalog import current_course
 from emulators.errors import SourceLocation
 from emulators.grading.case_order import next_case
 from emulators.grading.grader import Judging
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Outcome, Verdict
-from emulators.processes.child_process import how_it_ended, without_ctrl_c
+from emulators.processes.child_process import how_it_ended, start, without_ctrl_c
+from emulators.processes.fork import Fork
 
-START_METHOD = "fork" if sys.platform == "linux" else "spawn"
-"""How workers are started. A copy of this process costs little, but is safe only on Linux."""
+FORKS = sys.platform == "linux"
+"""Whether a worker is a copy of this process. That costs little, but is safe only on Linux."""
 ALONE = 1.0
 """Seconds that this process tests cases itself before it is worth starting new interpreters."""
-_COST = {"fork": 0.1, "spawn": 0.4}
+_COST_OF_FORK, _COST_OF_START = 0.1, 0.4
 """Seconds that a worker needs to get going. No more are started than the time so far pays for."""
 _LOOK = 0.1
 _TIDYING = 0.5
@@ -42,6 +43,7 @@ class Crew:
     def __init__(self, judging: Judging, asked: Sequence[Case], jobs: int) -> None:
         self._judging, self._asked, self._jobs = judging, asked, jobs
         self._workers: list[_Worker] = []
+        self._answers: _Answers = queue.SimpleQueue()
         self._own: Case | None = None
         self._began = time.monotonic()
 
@@ -54,24 +56,26 @@ class Crew:
     def verdicts(self) -> Generator[Verdict]:
         """Return the verdict on each case that was asked for, as soon as it is known."""
         names = {case.name for case in self._asked}
-        try:
-            while not names <= self._judging.known.keys():
-                self._deal_out()
-                verdicts = self._of_workers() if self.at_work else self._of_this_process()
-                yield from (verdict for verdict in verdicts if verdict.case.name in names)
-        finally:
-            self._dismiss()
+        with handling({"SIGPIPE": lambda number, frame: None}):  # of a worker that is gone
+            try:
+                while not names <= self._judging.known.keys():
+                    self._deal_out()
+                    verdict = self._of_a_worker() if self.at_work else self._of_this_process()
+                    if verdict is not None and verdict.case.name in names:
+                        yield verdict
+            finally:
+                self._dismiss()
 
     def _deal_out(self) -> None:
         elapsed = time.monotonic() - self._began
-        if self._jobs == 1 or (START_METHOD == "spawn" and elapsed < ALONE):
+        if self._jobs == 1 or (not FORKS and elapsed < ALONE):
             return
-        most = min(self._jobs, 1 + int(elapsed / _COST[START_METHOD]))
+        most = min(self._jobs, 1 + int(elapsed / (_COST_OF_FORK if FORKS else _COST_OF_START)))
         while len(self.at_work) < most and (case := self._next()):
             try:
                 idle = next((worker for worker in self._workers if worker.case is None), None)
                 (idle or self._new_worker()).begin(case)
-            except OSError:  # the system has no room for another process
+            except (OSError, RuntimeError):  # the system has no room for another process or thread
                 self._jobs = 1
                 return
 
@@ -79,43 +83,44 @@ class Crew:
         return next_case(self._judging, self._asked, self.at_work)
 
     def _new_worker(self) -> _Worker:
+        _ = self._judging.submission.template  # if that is a temporary copy, a fork would leave it
         with without_ctrl_c():
-            self._workers.append(_Worker(self._judging))
+            self._workers.append(_Worker(self._judging, self._answers))
         return self._workers[-1]
 
-    def _of_this_process(self) -> list[Verdict]:
+    def _of_this_process(self) -> Verdict | None:
         self._own = self._next()
-        verdicts = [self._judging.verdict(self._own)] if self._own else []
+        verdict = self._judging.verdict(self._own) if self._own else None
         self._own = None
-        return verdicts
+        return verdict
 
-    def _of_workers(self) -> list[Verdict]:
-        """Wait for a moment, and return the verdicts that have come."""
-        wait([worker.connection for worker in self._workers], _LOOK)
-        verdicts = []
-        for worker in list(self._workers):
-            case, answer = worker.case, worker.answer()
-            if answer is _NOT_YET:
-                continue
-            if not isinstance(answer, Verdict):
-                self._workers.remove(worker)
-                worker.close()
-            if isinstance(answer, BaseException):
-                raise answer
-            if answer is None:
-                self._jobs = 1
-            elif case is not None:
-                verdicts.append(_verdict(case, answer))
-                self._judging.known[case.name] = verdicts[-1]
-        return verdicts
+    def _of_a_worker(self) -> Verdict | None:
+        """Wait for a moment, and return the verdict that has come, if any."""
+        try:
+            worker, answer = self._answers.get(timeout=_LOOK)
+        except queue.Empty:
+            for worker in self._workers:
+                worker.wake()
+            return None
+        case, worker.case = worker.case, None
+        if not isinstance(answer, Verdict):
+            self._workers.remove(worker)
+            worker.close()
+        if isinstance(answer, BaseException):
+            raise answer
+        if answer is None:
+            self._jobs = 1
+        if answer is None or case is None:
+            return None
+        return self._judging.known.setdefault(case.name, _verdict(case, answer))
 
     def _dismiss(self) -> None:
         end = time.monotonic() + _TIDYING
         try:
             for worker in self._workers:
-                worker.tell(b"")
+                worker.channel.send(None)
             for worker in self._workers:
-                worker.process.join(max(0, end - time.monotonic()))
+                worker.listener.join(max(0, end - time.monotonic()))
         finally:
             while self._workers:
                 self._workers.pop().close()
@@ -129,57 +134,54 @@ def _verdict(case: Case, answer: Verdict | SourceLocation | str) -> Verdict:
     return Verdict(case, Outcome.COULD_NOT_RUN, answer)
 
 
-_NOT_YET = object()
-
-
 class _Worker:
-    """A worker process as its crew sees it, with the `case` that it is testing."""
+    """A worker process as its crew sees it, with the `case` that it is testing.
 
-    def __init__(self, judging: Judging) -> None:
+    A thread puts its `answers` into a queue. Where it ends without a last one, that is a sentence.
+    """
+
+    def __init__(self, judging: Judging, answers: _Answers) -> None:
         self._judging = judging
         self.case: Case | None = None
-        context: Any = multiprocessing.get_context(START_METHOD)
-        self.connection, theirs = context.Pipe()
-        if START_METHOD == "fork":
-            self.process = context.Process(target=work, args=(theirs, judging))
-        else:
-            loaded = current_course().folder, judging.submission.lecture, packed(judging)
-            self.process = context.Process(target=work_anew, args=(theirs, *loaded))
-        with theirs:
-            self.process.start()
+        cases = judging.cases.values()
+
+        def be_worker(orders: IO[bytes], replies: IO[bytes]) -> None:
+            case_worker.work(Channel(orders, replies, cases), judging)
+
+        self._process: Any = Fork(be_worker) if FORKS else start(case_worker.__name__)
+        self.channel = Channel(self._process.stdout, self._process.stdin, cases)
+        if not FORKS:
+            self.channel.send((sys.path, judging.submission.lecture))
+            self.channel.send(judging)
+        self.listener = threading.Thread(target=self._listen, args=[answers], daemon=True)
+        self.listener.start()
+
+    def _listen(self, answers: _Answers) -> None:
+        for answer in self.channel.received():
+            answers.put((self, answer))
+            if not isinstance(answer, Verdict):
+                return
+        answers.put((self, how_it_ended(self._process.wait())))
 
     def begin(self, case: Case) -> None:
         """Let the worker test a case that waits for no other."""
         self.case, known = case, self._judging.known
-        self.tell(packed((case, {name: known[name] for name in case.needs if name in known})))
+        self.channel.send((case, {name: known[name] for name in case.needs if name in known}))
 
-    def tell(self, order: bytes) -> None:
-        """Send an order. An empty one is the last."""
-        with contextlib.suppress(OSError):  # `answer` says that it is gone
-            self.connection.send_bytes(order)
-
-    def answer(self) -> Any:
-        """Return what the worker has answered, or in words how it has ended, or `_NOT_YET`."""
-        try:
-            if not self.connection.poll():
-                self._wake()
-                return _NOT_YET
-            data = self.connection.recv_bytes()
-        except (EOFError, OSError):
-            self.process.join(_TIDYING)
-            self.close()
-            return how_it_ended(self.process.exitcode)
-        self.case = None
-        return unpacked(data, self._judging.cases.values())
-
-    def _wake(self) -> None:
-        """Let the worker go on, in case it has answered Ctrl-Z only after the command went on."""
+    def wake(self) -> None:
+        """Let the worker go on, in case it has obeyed Ctrl-Z only after the command went on."""
         if sys.platform != "win32":
-            with contextlib.suppress(OSError):
-                os.kill(self.process.pid, signal.SIGCONT)
+            self._process.send_signal(signal.SIGCONT)
 
     def close(self) -> None:
         """End the process."""
-        self.process.kill()
-        self.process.join()
-        self.connection.close()
+        self._process.kill()
+        self.listener.join(_TIDYING)
+        self._process.wait()
+        with contextlib.suppress(OSError):  # orders that were not sent are lost
+            self._process.stdin.close()
+        if not self.listener.is_alive():  # else a child of the worker holds the pipe
+            self._process.stdout.close()
+
+
+_Answers = queue.SimpleQueue[tuple[_Worker, Any]]

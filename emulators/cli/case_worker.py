@@ -6,117 +6,118 @@ prints, or asks a person, its worker ends and gives it back to the process of th
 
 from __future__ import annotations
 
+import builtins
 import contextlib
 import io
-import multiprocessing
 import os
 import pickle
+import queue
 import signal
 import sys
 import threading
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from types import FrameType
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import IO, Any, NoReturn
 
 from emulators.cli.signal_handlers import handling, suspend
 from emulators.cli.stuck_run import last_words
-from emulators.course.catalog import using_course
 from emulators.errors import is_engine_file, is_library_file
 from emulators.grading.grader import Judging
 from emulators.grading.suites import Case, suite
-from emulators.processes.child_process import die_with_parent
+from emulators.processes.child_process import die_with_parent, take_standard_input, take_standard_output
 from emulators.start.required_packages import PACKAGES, is_installed
 from emulators.stdlib.loader import capture_output
-
-if TYPE_CHECKING:
-    from multiprocessing.connection import Connection
 
 _WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
 _OUTWARD = frozenset(
     {"open", "os.remove", "os.rename", "os.mkdir", "os.rmdir", "os.link", "os.symlink"}
-    | {"os.truncate", "os.chdir", "os.system", "subprocess.Popen", "socket.bind"}
-    | {"sqlite3.connect", "builtins.breakpoint", "builtins.input", "pdb.Pdb"}
+    | {"os.truncate", "os.chdir", "os.fork", "os.system", "subprocess.Popen", "socket.bind"}
+    | {"sqlite3.connect", "builtins.breakpoint", "pdb.Pdb"}
 )
 """Audit events (PEP 578) by which code may act on something outside its process."""
 
 
-def packed(value: object) -> bytes:
-    """Return a value as bytes for another process. Of a case they have name and sentence."""
+class Channel:
+    """Two pipes between processes that have the same `cases`, of which only the names travel."""
 
-    class Pickler(pickle.Pickler):
-        def persistent_id(self, part: object) -> tuple[str, str] | None:
-            return (part.name, part.sentence) if isinstance(part, Case) else None
+    def __init__(self, incoming: IO[bytes], outgoing: IO[bytes], cases: Iterable[Case]) -> None:
+        self._incoming, self._outgoing = incoming, outgoing
+        self._cases = {case.name: case for case in cases}
 
-    data = io.BytesIO()
-    Pickler(data).dump(value)
-    return data.getvalue()
+    def send(self, value: object) -> None:
+        """Send a value, unless the other process is gone."""
+        data = io.BytesIO()
+        _Pickler(data).dump(value)
+        with contextlib.suppress(OSError):
+            self._outgoing.write(data.getvalue())
+            self._outgoing.flush()
+
+    def received(self) -> Iterator[Any]:
+        """Return the values that come, until the other process is gone."""
+        cases = self._cases
+
+        class Unpickler(pickle.Unpickler):
+            def persistent_load(self, key: tuple[str, str]) -> Case:
+                return replace(cases[key[0]], sentence=key[1])
+
+        with contextlib.suppress(EOFError, OSError, pickle.UnpicklingError):
+            while True:
+                yield Unpickler(self._incoming).load()
 
 
-def unpacked(data: bytes, cases: Iterable[Case]) -> Any:
-    """Return the value that was `packed` by a process which has the same cases."""
-    by_name = {case.name: case for case in cases}
-
-    class Unpickler(pickle.Unpickler):
-        def persistent_load(self, key: tuple[str, str]) -> Case:
-            return replace(by_name[key[0]], sentence=key[1])
-
-    return Unpickler(io.BytesIO(data)).load()
+class _Pickler(pickle.Pickler):
+    def persistent_id(self, part: object) -> tuple[str, str] | None:
+        return (part.name, part.sentence) if isinstance(part, Case) else None
 
 
-def work_anew(parent: Connection, course: str, lecture: int, judging: bytes) -> None:
-    """Be a worker in a new interpreter, which has to load the course and the suite first."""
-    with using_course(course):
+def main() -> None:
+    """Be a worker in a new interpreter, which has to load the suite first."""
+    pipes = take_standard_input(), take_standard_output()
+    with contextlib.suppress(StopIteration):  # the command is gone
+        sys.path[:], lecture = next(Channel(*pipes, ()).received())
         with capture_output():  # the command has shown it
-            cases = suite(lecture)
-        work(parent, unpacked(judging, cases))
+            parent = Channel(*pipes, suite(lecture))
+        work(parent, next(parent.received()))
 
 
-def work(parent: Connection, judging: Judging) -> None:
-    """Test each case that the parent names, with the verdicts on those that it needs.
+def work(parent: Channel, judging: Judging) -> None:
+    """Test each case that the parent sends with the verdicts that it needs, until None comes.
 
     The answer is a verdict. Or else it is the last one: the place of code that cannot be
     interrupted, the exception that ends the command, or None for a case that is given back.
     """
+    orders: queue.SimpleQueue[Any] = queue.SimpleQueue()
 
-    def answer(value: object) -> None:
-        parent.send_bytes(packed(value))
+    def listen() -> None:
+        for order in parent.received():
+            orders.put(order)
+            if order is None:
+                return
+        os._exit(0)
 
-    def give_back() -> NoReturn:
-        try:
-            answer(None)
-        finally:
-            os._exit(0)
-
-    _end_with_parent()
-    _keep_inside(give_back)
-    with contextlib.suppress(KeyboardInterrupt, EOFError, OSError):  # the command is at its end
-        try:
-            if sys.platform != "win32":  # it was started without Ctrl-C
-                signal.pthread_sigmask(signal.SIG_UNBLOCK, {signal.SIGINT})
-            with handling({"SIGTSTP": suspend}), last_words(answer):
-                while order := parent.recv_bytes():
-                    case, needed = unpacked(order, judging.cases.values())
-                    judging.known.update(needed)
-                    answer(judging.verdict(case))
-        except (KeyboardInterrupt, SystemExit) as ending:
-            answer(ending)
-
-
-def _end_with_parent() -> None:
-    """Let this process end when its parent does, however that happens."""
-
-    def wait() -> None:
-        if parent := multiprocessing.parent_process():
-            parent.join()
-            os._exit(0)
+    def give_back(*call: object) -> NoReturn:
+        parent.send(None)
+        os._exit(0)
 
     die_with_parent()
-    threading.Thread(target=wait, name="parent", daemon=True).start()
+    threading.Thread(target=listen, name="orders", daemon=True).start()
+    _keep_inside(give_back)
+    try:
+        if sys.platform != "win32":  # it was started without Ctrl-C
+            signal.pthread_sigmask(signal.SIG_UNBLOCK, {signal.SIGINT})
+        with handling({"SIGTSTP": suspend}), last_words(parent.send):
+            for case, needed in iter(orders.get, None):
+                judging.known.update(needed)
+                parent.send(judging.verdict(case))
+    except (KeyboardInterrupt, SystemExit) as ending:
+        parent.send(ending)
+    except Exception:  # the command knows how to tell it
+        give_back()
 
 
-def _keep_inside(give_back: Callable[[], NoReturn]) -> None:
-    """Call `give_back` before anything is printed or installed, or a program acts outside."""
+def _keep_inside(give_back: Callable[..., NoReturn]) -> None:
+    """Call `give_back` before anything is printed, asked or installed, or a program acts outside."""
 
     def audit(event: str, arguments: tuple[Any, ...]) -> None:
         is_outward = event in _OUTWARD and (event != "open" or arguments[2] & _WRITING)
@@ -133,6 +134,7 @@ def _keep_inside(give_back: Callable[[], NoReturn]) -> None:
                 give_back()
 
     sys.stdout = sys.stderr = Output()
+    builtins.input = give_back
     sys.meta_path.insert(0, Packages())
     sys.addaudithook(audit)
 

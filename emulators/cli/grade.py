@@ -7,6 +7,7 @@ import contextlib
 import os
 import sys
 from collections.abc import Iterable
+from dataclasses import replace
 from pathlib import Path
 
 from emulators.cli.case_crew import Crew
@@ -160,8 +161,9 @@ def _testing(names: Iterable[str]) -> str:
 
 def _jobs(options: argparse.Namespace) -> int:
     """Return how many cases of one submission may be tested at a time."""
-    assumes = current_course()[options.lecture].assumes
-    if sys.platform in ("emscripten", "wasi") or (assumes and assumes.shares_files):
+    lecture = current_course()[options.lecture]
+    assumed = [lecture.assumes, *(known.assumes for known in lecture.algorithms.values())]
+    if sys.platform == "emscripten" or any(part and part.shares_files for part in assumed):
         return 1
     is_debugged = sys.gettrace() is not None or not {"pdb", "debugpy"}.isdisjoint(sys.modules)
     return min(options.jobs or (1 if is_debugged else cores()), cores())
@@ -216,7 +218,7 @@ def grade_apart(options: argparse.Namespace) -> Report:
         def watch(done: int, at_work: str) -> None:
             progress.n, progress.details = done, lambda: _testing([at_work])
 
-        record = judge(job, watch)
+        record = judge(replace(job, watch=watch))
     if record.trouble:  # a file would be taken for a grade
         sys.exit(f"{note(record)}; no file was written: give the command again")
     report = record.report(chosen)

@@ -67,6 +67,10 @@ _running: set[subprocess.Popen[bytes]] = set()
 _at_work: set[object] = set()
 
 
+Watch = Callable[[int, str], None]
+"""Is told how many cases have a verdict, and the name of the one that is being tested."""
+
+
 @dataclass(frozen=True)
 class Job:
     """Order to grade one submission, with all its files, so that another machine can do it.
@@ -85,29 +89,26 @@ class Job:
     course: str = field(default_factory=lambda: "".join(current_course().homes[:-1]))
     rests_on: str = ""
     full: bool = False
+    watch: Watch | None = None
 
 
-Watch = Callable[[int, str], None]
-"""Is told how many cases have a verdict, and the name of the one that is being tested."""
-
-
-def judge(job: Job, watch: Watch | None = None) -> Record:
+def judge(job: Job) -> Record:
     """Grade one submission in an isolated process, and return the result.
 
     Each file that may be the work gets a process. What the machine or the grader did wrong is tried
     once more. After that, `trouble` says it.
     """
     versions = (job.entry, *job.entry.rivals)
-    records = [_judged_with_care(replace(job, entry=version), watch) for version in versions]
+    records = [_judged_with_care(replace(job, entry=version)) for version in versions]
     return replace(version_that_counts(versions, records), digest=job.entry.digest)
 
 
-def _judged_with_care(job: Job, watch: Watch | None) -> Record:
-    record = _judged_once(job, watch)
-    return _judged_once(job, watch) if record.trouble else record
+def _judged_with_care(job: Job) -> Record:
+    record = _judged_once(job)
+    return _judged_once(job) if record.trouble else record
 
 
-def _judged_once(job: Job, watch: Watch | None) -> Record:
+def _judged_once(job: Job) -> Record:
     wall = job.wall or strongest()
     record = Record(job.entry.name, job.entry.digest, job.lecture, wall, remark=job.entry.remark)
     record.file, record.undecided = job.entry.file, job.entry.undecided
@@ -119,7 +120,7 @@ def _judged_once(job: Job, watch: Watch | None) -> Record:
             course = _course_of(job)
             _write_files(own, job, course)
             secret = secrets.token_hex(16)
-            ended = _run(job, course, own, wall, secret, watch)
+            ended = _run(job, course, own, wall, secret)
             _read(_without(own, ended.answer), secret, record)
             if not record.problem and not record.done:
                 record.trouble = ended.trouble(own, job.limits)
@@ -163,7 +164,7 @@ def _write_files(own: Path, job: Job, course: Course) -> None:
 # -- the process
 
 
-def _run(job: Job, course: Course, own: Path, wall: str, secret: str, watch: Watch | None) -> _Ended:
+def _run(job: Job, course: Course, own: Path, wall: str, secret: str) -> _Ended:
     """Run the grading process until it has ended or is too slow."""
     folders = [os.path.dirname(PACKAGE), *package_folders(), ORIGINALS]
     python = [sys.executable, "-s", "-B", "-c", _START, *folders]
@@ -194,7 +195,7 @@ def _run(job: Job, course: Course, own: Path, wall: str, secret: str, watch: Wat
             stderr=errors,
             start_new_session=True,
         )
-        return _attended(process, json.dumps(told).encode() + b"\n", job.limits.wall, watch)
+        return _attended(process, json.dumps(told).encode() + b"\n", job.limits.wall, job.watch)
 
 
 def _environment(own: Path) -> dict[str, str]:

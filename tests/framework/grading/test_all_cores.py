@@ -1,0 +1,190 @@
+"""`grade` of one submission on several cores says what it says on one."""
+
+import contextlib
+import os
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import pytest
+
+from emulators.grading.case_order import next_case
+from emulators.grading.grader import Judging
+from emulators.grading.suites import Case
+from tests.framework.commands import ROOT, process
+from tests.framework.grading.submitting import GREETER, HEAD, handed_in
+
+on_linux = pytest.mark.skipif(sys.platform != "linux", reason="it forks, or reads /proc")
+each_start = pytest.mark.parametrize(
+    "forks", [pytest.param(True, marks=on_linux), pytest.param(False, marks=pytest.mark.slow)]
+)
+MAIN = """
+import sys
+from emulators.cli import case_crew, grade, main
+from emulators.simulation import watchdog
+case_crew.FORKS, case_crew.ALONE, grade.cores = {forks}, 0, lambda: 2
+case_crew._COST_OF_FORK = case_crew._COST_OF_START = 1e-9
+{more}
+sys.exit(main.main())
+"""
+SUITE = """
+import os, time
+from emulators.grading import case
+from emulators.grading.verdict import Failed
+
+@case("PingPong")
+def test_first(submission):
+    "First."
+    {first}
+
+@case("PingPong")
+def test_wrong(submission):
+    "Wrong."
+    submission.runs(devices=(2,), seeds=1).satisfy(lambda run: "it is wrong")
+
+@case("PingPong", needs=[test_wrong])
+def test_blocked(submission):
+    "Blocked."
+
+@case("PingPong", needs=[test_wrong], anyway=True)
+def test_anyway(submission):
+    "Anyway."
+
+@case("PingPong")
+def test_last(submission):
+    "Last."
+    {last}
+"""
+RUNS = "submission.runs(devices=(2,), seeds=1).satisfy()"
+
+
+def grade(folder, forks=True, first=RUNS, last="pass", then="pass", more=""):
+    """Write a course; return the arguments of Python that grade its template."""
+    for name, text in {
+        "exercises/exercise42.py": HEAD + GREETER.format(then=then, says=7),
+        "tests/lectures/test_lecture42.py": SUITE.format(first=first, last=last),
+    }.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text, encoding="utf-8")
+    where = ("--course", str(folder), "--record", str(folder / "out"))
+    return "-c", MAIN.format(forks=forks, more=more), "grade", "--lecture", "42", *where
+
+
+@each_start
+def test_verdicts_and_recordings_are_those_of_one_process(tmp_path, forks):
+    def result(*options):
+        done = process(*grade(tmp_path, forks, first="time.sleep(0.2)"), *options)
+        (recording,) = (tmp_path / "out").iterdir()
+        recorded = recording.read_bytes()
+        recording.unlink()
+        return done.returncode, done.stdout, done.stderr, recorded
+
+    together = result()
+    assert "3 passed, 1 failed, 1 could not run" in together[1]
+    assert together == result("--jobs", "1")
+
+
+@pytest.mark.slow
+@each_start
+def test_a_worker_that_dies_costs_one_case(tmp_path, forks):
+    done = process(*grade(tmp_path, forks, first="os._exit(3)"))
+    assert "its process ended by itself with status 3" in done.stdout
+    assert "2 passed, 1 failed, 2 could not run" in done.stdout
+
+
+@on_linux
+@pytest.mark.slow
+def test_a_loop_that_cannot_be_interrupted_fails_its_case(tmp_path):
+    loop = "while True:\n            try:\n                while True: pass\n            except: pass"
+    hasty = "watchdog.reduce_patience(0.1)"
+    done = process(*grade(tmp_path, then=loop, more=hasty))
+    assert "does not end and cannot be interrupted" in " ".join(done.stdout.split())
+    assert "2 passed, 2 failed, 1 could not run" in done.stdout
+
+
+@pytest.mark.slow
+@each_start
+def test_a_program_that_writes_a_file_is_tested_by_the_command_itself(tmp_path, forks):
+    log = tmp_path / "log"
+    write = f"import os; print(os.getpid(), file=open({str(log)!r}, 'a'), flush=True)"
+    done = process(*grade(tmp_path, forks, then=write, more="import os; print(os.getpid())"))
+    assert set(log.read_text().split()) == {done.stdout.split()[0]}
+
+
+@on_linux
+def test_what_a_suite_prints_is_shown_once(tmp_path):
+    assert process(*grade(tmp_path, last="print('a note')")).stdout.count("a note") == 1
+
+
+def state(pid):
+    with contextlib.suppress(OSError):
+        return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0]
+    return "Z"
+
+
+def until(condition):
+    end = time.monotonic() + 60
+    while not condition():
+        assert time.monotonic() < end
+        time.sleep(0.02)
+
+
+@contextlib.contextmanager
+def at_work(folder, forks=True):
+    """The command after its fourth line, while the last case waits; and its workers."""
+    waits = f"while not os.path.exists({str(folder / 'go')!r}): time.sleep(0.02)"
+    pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
+    command = [sys.executable, *grade(folder, forks, last=waits)]
+    environment = {**os.environ, "PYTHONUNBUFFERED": ""}
+    with subprocess.Popen(
+        command, cwd=ROOT, env=environment, start_new_session=True, **pipes
+    ) as child:
+        try:
+            next(line for line in child.stdout if "Anyway." in line)
+            workers = Path(f"/proc/{child.pid}/task/{child.pid}/children").read_text().split()
+            assert len(workers) == 2
+            yield child, workers
+        finally:
+            child.kill()
+
+
+@on_linux
+@pytest.mark.slow
+@each_start
+def test_ctrl_c_ends_all_processes_with_one_word(tmp_path, forks):
+    with at_work(tmp_path, forks) as (child, workers):
+        os.killpg(child.pid, signal.SIGINT)
+        assert (child.stderr.read(), child.wait()) == ("Interrupted\n", 130)
+        assert set(map(state, workers)) == {"Z"}
+
+
+@on_linux
+@pytest.mark.slow
+def test_workers_end_with_a_command_that_is_killed(tmp_path):
+    with at_work(tmp_path) as (child, workers):
+        child.kill()
+        until(lambda: set(map(state, workers)) == {"Z"})
+
+
+@on_linux
+@pytest.mark.slow
+def test_ctrl_z_holds_all_processes_until_the_command_goes_on(tmp_path):
+    with at_work(tmp_path) as (child, workers):
+        os.kill(child.pid, signal.SIGTSTP)
+        until(lambda: state(child.pid) == "T")
+        os.killpg(child.pid, signal.SIGTSTP)
+        until(lambda: set(map(state, workers)) == {"T"})
+        (tmp_path / "go").touch()
+        child.send_signal(signal.SIGCONT)
+        assert "3 passed" in child.stdout.read()
+
+
+def test_beside_the_first_case_the_longest_chain_is_begun(tmp_path):
+    needs = {"a": (), "b": (), "c": ("b",), "d": (), "e": ()}
+    cases = [Case(name, "", print, "PingPong", needs=needs[name]) for name in needs]
+    judging, begun = Judging(cases, handed_in(tmp_path)), []
+    while case := next_case(judging, cases, begun):
+        begun.append(case.name)
+    assert begun == ["a", "b", "e", "d"]
