@@ -100,7 +100,9 @@ def measure_cores() -> None:
     }
     rows = []
     for name, options in submissions.items():
-        alone, together = (command_seconds("--lecture", *options, "--jobs", n) for n in (1, cores()))
+        alone, together = (
+            command_seconds("--lecture", *options, "--jobs", n) for n in (1, cores())
+        )
         seconds = (alone[0], together[0], alone[1], together[1])
         rows.append([name, *(f"{part:.1f} s" for part in seconds)])
     heads = ["submission", "real, one", "real, all", "processor, one", "processor, all"]

@@ -148,8 +148,9 @@ class _Worker:
         def be_worker(orders: IO[bytes], replies: IO[bytes]) -> None:
             case_worker.work(Channel(orders, replies, cases), judging)
 
-        self._process: Any = Fork(be_worker) if FORKS else start(case_worker.__name__)
-        self.channel = Channel(self._process.stdout, self._process.stdin, cases)
+        process: Any = Fork(be_worker) if FORKS else start(case_worker.__name__)
+        self._process = process
+        self.channel = Channel(process.stdout, process.stdin, cases)
         if not FORKS:
             self.channel.send((sys.path, judging.submission.lecture))
             self.channel.send(judging)

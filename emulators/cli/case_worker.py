@@ -25,7 +25,11 @@ from emulators.cli.stuck_run import last_words
 from emulators.errors import is_engine_file, is_library_file
 from emulators.grading.grader import Judging
 from emulators.grading.suites import Case, suite
-from emulators.processes.child_process import die_with_parent, take_standard_input, take_standard_output
+from emulators.processes.child_process import (
+    die_with_parent,
+    take_standard_input,
+    take_standard_output,
+)
 from emulators.start.required_packages import PACKAGES, is_installed
 from emulators.stdlib.loader import capture_output
 
@@ -117,7 +121,7 @@ def work(parent: Channel, judging: Judging) -> None:
 
 
 def _keep_inside(give_back: Callable[..., NoReturn]) -> None:
-    """Call `give_back` before anything is printed, asked or installed, or a program acts outside."""
+    """Call `give_back` before a program acts outside, or anything is printed or installed."""
 
     def audit(event: str, arguments: tuple[Any, ...]) -> None:
         is_outward = event in _OUTWARD and (event != "open" or arguments[2] & _WRITING)

@@ -208,7 +208,9 @@ def _environment(own: Path) -> dict[str, str]:
     return {**kept, **folders, **threads, "PYTHONHASHSEED": "0", "PYTHONUTF8": "1"}
 
 
-def _attended(process: subprocess.Popen[bytes], told: bytes, seconds: float, watch: Watch | None) -> _Ended:
+def _attended(
+    process: subprocess.Popen[bytes], told: bytes, seconds: float, watch: Watch | None
+) -> _Ended:
     assert process.stdin is not None
     starved: list[bool] = []
 

@@ -73,15 +73,17 @@ def main() -> int:
     before = guard.state()
     restore = guard.restorer()
 
+    done: list[str] = []
+
     def judge(case: Case, submission: Submission) -> Verdict:
-        tell("testing", [done, case.name])
+        tell("testing", [len(done), case.name])
         verdict = _in_a_thread(case, submission, confinement)
         # A package that patches Python does so once, at its import; student code does it again.
         return _in_a_thread(case, submission, confinement) if restore() else verdict
 
     confinement.begin()
     tell("begun", None)
-    told = done = 0
+    told = 0
     judging = Judging(cases, submission, judge, job["full"])
     tell("remark", judging.submission.remark)
     tell("template", judging.template)
@@ -93,7 +95,7 @@ def main() -> int:
         tell("offences", confinement.offences[told:])
         told = len(confinement.offences)
         tell("verdict", {**as_case(verdict), "seconds": verdict.seconds, **_played(verdict)})
-        done += 1
+        done.append(verdict.case.name)
     tell("done", None)
     answer.flush()
     os._exit(0)  # what the submission has registered for the end is not asked
