@@ -97,9 +97,8 @@ def test_a_worker_that_dies_costs_one_case(tmp_path, forks):
 @on_linux
 @pytest.mark.slow
 def test_a_loop_that_cannot_be_interrupted_fails_its_case(tmp_path):
-    loop = (
-        "while True:\n            try:\n                while True: pass\n            except: pass"
-    )
+    lines = ("while True:", " try:", "  while True: abs(0)", " except BaseException: pass")
+    loop = "\n        ".join(lines)
     hasty = "watchdog.reduce_patience(0.1)"
     done = process(*grade(tmp_path, then=loop, more=hasty))
     assert "does not end and cannot be interrupted" in " ".join(done.stdout.split())
