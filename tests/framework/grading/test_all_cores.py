@@ -13,6 +13,7 @@ import pytest
 from emulators.grading.case_order import next_case
 from emulators.grading.grader import Judging
 from emulators.grading.suites import Case
+from tests.framework.cli.test_status_line import in_terminal
 from tests.framework.commands import ROOT, process
 from tests.framework.grading.submitting import GREETER, HEAD, handed_in
 
@@ -97,7 +98,7 @@ def test_a_worker_that_dies_costs_one_case(tmp_path, forks):
 @on_linux
 @pytest.mark.slow
 def test_a_loop_that_cannot_be_interrupted_fails_its_case(tmp_path):
-    lines = ("while True:", " try:", "  while True: abs(0)", " except BaseException: pass")
+    lines = ("while True:", " try:", "  for _ in iter(int, 1): pass", " except BaseException: pass")
     loop = "\n        ".join(lines)
     hasty = "watchdog.reduce_patience(0.1)"
     done = process(*grade(tmp_path, then=loop, more=hasty))
@@ -117,6 +118,25 @@ def test_a_program_that_writes_a_file_is_tested_by_the_command_itself(tmp_path, 
 @on_linux
 def test_what_a_suite_prints_is_shown_once(tmp_path):
     assert process(*grade(tmp_path, last="print('a note')")).stdout.count("a note") == 1
+
+
+@on_linux
+@pytest.mark.slow
+def test_a_terminal_gets_a_case_before_a_slower_one_and_sees_which_is_at_work(tmp_path):
+    waits = f"while not os.path.exists({str(tmp_path / 'go')!r}): time.sleep(0.02)"
+    with in_terminal(*grade(tmp_path, first=waits)[1:]) as terminal:
+        terminal.until(r"4 of 5 cases, first \(")
+        (tmp_path / "go").touch()
+        assert terminal.screen()[5].split() == ["passed", "1/1", "First."]
+
+
+@on_linux
+@pytest.mark.slow
+def test_a_terminal_sees_which_case_is_at_work_for_a_platform(tmp_path):
+    arguments = grade(tmp_path, last="time.sleep(1)")[1:]
+    with in_terminal(*arguments, "--gradescope", str(tmp_path / "results.json")) as terminal:
+        terminal.until(r"4 of 5 cases, last \(")
+        assert not any("Grading:" in line for line in terminal.screen())
 
 
 def state(pid):
