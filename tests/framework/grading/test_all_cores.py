@@ -10,12 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from emulators.grading.case_order import next_case
-from emulators.grading.grader import Judging
-from emulators.grading.suites import Case
 from tests.framework.cli.test_status_line import in_terminal
 from tests.framework.commands import ROOT, process
-from tests.framework.grading.submitting import GREETER, HEAD, handed_in
+from tests.framework.grading.submitting import GREETER, HEAD
 
 on_linux = pytest.mark.skipif(sys.platform != "linux", reason="it forks, or reads /proc")
 each_start = pytest.mark.parametrize(
@@ -127,7 +124,8 @@ def test_a_terminal_gets_a_case_before_a_slower_one_and_sees_which_is_at_work(tm
     with in_terminal(*grade(tmp_path, first=waits)[1:]) as terminal:
         terminal.until(r"4 of 5 cases, first \(")
         (tmp_path / "go").touch()
-        assert terminal.screen()[5].split() == ["passed", "1/1", "First."]
+        order = [line.split()[-1] for line in terminal.screen()[1:6]]
+    assert order == ["Wrong.", "Last.", "Anyway.", "Blocked.", "First."]  # longest chain, then last
 
 
 @on_linux
@@ -200,12 +198,3 @@ def test_ctrl_z_holds_all_processes_until_the_command_goes_on(tmp_path):
         (tmp_path / "go").touch()
         child.send_signal(signal.SIGCONT)
         assert "3 passed" in child.stdout.read()
-
-
-def test_beside_the_first_case_the_longest_chain_is_begun(tmp_path):
-    needs = {"a": (), "b": (), "c": ("b",), "d": (), "e": ()}
-    cases = [Case(name, "", print, "PingPong", needs=needs[name]) for name in needs]
-    judging, begun = Judging(cases, handed_in(tmp_path)), []
-    while case := next_case(judging, cases, begun):
-        begun.append(case.name)
-    assert begun == ["a", "b", "e", "d"]

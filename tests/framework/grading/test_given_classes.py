@@ -5,7 +5,6 @@ import pytest
 from emulators.course.catalog import using_course
 from emulators.Device import Device
 from emulators.grading import Submission, case
-from emulators.grading.given_classes import unchanged_classes
 from emulators.grading.grader import Judging
 from emulators.grading.suites import cases_of
 from emulators.grading.verdict import Outcome
@@ -54,7 +53,7 @@ def handed_in(tmp_path):
 
 
 def is_unchanged(submission):
-    return unchanged_classes(submission, ["Given"]) == ["Given"]
+    return Judging(cases_of(runs_well), submission, full=False).unchanged == ["Given"]
 
 
 @pytest.mark.parametrize(
