@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from functools import cache
 from types import CodeType, FunctionType
 from typing import TYPE_CHECKING, Any
 
@@ -140,7 +141,7 @@ def misspelt_methods(classes: Iterable[type[Device]]) -> Iterator[Failure]:
     """Return a warning for each method that is called like ``print_result``, but not quite."""
     for cls in dict.fromkeys(classes):
         for name, method in vars(cls).items():
-            meant = closest_match(name, _OPTIONAL, 0.85)
+            meant = _optional_method_like(name)
             if not meant or name in _OPTIONAL or getattr(cls, meant) is not getattr(Device, meant):
                 continue
             methods = _methods(cls)
@@ -149,6 +150,11 @@ def misspelt_methods(classes: Iterable[type[Device]]) -> Iterator[Failure]:
             ):
                 problem = f"nobody calls {cls.__name__}.{name}: did you mean {meant}?"
                 yield warning(problem, location_of_function(method))
+
+
+@cache  # after each of many runs
+def _optional_method_like(name: str) -> str:
+    return closest_match(name, _OPTIONAL, 0.85)
 
 
 _OPTIONAL = ("print_result", "before_round", "after_round", "appearance")

@@ -10,6 +10,11 @@ from weakref import WeakKeyDictionary
 from emulators.EmulatorStub import repeats_first_release
 
 _ADDRESSES = ("source", "destination")
+_FIELDS_OF_ADDRESSES = (
+    ("_source", "sender"),
+    ("_source", "source"),
+    ("_destination", "destination"),
+)
 _LONGEST = 60
 
 
@@ -117,6 +122,11 @@ def _new(kind: Any, *values: Any, **named: Any) -> Any:
         else:
             for name in marked:
                 delattr(owner, name)
+        owner.__new__ = _blank  # Python does not let a class give up its `__new__`
+    return object.__new__(kind)
+
+
+def _blank(kind: Any, *values: Any, **named: Any) -> Any:
     return object.__new__(kind)
 
 
@@ -136,19 +146,21 @@ def _with_addresses(cls: Any) -> Callable[..., None]:
     from dataclasses import MISSING
 
     made, fields = cls.__init__, cls.__dataclass_fields__
-    needed = [
-        one for one in fields.values() if one.default is one.default_factory is MISSING and one.init
-    ]
+    needed = sum(
+        field.init and field.default is field.default_factory is MISSING
+        for field in fields.values()
+    )
+    may_lead = "destination" not in fields and not hasattr(cls, "__post_init__")
+    addresses = [pair for pair in _FIELDS_OF_ADDRESSES if pair[1] in fields]
 
     def init(self: MessageStub, *values: Any, **named: Any) -> None:
         own = self.__dict__
-        more = len(values) >= 2 and len(values) + len(named) >= 2 + len(needed)
-        if more and "destination" not in fields and not hasattr(cls, "__post_init__"):
-            own["_source"], own["_destination"], *values = values  # type: ignore[assignment]
+        if may_lead and len(values) >= 2 and len(values) + len(named) >= 2 + needed:
+            own["_source"], own["_destination"], values = values[0], values[1], values[2:]
         made(self, *values, **named)
-        for name, field in (("source", "sender"), ("source", "source"), (_ADDRESSES[1],) * 2):
-            if f"_{name}" not in own and field in fields:
-                own[f"_{name}"] = getattr(self, field)
+        for attribute, field in addresses:
+            if attribute not in own:
+                own[attribute] = getattr(self, field)
 
     return init
 

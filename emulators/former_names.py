@@ -89,6 +89,7 @@ MOVED = {
     "page.export_formats": "page.html_page page.notebook_cell page.repeated_run page.text_formats",
     "runs.run": "runs.prepared_run runs.recording_reader runs.run_in_steps",
     "todo": "course.unfinished course.class_source course.fingerprints",
+    "trace.events": "trace.copies",
 }
 """By the name of a module that is still there: the modules that have some of its former names."""
 _RENAMED = {"import_zmq": "zmq_module", "ScheduleOptions": "Plan"}

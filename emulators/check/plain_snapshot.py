@@ -15,7 +15,8 @@ from typing import Any
 
 from emulators.check.value_snapshot import Snapshot, Translation, plain_slots, snapshot_of
 from emulators.Medium import Medium
-from emulators.trace.events import IMMUTABLE, all_immutable, is_frozen, is_of_framework
+from emulators.trace.copies import IMMUTABLE, all_immutable, is_frozen
+from emulators.trace.events import is_of_framework
 
 _DEEPEST = 20
 _TABLES = (defaultdict, Counter)

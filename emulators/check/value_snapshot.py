@@ -18,14 +18,13 @@ from typing import Any, NamedTuple, NoReturn
 from emulators.check.violation import CannotTell
 from emulators.EmulatorStub import EmulatorStub
 from emulators.errors import StudentError, describe
-from emulators.trace.events import IMMUTABLE
+from emulators.trace.copies import IMMUTABLE, is_written_in_python
 
 Translation = Callable[[Any], Any]
 """Returns what stands in a copy for a class, a function or a member of an enumeration."""
 _ENGINE = tuple(
     f"emulators.{part}." for part in ("kernel", "simulation", "stdlib", "processes", "explore")
 )
-_IMMUTABLE_TYPE, _HEAP_TYPE = 1 << 8, 1 << 9
 
 
 class Snapshot:
@@ -148,8 +147,7 @@ def _identity(thing: Any) -> Hashable:
 @lru_cache(maxsize=256)
 def plain_slots(kind: Any) -> tuple[str, ...] | None:
     """Return the slots of a class that is all written in Python; None for any other."""
-    flags = {base.__flags__ & (_IMMUTABLE_TYPE | _HEAP_TYPE) for base in kind.__mro__[:-1]}
-    return tuple(copyreg._slotnames(kind)) if flags <= {_HEAP_TYPE} else None  # type: ignore[attr-defined]
+    return tuple(copyreg._slotnames(kind)) if is_written_in_python(kind) else None  # type: ignore[attr-defined]
 
 
 _BLANK = object.__new__

@@ -33,7 +33,7 @@ from typing import Any
 from emulators.explore.suspended_frame import EMPTY, NotComparable, analysis_of, stack_values
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.Medium import Medium
-from emulators.trace.events import IMMUTABLE
+from emulators.trace.copies import IMMUTABLE
 
 Fingerprint = tuple[Any, ...]
 Writer = Callable[["Encoder", Any], None]

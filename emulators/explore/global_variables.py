@@ -24,7 +24,7 @@ from typing import Any
 from emulators.explore.device_fingerprint import Fingerprint, fingerprint
 from emulators.explore.suspended_frame import NotComparable
 from emulators.explore.transition import CannotTell
-from emulators.trace.events import IMMUTABLE
+from emulators.trace.copies import IMMUTABLE
 
 
 class UnsupportedSharing(CannotTell):

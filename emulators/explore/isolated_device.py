@@ -44,14 +44,8 @@ from emulators.simulation.untimed import (
     FaultScope,
     representative,
 )
-from emulators.trace.events import (
-    CALL,
-    RawEnvelope,
-    all_immutable,
-    copy_message_fields,
-    has_slots,
-    open_envelope,
-)
+from emulators.trace.copies import all_immutable, copy_message_fields, has_slots
+from emulators.trace.events import CALL, RawEnvelope, open_envelope
 
 _MOST_CALLS_OF_DEAD = 10
 _BODY = Scheduler._body.__code__

@@ -71,6 +71,19 @@ class CoroutineBackend(Protocol):
 Carrier = CoroutineBackend  # its published name
 
 
+def same_thread(ident: Callable[[], int]) -> Callable[[], bool]:
+    """Return a function that says whether it is called where `ident` is what it is now.
+
+    Each message asks several times. A lock knows its owner much faster than numbers are compared.
+    """
+    if ident is not threading.get_ident:
+        thread = ident()
+        return lambda: ident() == thread
+    lock: Any = threading.RLock()
+    lock.acquire()
+    return lock._is_owned  # type: ignore[no-any-return]
+
+
 class GreenletCoroutine(greenlet):
     """Coroutine that is implemented by a greenlet."""
 

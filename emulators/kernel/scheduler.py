@@ -14,7 +14,13 @@ from contextlib import contextmanager
 from heapq import heappop, heappush, heappushpop
 from typing import Any, Protocol
 
-from emulators.kernel.coroutines import Coroutine, CoroutineBackend, GreenletBackend, Killed
+from emulators.kernel.coroutines import (
+    Coroutine,
+    CoroutineBackend,
+    GreenletBackend,
+    Killed,
+    same_thread,
+)
 from emulators.kernel.decisions import DecisionSource, ReplayDiverged
 from emulators.kernel.time_units import ticks
 
@@ -133,8 +139,9 @@ class Scheduler:
         self._halt = False
         self._carrier: CoroutineBackend | None = None
         self.suspend: Callable[[], Any] = _nothing
-        self.ident: Callable[[], int] = threading.get_ident
         self.thread = 0
+        self.is_at_home: Callable[[], bool] = bool
+        """Returns whether the calling thread is the one that runs the tasks."""
 
     def next_serial(self) -> int:
         """Return the next serial number, which orders items that are due at the same time."""
@@ -146,8 +153,8 @@ class Scheduler:
     def attach(self, carrier: CoroutineBackend | None = None) -> None:
         """Bind the scheduler to the calling thread, the only one that may run its tasks."""
         self._carrier = carrier or GreenletBackend()
-        self.suspend, self.ident = self._carrier.suspend, self._carrier.ident
-        self.thread = self.ident()
+        self.suspend, ident = self._carrier.suspend, self._carrier.ident
+        self.thread, self.is_at_home = ident(), same_thread(ident)
 
     def attach_to_current_greenlet(self) -> None:
         """Let the caller run the tasks, even if it is itself a task of another scheduler."""
@@ -216,7 +223,7 @@ class Scheduler:
     def task(self) -> Task | None:
         """Return the running task, or None outside every task."""
         current = self.current
-        if isinstance(current, Task) and self.ident() == self.thread:
+        if isinstance(current, Task) and self.is_at_home():
             return current
         return None
 
@@ -256,8 +263,10 @@ class Scheduler:
         """Return the local time at which a wait of `duration` ticks ends."""
         return self.local_time() + self.actual_duration(duration)
 
-    time_after = local_time_after
-    """The same moment, as `call_at` takes it."""
+    def time_after(self, duration: int) -> int:
+        """Return the same moment as `call_at` takes it."""
+        actual_duration = self.actual_duration
+        return self.now + actual_duration(duration)
 
     def yield_until_ready(self) -> None:
         """Suspend the running task until it is made ready; run the next ready one.
@@ -290,7 +299,8 @@ class Scheduler:
     def call_at(self, time: int, function: Callable[[], Any]) -> Timer:
         """Call `function` outside every task when the clock reaches `time` (ticks)."""
         timer = Timer(function)
-        heappush(self.timers, (time, self.next_serial(), timer))
+        self._serial = serial = self._serial + 1
+        heappush(self.timers, (time, serial, timer))
         return timer
 
     def call_first_at(self, time: int, rank: int, function: Callable[[], Any]) -> None:

@@ -28,7 +28,8 @@ from emulators.network.checked_fields import (
     read_time,
 )
 from emulators.network.latency import Latency, read_latency
-from emulators.trace.events import RawEnvelope, all_immutable
+from emulators.trace.copies import all_immutable
+from emulators.trace.events import RawEnvelope
 from emulators.usage_error import UsageError
 
 

@@ -20,7 +20,7 @@ from emulators.Device import Device
 from emulators.errors import StudentError
 from emulators.legacy_syntax import CallableFlag, CallableInt, CallableList
 from emulators.MessageStub import MessageStub
-from emulators.trace.events import IMMUTABLE, all_immutable
+from emulators.trace.copies import IMMUTABLE, all_immutable
 
 _TUPLE, _SET, _FROZENSET, _BIG, _TEXT, _COMPLEX, _BYTES, _ENUM, _RECORD, _OBJECT, _DICT = range(
     1, 12

@@ -243,7 +243,7 @@ class RealTiming(ProcessTiming):
     def wake_at(self, port: Port, time: int) -> None:
         """Wake the tasks that wait for a message when it arrives."""
         if self.scheduler.advance_to(time):
-            self.wake(port)
+            port.wake()
         else:
             super().wake_at(port, time)
 

@@ -29,7 +29,8 @@ from emulators.processes.codec import MOST_BYTES, ClassRegistry, Codec, attribut
 from emulators.simulation.event_timing import EventTiming
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
-from emulators.trace.events import RawEnvelope, all_immutable, copy_fields, has_slots
+from emulators.trace.copies import all_immutable, copy_fields, has_slots
+from emulators.trace.events import RawEnvelope
 
 
 class LoadedExercise(NamedTuple):

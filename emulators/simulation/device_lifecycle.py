@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import copy
 from collections.abc import Callable
 from heapq import heapify
 from typing import TYPE_CHECKING, Any
@@ -20,6 +19,7 @@ from emulators.errors import (
 )
 from emulators.kernel.scheduler import Task, Timer
 from emulators.simulation.port import Port, StoppedDeviceStub
+from emulators.trace.copies import deep_copy
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -209,7 +209,7 @@ class DeviceLifecycle:
         kept = self._stable[port.index] = {}
         for name in stable_attributes(port.device):
             try:
-                kept[name] = copy.deepcopy(getattr(port.device, name))
+                kept[name] = deep_copy(getattr(port.device, name), {})
             except Exception:
                 unfit = not_storable(port.device, name)
                 place = location_of_function(type(port.device).run)

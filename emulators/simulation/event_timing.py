@@ -11,7 +11,7 @@ from heapq import heapify, heappop, heappush
 from typing import TYPE_CHECKING, Any
 
 from emulators.kernel.scheduler import Task
-from emulators.kernel.time_units import ROUND, seconds, ticks
+from emulators.kernel.time_units import ROUND, TICKS_PER_SECOND, seconds, ticks
 from emulators.MessageStub import MessageStub
 from emulators.simulation.port import Port
 from emulators.simulation.timing import Timing
@@ -111,23 +111,23 @@ class EventTiming(Timing):
     def hand_over(self) -> None:
         """Wake the devices that wait for messages."""
         for port in self.simulation.ports.values():
-            self.wake(port)
+            port.wake()
 
     def duration(self, timeout: float) -> int:
         """Return a timeout in virtual seconds as ticks."""
-        return ticks(timeout)
+        return round(timeout * TICKS_PER_SECOND)  # `ticks`, without the call
 
     def await_message(self, port: Port, duration: int | None) -> MessageStub | None:
         """Wait until a message arrives, for at most `duration` ticks."""
-        scheduler, task = self.scheduler, port.own_task()
+        scheduler, task, inbox = self.scheduler, port.own_task(), port.inbox
         end = None if duration is None else scheduler.time_after(duration)
-        while not port.inbox or port.inbox[0][0] > scheduler.now:
+        while not inbox or inbox[0][0] > scheduler.now:
             if end is not None and scheduler.now >= end:
                 if self.short_timeouts:
                     return None
                 break  # looking again and again without waiting counts as polling
-            times = [port.inbox[0][0]] if port.inbox else []
-            self._park(port, task, times if end is None else [*times, end])
+            comes_sooner = inbox and (end is None or inbox[0][0] < end)
+            self._park(port, task, inbox[0][0] if comes_sooner else end)
             if self.simulation.timing is not self:
                 return None
         return port.receive()
@@ -136,28 +136,23 @@ class EventTiming(Timing):
         """Wait for a message from one of `sources`; messages from others stay in the inbox."""
         task = port.own_task()
         while (message := port.receive_from(sources)) is None:
-            self._park(port, task, [one[0] for one in port.inbox if one[2] in sources])
+            arrivals = (envelope[0] for envelope in port.inbox if envelope[2] in sources)
+            self._park(port, task, min(arrivals, default=None))
             if self.simulation.timing is not self and not self.simulation.first_release:
                 return self.simulation.timing.await_from(port, sources)
         return message
 
-    def _park(self, port: Port, task: Task, times: list[int]) -> None:
-        """Suspend the running task until a message arrives, or until the first of `times`."""
+    def _park(self, port: Port, task: Task, until: int | None) -> None:
+        """Suspend the running task until a message arrives, or until a time."""
         port.waiters.append(task)
-        timer = self.scheduler.call_at(min(times), lambda: self.wake(port)) if times else None
+        timer = None if until is None else self.scheduler.call_at(until, port.wake)
         self.scheduler.park("a message")
         if timer is not None:
             timer.cancel()
 
-    def wake(self, port: Port) -> None:
-        """Wake the tasks that wait for a message at `port`."""
-        waiters, port.waiters = port.waiters, []
-        for task in waiters:
-            self.scheduler.wake(task)
-
     def wake_at(self, port: Port, time: int) -> None:
         """Wake the tasks that wait for a message at `port` when the clock reaches `time`."""
-        self.scheduler.call_at(time, lambda: self.wake(port))
+        self.scheduler.call_at(time, port.wake)
 
     def set_timer(self, index: int, delay: float, callback: Callable[[], Any]) -> None:
         """Call `callback` as device `index` after `delay` virtual seconds."""
@@ -166,5 +161,6 @@ class EventTiming(Timing):
 
     def now(self) -> float:
         """Return the virtual time in seconds."""
-        self.scheduler.inputs += 1
-        return seconds(self.scheduler.local_time())
+        scheduler = self.scheduler
+        scheduler.inputs += 1
+        return scheduler.local_time() / TICKS_PER_SECOND

@@ -63,30 +63,25 @@ class Channel:
         self.chance: Callable[[], float] = fault_injector.choices.random
         self.latest = 0
 
-    def transmit(self, envelope: RawEnvelope) -> None:
+    def transmit(self, envelope: RawEnvelope, is_copied: bool = False) -> None:
         """Send a message through the channel, which may lose or duplicate it."""
-        duplicate = self.behavior.duplicate
-        if duplicate and self.chance() < duplicate:
-            copy = self.fault_injector.simulation.duplicate(self.target.index, envelope)
-            self._travel(envelope)
-            self._travel(copy)
-        else:
-            self._travel(envelope)
-
-    def _travel(self, envelope: RawEnvelope) -> None:
-        behavior = self.behavior
-        if behavior.loss and self.chance() < behavior.loss:
-            return self.fault_injector.lose(envelope, "on its way")
+        behavior, chance, injector = self.behavior, self.chance, self.fault_injector
+        simulation = injector.simulation
+        if behavior.duplicate and not is_copied and chance() < behavior.duplicate:
+            copy = simulation.duplicate(self.target.index, envelope)
+            self.transmit(envelope, is_copied=True)
+            return self.transmit(copy, is_copied=True)
+        if behavior.loss and chance() < behavior.loss:
+            return injector.lose(envelope, "on its way")
         if behavior.corruptions:
             envelope = self._corrupted(envelope)
-        if self.fault_injector.simulation.in_rounds:
+        if simulation.timing.in_rounds:
             envelope = self._late_by_rounds(envelope, behavior)
-        else:
+        elif behavior.fifo or behavior.in_time is not None:
             envelope = self._late(envelope, behavior)
-        if self.fault_injector.barriers:
-            self.fault_injector.cross(envelope, self.target)
-        else:
-            self.fault_injector.simulation.timing.put(self.target, envelope)
+        if injector.barriers:
+            return injector.cross(envelope, self.target)
+        return simulation.timing.put(self.target, envelope)
 
     def _late(self, envelope: RawEnvelope, behavior: ChannelBehavior) -> RawEnvelope:
         arrives = envelope[0]

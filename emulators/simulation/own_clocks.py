@@ -45,10 +45,6 @@ class OwnClocks(Scheduler):
         """Return the time on the clock of the running device."""
         return self.now - self._lag[self.turn or self.owner()]
 
-    def time_after(self, duration: int) -> int:
-        """Return the time at which a wait ends, if its device keeps the turn."""
-        return self.now + duration
-
     def call_at(self, time: int, function: Callable[[], Any]) -> Timer:
         """Set a timer of the device that has the turn, or that is being constructed."""
         if self._has_begun:
@@ -194,7 +190,7 @@ class StepTiming(EventTiming):
         elif not port.ended:
             for place, serial in enumerate(step.messages, -len(step.messages)):
                 self._arrive(port, serial, place)
-            self.wake(port)
+            port.wake()
         yield True
         for _ in range(_MOST_TIMERS):  # a device that polls takes its message when it looks next
             if not (port.inbox and self.scheduler.timers and step.kind == "receive") or port.ended:

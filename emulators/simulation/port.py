@@ -20,14 +20,8 @@ from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Task
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
-from emulators.trace.events import (
-    IMMUTABLE,
-    RawEnvelope,
-    copy_fields,
-    copy_message_fields,
-    new,
-    open_envelope,
-)
+from emulators.trace.copies import IMMUTABLE, copy_fields, copy_message_fields
+from emulators.trace.events import RawEnvelope, new, open_envelope
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -80,7 +74,7 @@ class Port:
         "ended",
         "receive_listeners",
         "send_listeners",
-        "ident",
+        "is_at_home",
         "inbox",
         "index",
         "known_types",
@@ -94,7 +88,6 @@ class Port:
         "reachable",
         "scheduler",
         "simulation",
-        "thread",
         "timing",
         "transmit",
         "waiters",
@@ -108,8 +101,7 @@ class Port:
         self.send_listeners = simulation.observers.listeners["send"]
         self.receive_listeners = simulation.observers.listeners["receive"]
         self.known_types = simulation.known_types
-        self.ident = self.scheduler.ident
-        self.thread = self.scheduler.thread
+        self.is_at_home = self.scheduler.is_at_home
         self.reachable = simulation.ports
         self.device: Any = None
         self.main: Task | None = None
@@ -149,8 +141,8 @@ class Port:
     def send(self, message: MessageStub) -> None:
         """Send a message of this device: copy its fields, count it and pass it to its channel."""
         simulation = self.simulation
-        ident, latency, transmit = self.ident, self.latency, self.transmit
-        if ident() != self.thread:
+        is_at_home, latency, transmit = self.is_at_home, self.latency, self.transmit
+        if not is_at_home():
             simulation.check_thread()
         cls = type(message)
         if cls in self.known_types:
@@ -184,8 +176,8 @@ class Port:
 
     def receive(self) -> MessageStub | None:
         """Return a message that has arrived at this device, or None."""
-        ident = self.ident
-        if ident() != self.thread:
+        is_at_home = self.is_at_home
+        if not is_at_home():
             self.simulation.check_thread()
         envelope = self.timing.take(self)
         return None if envelope is None else self.deliver(envelope)
@@ -205,18 +197,26 @@ class Port:
                 hear(event)
         except Exception as error:
             self.simulation.observers.failed(hear, event, error)
-        if envelope[6]:  # what `open_envelope` does, without the call: most messages are plain
-            message: MessageStub = new(envelope[4])
-            message.__dict__ = envelope[5].copy()
-            return message
-        return open_envelope(envelope)
+        if not envelope[6] and envelope[4] not in self.known_types:
+            return open_envelope(envelope)
+        message: MessageStub = new(envelope[4])  # the same for the usual message, without calls
+        message.__dict__ = envelope[5].copy() if envelope[6] else copy_fields(envelope[5])
+        return message
 
     def wait_for_next_round(self) -> None:
         """Suspend the running task of this device until its next round."""
-        task, ident = self.main, self.ident
-        if task is None or self.scheduler.current is not task or ident() != self.thread:
+        task, is_at_home = self.main, self.is_at_home
+        if task is None or self.scheduler.current is not task or not is_at_home():
             task = self.own_task()
         self.timing.wait(self, task)
+
+    def wake(self) -> None:
+        """Wake the tasks that wait for a message."""
+        waiters = self.waiters
+        if waiters:
+            self.waiters = []
+            for task in waiters:
+                self.scheduler.wake(task)
 
     def connect_medium_to(self, emulator: EmulatorStub) -> None:
         """Connect the device's medium to another emulator."""
@@ -226,6 +226,9 @@ class Port:
 
     def own_task(self) -> Task:
         """Return the running task, which must belong to this device."""
+        task, is_at_home = self.main, self.is_at_home
+        if task is not None and self.scheduler.current is task and is_at_home():
+            return task
         task = self.scheduler.task()
         if task is None or task.owner is not self:
             self.simulation.check_thread()

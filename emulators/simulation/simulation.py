@@ -54,15 +54,8 @@ from emulators.simulation.watchdog import rare_garbage_collection
 from emulators.simulation.wrong_addresses import WrongAddresses
 from emulators.stdlib.patch_imported_files import ActiveRun
 from emulators.trace.console_and_log_files import Console, log_line
-from emulators.trace.events import (
-    CALL,
-    Envelope,
-    RawEnvelope,
-    copied_envelope,
-    copy_message_fields,
-    has_slots,
-    lost_envelope,
-)
+from emulators.trace.copies import copy_message_fields, has_slots
+from emulators.trace.events import CALL, Envelope, RawEnvelope, copied_envelope, lost_envelope
 from emulators.trace.statistics import Statistics
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
@@ -137,7 +130,7 @@ class Simulation(EmulatorStub):
         self.findings = Findings(self.scheduler, self.observers, self.when, is_given)
         self.wrong_addresses = WrongAddresses(self.findings, self.ports, self.neighbors)
         self.critical_section = CriticalSection(self.observers)
-        self.watchdog = watchdog.Watchdog(self, lingers=self.in_steps)
+        self.watchdog = watchdog.Watchdog(self)
         self.deadlock_detector = DeadlockDetector(self)
         self.statistics = Statistics(number_of_devices)
         self.properties: list[Any] = list(properties)
@@ -286,7 +279,6 @@ class Simulation(EmulatorStub):
                 finally:
                     self._close()
         finally:
-            self.watchdog.stop()
             self.statistics.elapsed += time.perf_counter() - began
             self.statistics.time = self.scheduler.now
         if self.warns:
@@ -467,7 +459,7 @@ class Simulation(EmulatorStub):
 
     def check_thread(self) -> None:
         """Raise an error if a thread outside the simulation uses a medium."""
-        if self.scheduler.ident() != self.scheduler.thread:
+        if not self.scheduler.is_at_home():
             raise StudentError(
                 "a medium was used from a real thread outside the run",
                 "start threads with the module threading inside the exercise file: "

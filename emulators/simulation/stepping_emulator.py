@@ -287,7 +287,7 @@ class SteppingEmulator(Simulation):
                 self.scheduler.ready.append(port.main)
         heapify(timers)
         if port.waiters:
-            self._events.wake(port)
+            port.wake()
 
     def _bring_forward(self, port: Port) -> None:
         """Move a device to the front of the queue, so that it runs next."""

@@ -29,14 +29,12 @@ def slips(kinds: Collection[type], messages: type) -> Iterator[Failure]:
     for file, names in files.items():
         if is_framework_file(file):
             continue
-        lines = linecache.getlines(file)
-        text = "".join(lines)
+        text = "".join(linecache.getlines(file))
         for holder, number, problem, hint in _lost_results(text):
             if any(base.__name__ == holder for kind in kinds for base in kind.__mro__):
                 yield _slip(file, number, problem, hint)
         yield from (_slip(file, *words) for words in _defined_twice(text))
-        for number, line in enumerate(lines, start=1):
-            code = line.partition("#")[0]
+        for number, code in _doubtful_lines(text):
             if (method := _NOT_CALLED.match(code)) is not None and _stands_alone(text, number):
                 yield _slip(file, number, f"{method[1]} does nothing", f"{method[1]}()")
                 continue
@@ -50,6 +48,14 @@ def slips(kinds: Collection[type], messages: type) -> Iterator[Failure]:
             if _is_code(text, number, ast.Compare):
                 meant = f"isinstance({found[1]}, {found[2]})"
                 yield _slip(file, number, f"{found[0]}: they are never equal", meant)
+
+
+@lru_cache(maxsize=8)
+def _doubtful_lines(text: str) -> list[tuple[int, str]]:
+    """Return the lines of a file that may lack a call or compare in vain, with their numbers."""
+    lines = enumerate((line.partition("#")[0] for line in text.split("\n")), start=1)
+    patterns = (_NOT_CALLED, _TYPE_AND_TEXT, _WITH_CLASS)
+    return [line for line in lines if any(pattern.search(line[1]) for pattern in patterns)]
 
 
 _IN_PLACE = {

@@ -143,6 +143,8 @@ class UntimedScheduler(Scheduler):
         task = self.current
         return self.own.get(task.owner, 0) if isinstance(task, Task) else self.now
 
+    time_after = Scheduler.local_time_after
+
     def spawn(self, function: Callable[[], Any], name: str, owner: Any = None) -> Task:
         """Return a new task that calls `function` when it is first chosen to run.
 

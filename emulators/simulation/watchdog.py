@@ -38,7 +38,7 @@ _NO_LOOK = 15.0
 thread gets to look: a call into C, such as ``sum(range(10**13))``, may hold the interpreter."""
 _MOST_INTERRUPTS = 4
 _MOST_IDLE = 4
-"""Looks between two steps of a run after which nobody watches any more."""
+"""Looks without a run after which the thread ends."""
 _ASKING = ("emulators.stdlib.loader", "pdb", "bdb", "cmd", "code", "pydevd", "_pydevd", "debugpy")
 """Modules, by the beginning of their names, that wait for a person."""
 
@@ -61,92 +61,47 @@ class Watched(Protocol):
         """Return a number that grows whenever a device does something."""
 
 
-def _set_alarm() -> None:
-    """Start the timer that ends an unresponsive process with a traceback.
-
-    Not beside a debugger, which may hold all threads while somebody thinks.
-    """
-    debugged = sys.gettrace() is not None or "pdb" in sys.modules or "debugpy" in sys.modules
-    if on_unresponsive is None or sys.__stderr__ is None:
-        return
-    if debugged:  # perhaps only since the alarm was set
-        faulthandler.cancel_dump_traceback_later()
-    else:
-        faulthandler.dump_traceback_later(_NO_LOOK, exit=True, file=sys.__stderr__)
-
-
 def suspend_alarm() -> None:
     """Cancel the timer that ends the process, before Ctrl-Z stops it."""
     faulthandler.cancel_dump_traceback_later()
 
 
 class Watchdog:
-    """Context manager: interrupts the thread inside it if `run` makes no progress for too long.
+    """Context manager: interrupts the thread inside it if `run` makes no progress for too long."""
 
-    One that `lingers` is entered for each step of a run. Because starting a thread takes as long as
-    ten messages, its thread waits a while for the next step before it ends.
-    """
-
-    def __init__(self, run: Watched, lingers: bool = False) -> None:
+    def __init__(self, run: Watched) -> None:
         self._run = run
-        self._lingers = lingers
-        self._lock = threading.Lock()
-        self._thread: threading.Thread | None = None
-        self._over = threading.Event()
-        self._inside = self._idle = self._interrupts = 0
-        self._watched = 0
+        self._inside = self._interrupts = self._watched = 0
         self._progress: int | None = None
+        self._since = self._cpu = 0.0
 
     def __enter__(self) -> None:
-        if sys.platform == "emscripten":
-            return
-        with self._lock:
-            self._watched = threading.get_ident()
+        with _lookout.lock:
+            self._watched, self._progress = threading.get_ident(), None
             self._inside += 1
-            self._idle, self._progress = 0, None
-            if self._thread is None:
-                _set_alarm()
-                self._over.clear()
-                self._thread = threading.Thread(target=self._look, name="watchdog", daemon=True)
-                self._thread.start()
+            _lookout.add(self)
 
     def __exit__(self, *error: object) -> None:
-        with self._lock:  # an interrupt is either delivered to student code or never sent
+        with _lookout.lock:  # an interrupt is either delivered to student code or never sent
             self._inside -= 1
-        if not self._lingers and not self._inside:
-            self.stop()
+            if not self._inside:
+                _lookout.watchdogs.pop(self, None)
 
     def stop(self) -> None:
-        """End the thread, if there is one."""
-        thread, self._thread = self._thread, None
-        if thread is not None:
-            self._over.set()
-            thread.join()
+        """End the thread of the watchdogs now, unless it has a run to watch."""
+        _lookout.stop()
+        _lookout.go_on()
 
-    def _look(self) -> None:
-        """Run the watchdog's thread: interrupt the run when it makes no progress for too long."""
-        since, cpu = time.monotonic(), time.process_time()
-        while not self._over.wait(_LOOK) and not self._is_left():
-            _set_alarm()
-            now = self._run.progress()
-            if now != self._progress or _asks_a_person(frame_of_thread(self._watched)):
-                self._progress, since, cpu = now, time.monotonic(), time.process_time()
-                self._interrupts = 0
-            elif self._is_too_long(time.monotonic() - since, time.process_time() - cpu):
-                self._interrupt()
-        if on_unresponsive is not None:
-            faulthandler.cancel_dump_traceback_later()
-
-    def _is_left(self) -> bool:
-        """Whether no step has come for a while, so that the thread ends."""
-        with self._lock:
-            self._idle += not self._inside
-            if self._idle > _MOST_IDLE:
-                self._thread = None
-            return self._idle > _MOST_IDLE
-
-    def _is_too_long(self, elapsed: float, cpu: float) -> bool:
-        return (elapsed >= PATIENCE and cpu >= _LEAST_CPU) or elapsed >= _MOST_PATIENCE
+    def look(self) -> None:
+        """Interrupt the run if it has made no progress for too long."""
+        now = self._run.progress()
+        if now != self._progress or _asks_a_person(frame_of_thread(self._watched)):
+            self._progress, self._interrupts = now, 0
+            self._since, self._cpu = time.monotonic(), time.process_time()
+            return
+        elapsed, cpu = time.monotonic() - self._since, time.process_time() - self._cpu
+        if (elapsed >= PATIENCE and cpu >= _LEAST_CPU) or elapsed >= _MOST_PATIENCE:
+            self._interrupt()
 
     def _interrupt(self) -> None:
         place = location_of_frame(frame_of_thread(self._watched))
@@ -155,11 +110,108 @@ class Watchdog:
         self._interrupts += 1
         if self._interrupts > _MOST_INTERRUPTS:
             _give_up(place)
-        with self._lock:
+        with _lookout.lock:
             if self._inside and self._progress is not None:  # else another step has begun
                 ctypes.pythonapi.PyThreadState_SetAsyncExc(
                     ctypes.c_ulong(self._watched), ctypes.py_object(Unresponsive)
                 )
+
+
+class _Lookout:
+    """The one thread of a process in which all watchdogs look, with the alarm that backs it up.
+
+    To start it takes as long as ten messages, so it waits a while for the next step or run.
+    """
+
+    def __init__(self) -> None:
+        self.lock = threading.Lock()
+        self.watchdogs: dict[Watchdog, None] = {}
+        self._thread: threading.Thread | None = None
+        self._over = threading.Event()
+        self._idle = 0
+        self._has_alarm = False
+
+    def add(self, watchdog: Watchdog) -> None:
+        """Let a watchdog look from now on. The caller has the lock."""
+        if sys.platform != "emscripten":
+            self.watchdogs[watchdog] = None
+            self._start()
+
+    def _start(self) -> None:
+        self._idle = 0
+        if not self._has_alarm and on_unresponsive is not None:
+            self._set_alarm()
+        if self._thread is None:
+            self._over = over = threading.Event()
+            thread = threading.Thread(target=self._work, args=[over], name="watchdog", daemon=True)
+            thread.start()
+            self._thread = thread
+
+    def stop(self) -> None:
+        """End the thread, if there is one."""
+        with self.lock:
+            thread, self._thread = self._thread, None
+            self._over.set()
+            self._cancel_alarm()
+        if thread is not None and thread is not threading.current_thread():
+            thread.join()
+
+    def go_on(self) -> None:
+        """Start the thread again, if it has something to watch."""
+        with self.lock:
+            if self.watchdogs:
+                self._start()
+
+    def _work(self, over: threading.Event) -> None:
+        while not over.wait(_LOOK):
+            for watchdog in self._at_work(over):
+                watchdog.look()
+
+    def _at_work(self, over: threading.Event) -> list[Watchdog]:
+        """Return the watchdogs that shall look; if there were none for a while, it is `over`."""
+        with self.lock:
+            if over.is_set():
+                return []
+            if self.watchdogs:
+                self._set_alarm()
+            else:
+                self._cancel_alarm()
+                self._idle += 1
+                if self._idle > _MOST_IDLE:
+                    self._thread = None
+                    over.set()
+            return [*self.watchdogs]
+
+    def _set_alarm(self) -> None:
+        """Start the timer that ends an unresponsive process with a traceback.
+
+        Not beside a debugger, which may hold all threads while somebody thinks.
+        """
+        debugged = sys.gettrace() is not None or "pdb" in sys.modules or "debugpy" in sys.modules
+        if on_unresponsive is None or debugged or sys.__stderr__ is None:
+            self._cancel_alarm()
+        else:
+            faulthandler.dump_traceback_later(_NO_LOOK, exit=True, file=sys.__stderr__)
+            self._has_alarm = True
+
+    def _cancel_alarm(self) -> None:
+        if self._has_alarm:
+            faulthandler.cancel_dump_traceback_later()
+            self._has_alarm = False
+
+
+def _begin_anew() -> None:
+    global _lookout
+    _lookout = _Lookout()
+
+
+_lookout = _Lookout()
+if hasattr(os, "register_at_fork"):  # a process with threads cannot be copied safely
+    os.register_at_fork(
+        before=lambda: _lookout.stop(),  # noqa: PLW0108  (a child has another one)
+        after_in_parent=lambda: _lookout.go_on(),  # noqa: PLW0108
+        after_in_child=_begin_anew,
+    )
 
 
 def frame_of_thread(thread: int) -> FrameType | None:

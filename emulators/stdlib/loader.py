@@ -29,6 +29,7 @@ from emulators.kernel.coroutines import Killed
 from emulators.start import file_locations as place
 from emulators.start.course_folders import homes
 from emulators.stdlib import FROM_SOURCE, UNAVAILABLE, StandInModules
+from emulators.stdlib.generated_code import generated_code_kept
 from emulators.stdlib.namesakes import joined_module
 
 PROJECT = Path(place.PROJECT).resolve()
@@ -98,7 +99,8 @@ class Loader:
         self._loaded[path] = module
         _show(module)
         try:
-            exec(code, module.__dict__)
+            with generated_code_kept():
+                exec(code, module.__dict__)
         except BaseException:
             del self._loaded[path], self._program[path]
             raise
@@ -218,11 +220,12 @@ class Loader:
         if is_library_file(importer):
             return None
         inside = name.removeprefix(f"{_PACKAGE}.")
-        relative = Path(*inside.split("."))
+        relative = os.path.join(*inside.split("."))  # a `Path` takes longer than the search
         for folder in [self.folder, *(self._others if name != inside else [])]:
-            for path in (folder / relative.with_suffix(".py"), folder / relative / "__init__.py"):
-                if path.is_file() and str(path) != importer:
-                    return path
+            stem = os.path.join(folder, relative)
+            for file in (f"{stem}.py", os.path.join(stem, "__init__.py")):
+                if os.path.isfile(file) and file != importer:
+                    return Path(file)
         return None
 
     def _student_module(self, path: Path, name: str) -> ModuleType:

@@ -8,29 +8,15 @@ and receiver never share an object that can change.
 
 from __future__ import annotations
 
-import copy
 from collections.abc import Callable, Iterator
-from enum import EnumMeta
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.errors import StudentError, describe
+from emulators.former_names import moved_names
 from emulators.kernel.time_units import seconds
-from emulators.legacy_syntax import CallableFlag, CallableInt, CallableList
 from emulators.MessageStub import MessageStub
+from emulators.trace.copies import copy_fields, restore
 
 new = object.__new__
-IMMUTABLE: frozenset[type] = frozenset({int, str, bool, float, bytes, type(None)})
-"""Types whose values cannot change: they are shared instead of copied."""
-all_immutable = IMMUTABLE.issuperset
-
-
-def is_frozen(value: Any) -> bool:
-    """Return whether a value cannot change: it is a number, a text, or tuples of these."""
-    kind = type(value)
-    if kind in IMMUTABLE:
-        return True
-    is_fixed = kind is tuple or (isinstance(value, tuple) and not kind.__dictoffset__)
-    return is_fixed and (all_immutable(map(type, value)) or all(map(is_frozen, value)))
 
 
 # -- messages in transit
@@ -94,107 +80,8 @@ def open_envelope(envelope: RawEnvelope) -> MessageStub:
     if envelope[6]:
         message.__dict__ = envelope[5].copy()
     else:
-        _restore(message, copy_fields(envelope[5]))
+        restore(message, copy_fields(envelope[5]))
     return message
-
-
-def copy_message_fields(message: MessageStub) -> dict[str, Any]:
-    """Return a deep copy of the attributes of a message, slots included.
-
-    Raises `StudentError` that names the attribute which cannot be copied.
-    """
-    return copy_fields({**_slots(message), **getattr(message, "__dict__", {})})
-
-
-def copy_fields(fields: dict[str, Any]) -> dict[str, Any]:
-    """Return a deep copy of fields; two that refer to the same object share its copy."""
-    memo: dict[int, Any] = {}
-    copied = fields.copy()
-    for name, value in fields.items():
-        if type(value) not in IMMUTABLE and not isinstance(type(value), EnumMeta):
-            copied[name] = _copied_field(name, value, memo)
-    return copied
-
-
-def _copied_field(name: str, value: Any, memo: dict[int, Any]) -> Any:
-    try:
-        return _copied(value, memo)
-    except StudentError:
-        raise
-    except RecursionError as error:
-        raise StudentError(
-            f"the message cannot be copied: its field {name!r} is nested too deeply",
-            "send what is linked in a long chain as a list",
-        ) from error
-    except Exception as error:
-        raise StudentError(
-            f"the message cannot be copied: its field {name!r} holds a {type(value).__name__} "
-            f"({describe(error)})",
-            "send only data: numbers, text, lists, dictionaries, other plain objects",
-        ) from error
-
-
-def _copied(value: Any, memo: dict[int, Any]) -> Any:
-    kind = type(value)
-    if id(value) in memo:
-        return memo[id(value)]
-    if (kind in _FLAT and _is_flat(value)) or (kind is list and all(map(is_frozen, value))):
-        result = value if kind is tuple else value.copy()
-        memo[id(value)] = result
-        memo[-id(value)] = value  # keeps the original alive, so that no other object gets its id
-        return result
-    if kind in _PLAIN_TYPES:
-        return _PLAIN_TYPES[kind](value)
-    return value if is_frozen(value) else copy.deepcopy(value, memo)
-
-
-_FLAT = frozenset({list, set, dict, tuple})
-_PLAIN_TYPES: dict[type, Any] = {
-    CallableInt: int,
-    CallableFlag: bool,
-    CallableList: list,
-}
-"""Callable values, which files of the older syntax may put into a message, and their real types."""
-
-
-def _is_flat(value: Any) -> bool:
-    if type(value) is dict:
-        return all_immutable(map(type, value)) and all_immutable(map(type, value.values()))
-    return all_immutable(map(type, value))
-
-
-def has_slots(cls: Any) -> bool:
-    """Return whether some attributes of objects cannot be written into their dictionaries: they
-    are in ``__slots__``, or frozen.
-    """
-    return hasattr(cls, "__slots__") or cls.__setattr__ is not object.__setattr__
-
-
-def _slots(message: object) -> dict[str, Any]:
-    if not has_slots(type(message)):
-        return {}
-    names = [name for name in _slot_names(type(message)) if hasattr(message, name)]
-    return {name: getattr(message, name) for name in names}
-
-
-def _slot_names(cls: type) -> list[str]:
-    """Return the names of all attributes that a class and its bases keep in slots."""
-    declared = [vars(base).get("__slots__", ()) for base in cls.__mro__]
-    names = [(slots,) if isinstance(slots, str) else tuple(slots) for slots in declared]
-    return [name for some in names for name in some if name not in ("__dict__", "__weakref__")]
-
-
-def _restore(message: MessageStub, fields: dict[str, Any]) -> None:
-    own = getattr(message, "__dict__", None)
-    if own is not None and not has_slots(type(message)):
-        own.update(fields)
-        return
-    slots = _slot_names(type(message))
-    for name, value in fields.items():
-        if own is not None and name not in slots:
-            own[name] = value
-        else:
-            object.__setattr__(message, name, value)
 
 
 # -- events
@@ -344,3 +231,7 @@ class Trace(Observer):
         parts = iter(self._parts)
         raw = zip(parts, parts, parts, parts, strict=True)
         return (Event(*event) for event in raw if event[0] in kinds)
+
+
+if not TYPE_CHECKING:  # new code imports them from where they are
+    __getattr__ = moved_names(__name__)

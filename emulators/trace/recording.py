@@ -25,7 +25,8 @@ from emulators import input_limits
 from emulators.errors import DEADLOCK, Failure, UsageError
 from emulators.kernel.decisions import Decision, Recording
 from emulators.trace.console_and_log_files import LogLine
-from emulators.trace.events import IMMUTABLE, KINDS, MESSAGE_KINDS, Observer, RawEvent
+from emulators.trace.copies import IMMUTABLE
+from emulators.trace.events import KINDS, MESSAGE_KINDS, Observer, RawEvent
 from emulators.trace.header_shape import is_intact
 
 FORMAT = "distributed-run"

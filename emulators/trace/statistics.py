@@ -12,6 +12,8 @@ from emulators.trace.events import Observer, RawEvent
 
 _SIZES: dict[type, int] = {bool: 1, int: 8, float: 8, complex: 16, type(None): 1}
 _MOST_DEPTH = 20
+_MOST_KEPT, _SAMPLE = 250_000, 31
+"""Bytes of messages that may wait for their size; one in so many is measured to know that."""
 
 
 class Statistics(Observer):
@@ -31,7 +33,8 @@ class Statistics(Observer):
         self.restarts = 0
         self.partitions = 0
         self.rounds = 0
-        self.bytes = 0
+        self._bytes = self._sampled = 0
+        self._unsized: list[dict[str, Any]] = []
         self.largest_inbox = 0
         self.time = 0
         self.elapsed = 0.0
@@ -46,17 +49,36 @@ class Statistics(Observer):
         self.sent += 1
         self.sent_by[sender] += 1
         self.types[cls] += 1
-        size = self.bytes
-        for value in fields.values():  # a loop takes less time than calls
-            kind = type(value)
-            size += _SIZES[kind] if kind in _SIZES else estimated_size(value)
-        self.bytes = size
+        unsized = self._unsized
+        unsized.append(fields)
+        if not len(unsized) % _SAMPLE:
+            self._sampled += _size_of_all(fields.values(), 0)
+            if self._sampled * _SAMPLE > _MOST_KEPT:
+                self._add_sizes()
         if type(destination) is not int:
             destination = int(destination)  # 2.0 reaches device 2
         waiting = self._waiting[destination] + 1
         self._waiting[destination] = waiting
         if waiting > self.largest_inbox:
             self.largest_inbox = waiting
+
+    @property
+    def bytes(self) -> int:
+        """The approximate size of all messages. Few runs are asked for it, so it is found late."""
+        self._add_sizes()
+        return self._bytes
+
+    @bytes.setter  # noqa: A003
+    def bytes(self, size: int) -> None:
+        self._add_sizes()
+        self._bytes = size
+
+    def _add_sizes(self) -> None:
+        size = self._bytes
+        for fields in self._unsized:
+            size += _size_of_all(fields.values(), 0)
+        self._bytes, self._sampled = size, 0
+        self._unsized.clear()
 
     def on_lose(self, event: RawEvent) -> None:
         """Count a message that never arrives."""
@@ -196,11 +218,19 @@ def estimated_size(value: Any, depth: int = 0) -> int:
         return _SIZES[int]
     if depth > _MOST_DEPTH:
         return 0
-    if isinstance(value, dict):
-        return sum(
-            estimated_size(key, depth + 1) + estimated_size(item, depth + 1)
-            for key, item in value.items()
-        )
     if isinstance(value, (list, tuple, set, frozenset)):
-        return sum(estimated_size(item, depth + 1) for item in value)
+        return _size_of_all(value, depth + 1)
+    if isinstance(value, dict):
+        return _size_of_all(value, depth + 1) + _size_of_all(value.values(), depth + 1)
     return estimated_size(getattr(value, "__dict__", None) or 0, depth + 1)
+
+
+def _size_of_all(values: Iterable[Any], depth: int) -> int:
+    size = 0
+    for value in values:  # a loop takes less time than calls
+        kind = type(value)
+        if kind in _SIZES:
+            size += _SIZES[kind]
+        else:
+            size += len(value) if kind is str else estimated_size(value, depth)
+    return size

@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING, Any
 from emulators.check.describe_violations import listed
 from emulators.check.property import Missing, Property, attribute, field, frozen, required
 from emulators.legacy_syntax import CallableInt
-from emulators.trace.events import RawEvent, all_immutable
+from emulators.trace.copies import all_immutable
+from emulators.trace.events import RawEvent
 from lectures.lecture02_routing.properties import counted, under_way
 
 if TYPE_CHECKING:

@@ -13,7 +13,8 @@ from hypothesis import strategies as st
 
 from emulators.MessageStub import MessageStub
 from emulators.processes.codec import ClassRegistry, Codec
-from emulators.trace.events import Envelope, copy_message_fields
+from emulators.trace.copies import copy_message_fields
+from emulators.trace.events import Envelope
 
 CODEC = Codec(ClassRegistry(lambda: [sys.modules[__name__]]))
 made: list[object] = []

@@ -1,0 +1,185 @@
+"""Copies of messages and of the values in them: as `copy.deepcopy` makes them, but much faster.
+
+What cannot change is shared. Lists, dictionaries, tuples and simple objects are copied here, and
+all else by `copy.deepcopy`, with the same memo: so cycles and shared parts come out the same.
+"""
+
+from __future__ import annotations
+
+import copy
+import copyreg
+from enum import Enum
+from functools import lru_cache
+from typing import Any
+
+from emulators.errors import StudentError, describe
+from emulators.legacy_syntax import CallableFlag, CallableInt, CallableList
+from emulators.MessageStub import MessageStub
+
+IMMUTABLE: frozenset[type] = frozenset({int, str, bool, float, bytes, type(None)})
+"""Types whose values cannot change: they are shared instead of copied."""
+all_immutable = IMMUTABLE.issuperset
+Memo = dict[int, Any]
+"""The copies that were made so far, by the `id` of their originals."""
+
+
+def is_frozen(value: Any) -> bool:
+    """Return whether a value cannot change: it is a number, a text, or tuples of these."""
+    kind = type(value)
+    if kind is not tuple and (not isinstance(value, tuple) or kind.__dictoffset__):
+        return kind in IMMUTABLE
+    for item in value:  # noqa: SIM110  (a loop takes less time)
+        if type(item) not in IMMUTABLE and not is_frozen(item):
+            return False
+    return True
+
+
+def deep_copy(value: Any, memo: Memo) -> Any:
+    """Return a copy of a value that shares nothing with it which can change."""
+    kind: Any = type(value)
+    made = memo.get(id(value))
+    if made is not None:
+        return made
+    if kind is list:
+        made = memo[id(value)] = value.copy()
+        if not all_immutable(map(type, made)):
+            for place, item in enumerate(value):
+                made[place] = item if type(item) in IMMUTABLE else deep_copy(item, memo)
+        return made
+    if kind is dict and (all_immutable(map(type, value)) or all(map(is_frozen, value))):
+        made = table = memo[id(value)] = value.copy()
+    elif isinstance(value, (tuple, Enum)) or kind in IMMUTABLE:
+        return value if isinstance(value, Enum) or is_frozen(value) else _tuple(value, memo)
+    elif _is_simple(kind):
+        made = memo[id(value)] = object.__new__(kind)
+        table, value = made.__dict__, value.__dict__
+        table.update(value)
+    else:
+        return copy.deepcopy(value, memo)
+    for key, item in value.items():
+        if type(item) not in IMMUTABLE:
+            table[key] = deep_copy(item, memo)
+    return made
+
+
+def _tuple(value: Any, memo: Memo) -> Any:
+    if type(value) is not tuple:
+        return copy.deepcopy(value, memo)
+    items = [item if type(item) in IMMUTABLE else deep_copy(item, memo) for item in value]
+    return memo.setdefault(id(value), tuple(items))  # it may be a part of itself
+
+
+_PROTOCOL = frozenset(
+    {
+        *("__deepcopy__", "__reduce__", "__reduce_ex__", "__getstate__", "__setstate__", "__new__"),
+        *("__getnewargs__", "__getnewargs_ex__", "__getattr__", "__getattribute__", "__slots__"),
+    }
+)
+"""What changes the way in which the objects of a class are copied."""
+_HEAP_TYPE, _IMMUTABLE_TYPE = 1 << 9, 1 << 8
+
+
+def is_written_in_python(kind: type) -> bool:
+    """Return whether neither a class nor one of its bases is built into Python or a library."""
+    flags = {base.__flags__ & (_IMMUTABLE_TYPE | _HEAP_TYPE) for base in kind.__mro__[:-1]}
+    return flags <= {_HEAP_TYPE}
+
+
+@lru_cache(maxsize=64)
+def _is_simple(kind: type) -> bool:
+    """Return whether the objects of a class are nothing but their ``__dict__``."""
+    return (
+        bool(kind.__dictoffset__)
+        and is_written_in_python(kind)
+        and kind not in copyreg.dispatch_table
+        and all(_PROTOCOL.isdisjoint(vars(base)) for base in kind.__mro__[:-1])
+    )
+
+
+# -- messages
+
+
+def copy_message_fields(message: MessageStub) -> dict[str, Any]:
+    """Return a deep copy of the attributes of a message, slots included.
+
+    Raises `StudentError` that names the attribute which cannot be copied.
+    """
+    return copy_fields({**_slots(message), **getattr(message, "__dict__", {})})
+
+
+def copy_fields(fields: dict[str, Any]) -> dict[str, Any]:
+    """Return a deep copy of fields; two that refer to the same object share its copy."""
+    memo: Memo = {}
+    copied = fields.copy()
+    try:
+        for name, value in fields.items():
+            kind = type(value)
+            if kind in IMMUTABLE:
+                continue
+            if kind is set and id(value) not in memo and all_immutable(map(type, value)):
+                copied[name] = memo[id(value)] = value.copy()  # recordings rest on its order
+            elif kind in _PLAIN_TYPES:
+                copied[name] = _PLAIN_TYPES[kind](value)
+            else:
+                copied[name] = deep_copy(value, memo)
+    except StudentError:
+        raise
+    except Exception as error:
+        raise _not_copied(name, value, error) from error
+    return copied
+
+
+_PLAIN_TYPES: dict[type, Any] = {
+    CallableInt: int,
+    CallableFlag: bool,
+    CallableList: list,
+}
+"""Callable values, which files of the older syntax may put into a message, and their real types."""
+
+
+def _not_copied(name: str, value: Any, error: Exception) -> StudentError:
+    if isinstance(error, RecursionError):
+        return StudentError(
+            f"the message cannot be copied: its field {name!r} is nested too deeply",
+            "send what is linked in a long chain as a list",
+        )
+    return StudentError(
+        f"the message cannot be copied: its field {name!r} holds a {type(value).__name__} "
+        f"({describe(error)})",
+        "send only data: numbers, text, lists, dictionaries, other plain objects",
+    )
+
+
+def has_slots(cls: Any) -> bool:
+    """Return whether some attributes of objects cannot be written into their dictionaries: they
+    are in ``__slots__``, or frozen.
+    """
+    return hasattr(cls, "__slots__") or cls.__setattr__ is not object.__setattr__
+
+
+def _slots(message: object) -> dict[str, Any]:
+    if not has_slots(type(message)):
+        return {}
+    names = [name for name in _slot_names(type(message)) if hasattr(message, name)]
+    return {name: getattr(message, name) for name in names}
+
+
+def _slot_names(cls: type) -> list[str]:
+    """Return the names of all attributes that a class and its bases keep in slots."""
+    declared = [vars(base).get("__slots__", ()) for base in cls.__mro__]
+    names = [(slots,) if isinstance(slots, str) else tuple(slots) for slots in declared]
+    return [name for some in names for name in some if name not in ("__dict__", "__weakref__")]
+
+
+def restore(message: MessageStub, fields: dict[str, Any]) -> None:
+    """Give a new message its attributes."""
+    own = getattr(message, "__dict__", None)
+    if own is not None and not has_slots(type(message)):
+        own.update(fields)
+        return
+    slots = _slot_names(type(message))
+    for name, value in fields.items():
+        if own is not None and name not in slots:
+            own[name] = value
+        else:
+            object.__setattr__(message, name, value)
