@@ -28,7 +28,8 @@ from emulators.check.readers import (
 from emulators.check.violation import CannotTell, Missing, Violation
 from emulators.former_names import moved_names
 from emulators.kernel.time_units import seconds
-from emulators.trace.events import CHANGE, IMMUTABLE, QUIET, Observer, RawEvent, all_immutable
+from emulators.trace.copies import IMMUTABLE, all_immutable
+from emulators.trace.events import CHANGE, QUIET, Observer, RawEvent
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation

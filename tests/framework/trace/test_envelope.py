@@ -13,8 +13,7 @@ from hypothesis import strategies as st
 
 from emulators.MessageStub import MessageStub
 from emulators.processes.codec import ClassRegistry, Codec
-from emulators.trace.copies import copy_message_fields
-from emulators.trace.events import Envelope
+from emulators.trace.events import Envelope, copy_message_fields
 
 CODEC = Codec(ClassRegistry(lambda: [sys.modules[__name__]]))
 made: list[object] = []
