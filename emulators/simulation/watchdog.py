@@ -105,8 +105,8 @@ class Watchdog:
 
     def _interrupt(self) -> None:
         place = location_of_frame(frame_of_thread(self._watched))
-        if place is None or not self._inside:
-            return  # the framework itself is at work
+        if place is None or not self._inside or (self._interrupts and is_library_file(place.file)):
+            return  # the framework itself is at work, perhaps on the report
         self._interrupts += 1
         if self._interrupts > _MOST_INTERRUPTS:
             _give_up(place)
