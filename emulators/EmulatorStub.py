@@ -2,27 +2,26 @@
 
 from __future__ import annotations
 
-import threading
 from collections.abc import Callable, Collection
 from typing import TYPE_CHECKING, Any
+
+from emulators.kernel.this_thread import in_this_thread
 
 if TYPE_CHECKING:
     from emulators.Device import Device
     from emulators.kernel.scheduler import Scheduler
     from emulators.MessageStub import MessageStub
 
-_local = threading.local()
-
 
 def active_emulator() -> EmulatorStub | None:
     """Return the emulator that runs devices in the calling thread, or None."""
-    return getattr(_local, "emulator", None)
+    emulator: EmulatorStub | None = in_this_thread.emulator
+    return emulator
 
 
 def set_active_emulator(emulator: EmulatorStub | None) -> EmulatorStub | None:
     """Set the active emulator of the calling thread, and return the one before."""
-    before = active_emulator()
-    _local.emulator = emulator
+    before, in_this_thread.emulator = active_emulator(), emulator
     return before
 
 

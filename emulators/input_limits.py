@@ -5,9 +5,10 @@ docs/limits.md has the same numbers in a table.
 
 from __future__ import annotations
 
+import os
 import re
 import sys
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, BinaryIO
 
 from emulators.usage_error import UsageError, decode_text
 
@@ -70,7 +71,6 @@ def check_memory(devices: int) -> None:
     needed = devices * _BYTES_OF_DEVICE
     if needed < 500 * MB or sys.platform in ("win32", "emscripten"):
         return
-    import os
     import resource
 
     cap, _ = resource.getrlimit(resource.RLIMIT_AS)
@@ -88,12 +88,22 @@ def too_large(path: Path, what: str, most: int) -> UsageError:
     return UsageError(f"{path} is too large: the limit for {what} is {most // MB:,} MB")
 
 
+def read_at_most(file: BinaryIO, most: int) -> bytes | None:
+    """Return the content of an open file, or None if it has more than `most` bytes."""
+    size = os.fstat(file.fileno()).st_size
+    if size > most:
+        return None
+    content = file.read(size + 1)  # to ask for all that is allowed takes as much memory
+    if len(content) > size:  # a pipe has no size
+        content += file.read(most - size)
+    return content if len(content) <= most else None
+
+
 def read_bytes(path: Path, what: str, most: int = TEXT_BYTES) -> bytes:
     """Return the content of a file. Raises `UsageError`, which calls it by its purpose, `what`."""
     try:
         with path.open("rb") as file:
-            content = b"" if path.stat().st_size > most else file.read(most + 1)
-            if len(content) > most or (not content and file.read(1)):
+            if (content := read_at_most(file, most)) is None:
                 raise too_large(path, f"the {what}", most)
     except OSError as error:
         raise UsageError(f"cannot read the {what} {path}: {error.strerror}") from None

@@ -26,21 +26,21 @@ class DeviceCopies(Mapping[int, Any]):
         translate: Translation | None = None,
     ) -> None:
         self._indices, self._snapshot, self._translate = indices, snapshot, translate
-        self._copies: dict[int, Any] = {}
+        self.copies: dict[int, Any] = {}
 
     def __iter__(self) -> Iterator[int]:
-        self._copies = {index: self._copies.get(index) for index in sorted(self._indices())}
-        return iter(self._copies)
+        self.copies = {index: self.copies.get(index) for index in sorted(self._indices())}
+        return iter(self.copies)
 
     def __len__(self) -> int:
         return len(self._indices())
 
     def __getitem__(self, index: int) -> Any:
-        copied = self._copies.get(index)
+        copied = self.copies.get(index)
         if copied is None:
-            if index not in self._copies and index not in self._indices():
+            if index not in self.copies and index not in self._indices():
                 raise KeyError(f"device {index!r} has crashed, or does not exist")
-            copied = self._copies[index] = self._snapshot(index).copy(self._translate)
+            copied = self.copies[index] = self._snapshot(index).copy(self._translate)
         return copied
 
 
@@ -48,18 +48,12 @@ class _Shown(threading.local):
     devices: Mapping[int, Any] = {}
 
 
-_shown = _Shown()
+shown = _Shown()
 
 
 def shown_devices() -> Mapping[int, Any]:
     """Return the devices for the property that is at work."""
-    return _shown.devices
-
-
-def show_devices(devices: Mapping[int, Any]) -> Mapping[int, Any]:
-    """Set the devices for the property that is called next; return those before."""
-    before, _shown.devices = _shown.devices, devices
-    return before
+    return shown.devices
 
 
 def translation_into(modules: Iterable[ModuleType]) -> Translation:

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 from emulators.check.allowance import Allowance, Exhausted
 from emulators.check.device_copies import (
     DeviceCopies,
-    show_devices,
+    shown,
     shown_devices,
     translation_into,
 )
@@ -27,9 +27,8 @@ from emulators.check.judgement import (
 )
 from emulators.check.mistakes import RAISED, PropertyMistake, blamed, is_outside, mistake_in
 from emulators.check.violation import CannotTell
-from emulators.EmulatorStub import set_active_emulator
 from emulators.errors import Unresponsive, UsageError, describe, listed
-from emulators.kernel.scheduler import set_active_scheduler
+from emulators.kernel.this_thread import in_this_thread
 from emulators.simulation.watchdog import Watchdog
 from emulators.trace.events import CALL, CHANGE, KINDS, QUIET, Event, Observer, RawEvent
 
@@ -100,7 +99,8 @@ def ask(
     judge: Property, method: Callable[..., Any], devices: Mapping[int, Any], *arguments: object
 ) -> Any:
     """Call a method of a property, which sees `devices` and no run. Raises `PropertyMistake`."""
-    before = show_devices(devices), set_active_emulator(None), set_active_scheduler(None)
+    before = shown.devices, in_this_thread.emulator, in_this_thread.scheduler
+    shown.devices, in_this_thread.emulator, in_this_thread.scheduler = devices, None, None
     try:
         result = method(*arguments)
     except RAISED as error:
@@ -109,10 +109,8 @@ def ask(
             raise
         raise found from error
     finally:
-        show_devices(before[0])
-        set_active_emulator(before[1])
-        set_active_scheduler(before[2])
-    if judge.sealed and (result is False or hasattr(result, "__next__")):
+        shown.devices, in_this_thread.emulator, in_this_thread.scheduler = before
+    if result is not None and judge.sealed and (result is False or hasattr(result, "__next__")):
         problem = "nobody looks at what this method returns or yields: call self.violated(reason)"
         raise mistake_in(problem, method, type(judge))
     return result
@@ -199,6 +197,7 @@ class SafeProperty(Observer):
         self._is_raw, follows = takes_raw_events(judge), follows_devices(judge)
         self._copies_events = judge.sealed or follows
         self._run: Simulation | None = None
+        self._copies: DeviceCopies | None = None
         self._ears = {
             kind: [self._ear(kind, method) for method in methods]
             for kind in _HANDLERS
@@ -260,7 +259,9 @@ class SafeProperty(Observer):
     def _devices(self) -> Mapping[int, Any]:
         if self._run is None:
             return {}
-        return DeviceCopies(self._indices, self._snapshot, self._translate)
+        if self._copies is None or self._copies.copies:  # else nobody has looked into them
+            self._copies = DeviceCopies(self._indices, self._snapshot, self._translate)
+        return self._copies
 
     def _indices(self) -> Collection[int]:
         return self._watcher.indices()

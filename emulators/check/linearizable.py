@@ -31,7 +31,6 @@ from emulators.check.sequential_objects import (
     Register,
     SequentialSpecification,
     Specified,
-    UnknownOperation,
     hashable,
     specification_of,
     timeline,
@@ -538,6 +537,8 @@ class Linearizable(Property):
         self._specification = specification_of(specification)
         self._history = History()
         self._early = _EARLY
+        self._ends: dict[Hashable, tuple[Any, frozenset[int]]] = {}
+        """By key: the state after a valid order, and the starts of its pending operations."""
 
     def attach_to(self, run: Simulation) -> Property | SafeProperty:
         """Return what is to be told of a run: a guard, if the specification may make mistakes."""
@@ -551,27 +552,43 @@ class Linearizable(Property):
 
     def on_respond(self, event: RawEvent) -> None:
         """Note the result of an operation, and check the history if it is short."""
-        self._history.on_respond(event)
-        if len(self._history) <= _MOST and self._early > 0:
+        answered = self._history.respond(event[2], event[3], event[1])
+        if answered and len(self._history) <= _MOST and self._early > 0 and not self.violation:
             began = time.monotonic()
             try:
-                self._judge(self._early, event)
-            except UnknownOperation:
-                self._early = 0  # so that the end says it
-            except CannotTell:  # in the end there is more time
-                pass
+                if not self._fits_last(answered):
+                    self._keep_ends(self._judge(self._early, event))
+            except CannotTell:
+                self._early = 0  # in the end there is more time, or it is said there
             self._early -= time.monotonic() - began
+
+    def _fits_last(self, answered: Operation) -> bool:
+        """Append an operation to the order that is known, if its result allows that: most do."""
+        state, pending = self._ends.get(answered.key, (self._specification.initial, frozenset()))
+        if answered.start in pending:
+            return False
+        state, result = self._specification.apply(state, answered.name, answered.argument)
+        self._ends[answered.key] = state, pending
+        return bool(result == answered.result)
+
+    def _keep_ends(self, verdict: Linearization) -> None:
+        for key, order in verdict.orders.items():
+            state = self._specification.initial
+            for operation in order:
+                state, _ = self._specification.apply(state, operation.name, operation.argument)
+            pending = (operation.start for operation in order if operation.end is None)
+            self._ends[key] = state, frozenset(pending)
 
     def end(self, run: Simulation) -> None:
         """Check the whole history of operations."""
-        if len(self._history) > _MOST or self._early <= 0:
+        if self.violation is None and (len(self._history) > _MOST or self._early <= 0):
             self._judge(VERDICT)
 
-    def _judge(self, patience: float, *events: RawEvent) -> None:
-        if self.violation is None:
-            verdict = linearize(self._history.operations, self._specification, patience)
-            if not verdict.linearizable:
-                self.violated(explain(verdict.conflict), *events, hint=HINT)
+    def _judge(self, patience: float, *events: RawEvent) -> Linearization:
+        verdict = linearize(self._history.operations, self._specification, patience)
+        if not verdict.linearizable:
+            self.violated(explain(verdict.conflict), *events, hint=HINT)
+        return verdict
 
     def not_judged(self) -> str:
         """Return that nothing was answered that could contradict anything, where that is so."""

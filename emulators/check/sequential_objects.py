@@ -284,13 +284,15 @@ class History(Observer):
         argument, key = _plain(argument), _plain(key)
         self._operations[start] = Operation(client, name, argument, None, start, None, key, time)
 
-    def respond(self, client: int, result: Any = None, time: int = 0) -> None:
-        """End the open operation of a client with a result."""
+    def respond(self, client: int, result: Any = None, time: int = 0) -> Operation | None:
+        """End the open operation of a client with a result; return it, if there is one."""
         start = self._open.pop(client, None)
-        if start is not None:
-            self._operations[start] = self._operations[start]._replace(
-                result=_plain(result), end=self._place(), returned=time
-            )
+        if start is None:
+            return None
+        self._operations[start] = answered = self._operations[start]._replace(
+            result=_plain(result), end=self._place(), returned=time
+        )
+        return answered
 
     def _place(self) -> int:
         self._places += 1

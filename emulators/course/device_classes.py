@@ -14,7 +14,7 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
-from emulators.input_limits import MB, TEXT_BYTES
+from emulators.input_limits import MB, TEXT_BYTES, read_at_most
 from emulators.start.course_folders import homes
 
 if TYPE_CHECKING:
@@ -52,8 +52,8 @@ def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[s
 def source_of_file(path: Path | str) -> bytes:
     """Return the content of an exercise file. Raises SyntaxError for a huge one, and OSError."""
     with open(path, "rb") as file:
-        source = file.read(TEXT_BYTES + 1)
-    if len(source) > TEXT_BYTES:
+        source = read_at_most(file, TEXT_BYTES)
+    if source is None:
         raise SyntaxError(f"the file has more than {TEXT_BYTES // MB} MB", (str(path), 1, 0, None))
     return source.removeprefix(b"\xef\xbb\xbf")  # of an editor on Windows
 

@@ -7,7 +7,6 @@ by a serial number, never by accident. What the tasks are for is not known here.
 from __future__ import annotations
 
 import sys
-import threading
 from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -22,8 +21,10 @@ from emulators.kernel.coroutines import (
     same_thread,
 )
 from emulators.kernel.decisions import DecisionSource, ReplayDiverged
+from emulators.kernel.this_thread import in_this_thread
 from emulators.kernel.time_units import ticks
 
+_new = object.__new__
 _MOST_KILLS = 3
 _RANKS = 1 << 41
 _begun: set[Coroutine | None] = set()
@@ -298,7 +299,8 @@ class Scheduler:
 
     def call_at(self, time: int, function: Callable[[], Any]) -> Timer:
         """Call `function` outside every task when the clock reaches `time` (ticks)."""
-        timer = Timer(function)
+        timer = _new(Timer)  # each wait needs one, and `__init__` would take half of this time
+        timer.resume = function
         self._serial = serial = self._serial + 1
         heappush(self.timers, (time, serial, timer))
         return timer
@@ -385,20 +387,18 @@ class Scheduler:
         self.timers.clear()
 
 
-# -- the scheduler of this thread, for the modules that stand in for time, random and threading
-
-_local = threading.local()
+# -- the run of this thread, for the modules that stand in for time, random and threading
 
 
 def active_scheduler() -> Scheduler | None:
     """Return the scheduler that is active in the calling thread, or None."""
-    return getattr(_local, "scheduler", None)
+    scheduler: Scheduler | None = in_this_thread.scheduler
+    return scheduler
 
 
 def set_active_scheduler(scheduler: Scheduler | None) -> Scheduler | None:
     """Set the active scheduler of the calling thread, and return the previous one."""
-    before = active_scheduler()
-    _local.scheduler = scheduler
+    before, in_this_thread.scheduler = active_scheduler(), scheduler
     return before
 
 

@@ -42,7 +42,7 @@ def deep_copy(value: Any, memo: Memo) -> Any:
         return made
     if kind is list:
         made = memo[id(value)] = value.copy()
-        if not all_immutable(map(type, made)):
+        if made and not all_immutable(map(type, made)):
             for place, item in enumerate(value):
                 made[place] = item if type(item) in IMMUTABLE else deep_copy(item, memo)
         return made

@@ -45,7 +45,7 @@ class Statistics(Observer):
 
     def on_send(self, event: RawEvent) -> None:
         """Count a message that is sent."""
-        _, _, sender, (_, _, _, destination, cls, fields, _, _) = event
+        _, _, sender, destination, cls, fields, _, _ = event[3]
         self.sent += 1
         self.sent_by[sender] += 1
         self.types[cls] += 1
