@@ -5,10 +5,10 @@ from __future__ import annotations
 import sys
 from collections.abc import Iterable
 from contextlib import suppress
-from dataclasses import dataclass, fields, replace
+from dataclasses import dataclass, fields
 from pathlib import Path
 from types import CodeType, ModuleType, SimpleNamespace
-from typing import Any
+from typing import Any, TypeVar, cast
 
 from emulators.course.catalog import current_course
 from emulators.course.given_templates import given_text
@@ -23,8 +23,9 @@ from emulators.runs.config import RunConfig, network_of
 from emulators.simulation.watchdog import Watchdog
 from emulators.stdlib.loader import Loader, capture_output
 
+_Search = TypeVar("_Search", Schedules, Stress)
 _RUNS, _STATES = 2, 20
-"""What a brief test has in place of each series of runs, and of each search."""
+"""What a brief test has in place of each series of runs, and of a search that it begins with."""
 
 
 class NeedsFullTest(Exception):
@@ -133,14 +134,19 @@ class BriefTest(Submission):
         """Return a short search. Raises `NeedsFullTest` if it is about another class."""
         schedules = super().schedules(algorithm, **options | {"states": _STATES, "moves": 0})
         self._require_unchanged(schedules.config)
-        return schedules
+        return self._unless_tested(schedules)
 
     def stress(self, algorithm: str = "", **options: Any) -> Stress:
-        """Return one run against the adversary. Raises `NeedsFullTest` as `runs` does."""
+        """Return few runs against the adversary. Raises `NeedsFullTest` as `runs` does."""
         stress = super().stress(algorithm, **options)
         for model in stress.models:
             self._require_unchanged(model.config)
-        return replace(stress, runs=1)
+        return self._unless_tested(stress)
+
+    def _unless_tested(self, search: _Search) -> _Search:
+        """Return a search, or leave it out if the case has looked at something already."""
+        left_out = SimpleNamespace(satisfy=lambda *judgements, **options: None)
+        return cast("_Search", left_out) if str(self.coverage) else search
 
     def _require_unchanged(self, config: RunConfig) -> None:
         if config.algorithm not in self.unchanged or (config.network and config.network.byzantine):

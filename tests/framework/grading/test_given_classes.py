@@ -113,6 +113,7 @@ def test_a_template_is_not_compared_with_itself(handed_in):
 def runs_well(submission):
     """It runs."""
     submission.runs(devices=(2, 3), seeds=2).satisfy()
+    submission.schedules(states=50).satisfy("deadlock")
 
 
 @case("Given", given=True)
@@ -135,7 +136,7 @@ def verdict(judge, submission, **options):
 def test_the_verdict_on_an_unchanged_class_says_how_few_runs_it_had(handed_in):
     brief = verdict(runs_well, handed_in(TEMPLATE), full=False)
     assert brief.outcome is Outcome.PASSED
-    assert brief.looked_at.startswith("unchanged, so tested briefly: 2 runs")
+    assert brief.looked_at == "unchanged, so tested briefly: 2 runs, sync and async, 2 devices"
     assert verdict(runs_well, handed_in(TEMPLATE)).looked_at.startswith("8 runs")
 
 
