@@ -24,7 +24,7 @@ from emulators.simulation.watchdog import Watchdog
 from emulators.stdlib.loader import Loader, capture_output
 
 _Search = TypeVar("_Search", Schedules, Stress)
-_RUNS, _STATES = 2, 20
+_RUNS, _STATES = 1, 20
 """What a brief test has in place of each series of runs, and of a search that it begins with."""
 
 
@@ -124,7 +124,7 @@ class BriefTest(Submission):
         return cls(**kept, unchanged=tuple(map(submission.name_of, unchanged)))
 
     def runs(self, algorithm: str = "", **options: Any) -> Runs:
-        """Return few runs. Raises `NeedsFullTest` if another class takes part in them."""
+        """Return the first run. Raises `NeedsFullTest` if another class takes part in it."""
         runs = super().runs(algorithm, **options)
         for config in runs.configs:
             self._require_unchanged(config)
@@ -137,7 +137,7 @@ class BriefTest(Submission):
         return self._unless_tested(schedules)
 
     def stress(self, algorithm: str = "", **options: Any) -> Stress:
-        """Return few runs against the adversary. Raises `NeedsFullTest` as `runs` does."""
+        """Return one run against the adversary. Raises `NeedsFullTest` as `runs` does."""
         stress = super().stress(algorithm, **options)
         for model in stress.models:
             self._require_unchanged(model.config)

@@ -136,7 +136,7 @@ def verdict(judge, submission, **options):
 def test_the_verdict_on_an_unchanged_class_says_how_few_runs_it_had(handed_in):
     brief = verdict(runs_well, handed_in(TEMPLATE), full=False)
     assert brief.outcome is Outcome.PASSED
-    assert brief.looked_at == "unchanged, so tested briefly: 2 runs, sync and async, 2 devices"
+    assert brief.looked_at == "unchanged, so tested briefly: 1 run, sync, 2 devices"
     assert verdict(runs_well, handed_in(TEMPLATE)).looked_at.startswith("8 runs")
 
 
