@@ -15,13 +15,15 @@ if TYPE_CHECKING:
 
 def active_emulator() -> EmulatorStub | None:
     """Return the emulator that runs devices in the calling thread, or None."""
-    emulator: EmulatorStub | None = in_this_thread.emulator
+    emulator: EmulatorStub | None = in_this_thread.active[1]
     return emulator
 
 
 def set_active_emulator(emulator: EmulatorStub | None) -> EmulatorStub | None:
     """Set the active emulator of the calling thread, and return the one before."""
-    before, in_this_thread.emulator = active_emulator(), emulator
+    before: EmulatorStub | None
+    scheduler, before, devices = in_this_thread.active
+    in_this_thread.active = scheduler, emulator, devices
     return before
 
 

@@ -11,6 +11,7 @@ from __future__ import annotations
 import random
 import sys
 import time
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -39,6 +40,7 @@ class OneLeader(Property):
                 self.violated(f"two leaders in term {term}", event)
 
 
+@cache
 def scenario(seed: int) -> Network:
     """Return a network with loss, duplicates, three crashes and two partitions."""
     draw = random.Random(seed)

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-import threading
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from enum import Enum
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
+
+from emulators.kernel.this_thread import in_this_thread
 
 if TYPE_CHECKING:
     from emulators.check.plain_snapshot import PlainSnapshot
@@ -44,16 +45,10 @@ class DeviceCopies(Mapping[int, Any]):
         return copied
 
 
-class _Shown(threading.local):
-    devices: Mapping[int, Any] = {}
-
-
-shown = _Shown()
-
-
 def shown_devices() -> Mapping[int, Any]:
     """Return the devices for the property that is at work."""
-    return shown.devices
+    devices: Mapping[int, Any] = in_this_thread.active[2]
+    return devices
 
 
 def translation_into(modules: Iterable[ModuleType]) -> Translation:

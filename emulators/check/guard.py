@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Any
 from emulators.check.allowance import Allowance, Exhausted
 from emulators.check.device_copies import (
     DeviceCopies,
-    shown,
     shown_devices,
     translation_into,
 )
@@ -99,8 +98,7 @@ def ask(
     judge: Property, method: Callable[..., Any], devices: Mapping[int, Any], *arguments: object
 ) -> Any:
     """Call a method of a property, which sees `devices` and no run. Raises `PropertyMistake`."""
-    before = shown.devices, in_this_thread.emulator, in_this_thread.scheduler
-    shown.devices, in_this_thread.emulator, in_this_thread.scheduler = devices, None, None
+    before, in_this_thread.active = in_this_thread.active, (None, None, devices)
     try:
         result = method(*arguments)
     except RAISED as error:
@@ -109,7 +107,7 @@ def ask(
             raise
         raise found from error
     finally:
-        shown.devices, in_this_thread.emulator, in_this_thread.scheduler = before
+        in_this_thread.active = before
     if result is not None and judge.sealed and (result is False or hasattr(result, "__next__")):
         problem = "nobody looks at what this method returns or yields: call self.violated(reason)"
         raise mistake_in(problem, method, type(judge))

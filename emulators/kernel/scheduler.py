@@ -392,13 +392,14 @@ class Scheduler:
 
 def active_scheduler() -> Scheduler | None:
     """Return the scheduler that is active in the calling thread, or None."""
-    scheduler: Scheduler | None = in_this_thread.scheduler
+    scheduler: Scheduler | None = in_this_thread.active[0]
     return scheduler
 
 
 def set_active_scheduler(scheduler: Scheduler | None) -> Scheduler | None:
     """Set the active scheduler of the calling thread, and return the previous one."""
-    before, in_this_thread.scheduler = active_scheduler(), scheduler
+    before = active_scheduler()
+    in_this_thread.active = (scheduler, *in_this_thread.active[1:])
     return before
 
 

@@ -1,4 +1,4 @@
-"""The run that is at work in a thread, for student code that has no medium at hand."""
+"""What is at work in a thread, for code that has no medium at hand."""
 
 from __future__ import annotations
 
@@ -7,8 +7,12 @@ from typing import Any
 
 
 class _Active(threading.local):
-    scheduler: Any = None
-    emulator: Any = None
+    """`active` has the scheduler, the emulator, and the devices as a property sees them.
+
+    They are one value, because all three are exchanged for each event that a property hears of.
+    """
+
+    active: tuple[Any, Any, Any] = (None, None, {})
 
 
 in_this_thread = _Active()

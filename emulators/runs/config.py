@@ -289,7 +289,19 @@ def check(config: RunConfig) -> None:
     """Raise `UsageError` for mistakes in a configuration, before anything runs."""
     path = exercise_file(config)
     check_options(config)
-    if not input_limits.read_bytes(path, "exercise file").strip(b"\0\r\n\t \xef\xbb\xbf"):
+    source = input_limits.read_bytes(path, "exercise file")
+    if _last_checked != [path, source, config.algorithm]:
+        _check_file(config, path, source)
+        _last_checked[:] = path, source, config.algorithm
+    config.chosen_properties(config.checks)
+
+
+_last_checked: list[object] = []
+"""File, content and algorithm that were found to be in order: a series of runs has the same."""
+
+
+def _check_file(config: RunConfig, path: Path, source: bytes) -> None:
+    if not source.strip(b"\0\r\n\t \xef\xbb\xbf"):
         raise UsageError(f"{_shown(path)} is empty: save it in your editor, then try again")
     try:
         known = find_algorithms(path)
@@ -297,7 +309,6 @@ def check(config: RunConfig) -> None:
         raise UsageError(_syntax(path, error)) from None
     if config.algorithm not in known and not _is_defined(path, config.algorithm):
         raise UnknownAlgorithm(_unknown(config, known))
-    config.chosen_properties(config.checks)
 
 
 def _syntax(path: Path, error: SyntaxError) -> str:

@@ -8,6 +8,7 @@ and receiver never share an object that can change.
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -194,11 +195,16 @@ class _WithNames:
 def add_observer(listeners: Listeners, observer: object) -> None:
     """Register the methods of an observer for the kinds of events that they handle."""
     is_ours = is_of_framework(type(observer))
-    for kind in (*KINDS, CALL, FAULT):
-        for name in (f"on_{kind}",) if kind in (CALL, FAULT) else ("on_event", f"on_{kind}"):
-            method = getattr(observer, name, None)
-            if method is not None:
-                listeners[kind].append(method if is_ours else _WithNames(method))
+    of_all = getattr(observer, "on_event", None)
+    methods = [] if of_all is None else [(kind, of_all) for kind in KINDS]
+    for kind, name in _HANDLERS:
+        if (method := getattr(observer, name, None)) is not None:
+            methods.append((kind, method))
+    for kind, method in methods:
+        listeners[kind].append(method if is_ours else _WithNames(method))
+
+
+_HANDLERS = [(kind, sys.intern(f"on_{kind}")) for kind in (*KINDS, CALL, FAULT)]
 
 
 class Trace(Observer):
