@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache
+from itertools import islice
 from pathlib import Path
 from types import ModuleType
 from typing import Any
@@ -16,7 +17,10 @@ from typing import Any
 from emulators.check.violation import Missing
 from emulators.EmulatorStub import set_active_emulator
 from emulators.kernel.scheduler import set_active_scheduler
-from emulators.trace.events import RawEnvelope, open_envelope
+from emulators.trace.events import IMMUTABLE, RawEnvelope, open_envelope
+
+_DEEPEST = 6
+_ADDRESSES = ("_source", "_destination")
 
 
 def is_a(envelope: RawEnvelope, *names: str) -> bool:
@@ -32,7 +36,8 @@ class_names: Callable[[type], frozenset[str]] = lru_cache(maxsize=64)(
 
 def field(envelope: RawEnvelope, name: str) -> Any:
     """Return the value of a message field with one of these names, or None."""
-    return _field(envelope, name, _read)
+    fields = envelope[5]
+    return fields[name] if name in fields else _field(envelope, name, _read)
 
 
 def attribute(owner: Any, name: str) -> Any:
@@ -56,10 +61,8 @@ def required_field(envelope: RawEnvelope, name: str) -> Any:
 
 
 def _field(envelope: RawEnvelope, name: str, read: Callable[[Any, str], Any]) -> Any:
-    """Return a field of a message, or else what `read` finds: code that does not reach the run."""
+    """Return the field with an underscore, or else what `read` finds, out of the run's reach."""
     fields = envelope[5]
-    if name in fields:
-        return fields[name]
     if (private := "_" + name) in fields:
         return fields[private]
     emulator, scheduler = set_active_emulator(None), set_active_scheduler(None)
@@ -111,7 +114,7 @@ def table(owner: Any, name: str) -> dict[Any, Any]:
     return found
 
 
-def parts(value: Any, depth: int = 6) -> Iterator[Any]:
+def parts(value: Any, depth: int = _DEEPEST) -> Iterator[Any]:
     """Return a value and all objects inside it, at any depth."""
     yield value
     if depth == 0 or isinstance(value, (str, bytes, int, float, type(None), type)):
@@ -123,11 +126,13 @@ def parts(value: Any, depth: int = 6) -> Iterator[Any]:
     else:
         held = getattr(value, "__dict__", {}).values()
     for part in held:
-        yield from parts(part, depth - 1)
+        if type(part) in IMMUTABLE:  # a generator for each would take most of the time
+            yield part
+        else:
+            yield from parts(part, depth - 1)
 
 
 def carried(envelope: RawEnvelope) -> Iterator[Any]:
     """Return all values in a message, at any depth, without sender and destination."""
-    for name, value in envelope[5].items():
-        if name not in ("_source", "_destination"):
-            yield from parts(value)
+    values = [value for name, value in envelope[5].items() if name not in _ADDRESSES]
+    return islice(parts(values, _DEEPEST + 1), 1, None)

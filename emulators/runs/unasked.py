@@ -15,7 +15,7 @@ from emulators.trace.events import RawEvent
 
 PATIENCE = 3.0
 """Seconds of processor time that a promise may add to a run, and once more to its end."""
-_MOST_PLACES = 3_000
+_MOST_PLACES = 2_000
 """Events of each kind whose lines of code are kept: to find a line takes as long as the event."""
 
 
@@ -26,9 +26,13 @@ def with_promises(config: RunConfig) -> RunConfig:
 
 def promised_properties(config: RunConfig, modules: list[ModuleType]) -> Iterator[Property]:
     """Create the properties that an algorithm promises, and a stand-in for each that fails."""
-    for name in config.promises:
+    names, chosen = config.promises, {}
+    with contextlib.suppress(Exception):  # all at once is faster; else each says what is wrong
+        chosen = dict(zip(names, config.chosen_properties(names), strict=True))
+    for name in names:
         try:
-            yield from make_properties(config.chosen_properties([name]), modules)
+            wanted = [chosen[name]] if chosen else config.chosen_properties([name])
+            yield from make_properties(wanted, modules)
         except Exception as error:
             yield _Unmade(name, error)
 

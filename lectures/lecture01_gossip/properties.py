@@ -114,13 +114,14 @@ class NothingInvented(Property):
 
     def on_receive(self, event: RawEvent) -> None:
         """Note which secrets a device receives."""
-        self.heard.setdefault(event[2], set()).update(told(event))
+        heard = self.heard.setdefault(event[2], set())
+        heard |= _news(event, heard)
 
     def on_send(self, event: RawEvent) -> None:
         """Report a secret that the device has not received and that is not its own."""
-        device, secrets = event[2], told(event)
-        self._messages += bool(secrets)
-        unheard = secrets - self.heard.get(device, set())
+        device, heard = event[2], self.heard.get(event[2], set())
+        unheard = _news(event, heard)
+        self._messages += bool(unheard) or _tells_any(event, heard)
         if device not in self.own and unheard:
             self.own[device] = device if device in unheard else min(unheard, key=repr)
         invented = unheard - {self.own.get(device)}
@@ -135,6 +136,21 @@ class NothingInvented(Property):
     def looked_at(self) -> str:
         """Return how many messages had secrets."""
         return counted(self._messages, "message")
+
+
+def _news(event: RawEvent, heard: set[Hashable]) -> set[Hashable]:
+    """Return the secrets in a message that are not among some. Of a set, only those are read."""
+    found = field(event[3], "secrets")
+    if type(found) is not set:
+        return told(event) - heard
+    unheard = found - heard
+    return unheard and _secrets_in(unheard) - heard
+
+
+def _tells_any(event: RawEvent, heard: set[Hashable]) -> bool:
+    """Return whether a message contains one of some secrets."""
+    found = field(event[3], "secrets")
+    return not heard.isdisjoint(found if type(found) is set else told(event))
 
 
 def told(event: RawEvent) -> set[Hashable]:

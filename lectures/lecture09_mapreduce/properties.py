@@ -10,10 +10,12 @@ from __future__ import annotations
 import json
 import re
 from collections import Counter
+from collections.abc import Iterable
 from dataclasses import replace
 from functools import lru_cache
 from itertools import takewhile
 from pathlib import Path
+from string import punctuation
 from typing import TYPE_CHECKING
 
 from emulators.check.factories import Constants, PropertyFactory
@@ -26,6 +28,7 @@ if TYPE_CHECKING:
 
 
 Counts = Counter[str]
+_AS_ASKED = re.compile(r"(?:\S+ [0-9]+\n)+")
 _WORD_FIRST = re.compile(r"([^\W\d_][^\s(){}\[\]]*?)[^\w\n]+(\d+)")
 _HEADING = re.compile(r"[A-Z#=-](?i:.*(artition|educer|esults|otal\b.*[a-z]))")
 _MANY = 5
@@ -37,37 +40,49 @@ def independent_count(folder: str, names: list[str]) -> Counts:
     """Count the words of some books, without code of the exercise."""
     from ex9data.files import books_folder, read_text
 
-    counts: Counts = Counter()
-    for name in names:
-        text, _ = read_text(books_folder(folder) / Path(str(name)).name)
-        counts.update(_counted(text))
-    return counts
+    paths = (books_folder(folder) / Path(str(name)).name for name in names)
+    return _counted(tuple(read_text(path)[0] for path in paths)).copy()
 
 
-@lru_cache(maxsize=64)  # of a book, which many runs count
-def _counted(text: str) -> Counts:
-    counts: Counts = Counter()
-    for piece, times in Counter(text.split()).items():
+@lru_cache(maxsize=16)  # of the same books, which many runs count
+def _counted(texts: tuple[str, ...]) -> Counts:
+    pieces: Counts = Counter()
+    for text in texts:
+        pieces.update(text.lower().split())
+    return _of_words(pieces.items())
+
+
+def _of_words(pieces: Iterable[tuple[str, int]]) -> Counts:
+    """Return how often each word occurs, given how often some pieces of text do."""
+    counts: dict[str, int] = {}
+    for piece, times in pieces:
         for word in words_of(piece):
-            counts[word] += times
-    return counts
+            counts[word] = counts.get(word, 0) + times
+    return Counter(counts)
 
 
 def words_of(text: str) -> list[str]:
     """Return the words of a text in lower case."""
     small = text.lower()
-    return [small] if small.isalpha() else "".join(c if c.isalpha() else " " for c in small).split()
+    bare = small.strip(punctuation)
+    return [bare] if bare.isalpha() else "".join(c if c.isalpha() else " " for c in bare).split()
 
 
 def written_counts(text: str) -> Counts:
     """Parse words and their counts from a text. Raises `ValueError` if it has none."""
-    counts: Counts = Counter()
-    for key, number in _pairs(text):
-        for word in words_of(key):
-            counts[word] += number
+    counts = _as_asked(text) or _of_words(_pairs(text))
     if not counts and re.search(r"\w", text):
         raise ValueError("there is no word with a number")
     return counts
+
+
+def _as_asked(text: str) -> Counts:
+    """Return the counts if each line has another small word and its count; else none."""
+    pieces = text.split() if _AS_ASKED.fullmatch(text) else []
+    counts = Counter(dict(zip(pieces[::2], map(int, pieces[1::2]), strict=True)))
+    letters = "".join(counts)
+    is_plain = letters.isalpha() and letters.islower() and 2 * len(counts) == len(pieces)
+    return counts if is_plain else Counter()
 
 
 def _pairs(text: str) -> list[tuple[str, int]]:
@@ -81,11 +96,11 @@ def _pairs(text: str) -> list[tuple[str, int]]:
 
 def _without_labels(text: str) -> str:
     """Return results without heading, sum and labels: "Word: a, Count: 3" is "a 3"."""
-    lines = [line for line in text.splitlines() if re.search(r"\w", line)]
+    lines = [*filter(re.compile(r"\w").search, text.splitlines())]
     for edge, beside in ((0, 1), (-1, -2)):
         if len(lines) > 1 and _HEADING.match(lines[edge]) and not _HEADING.match(lines[beside]):
             del lines[edge]
-    rows = [row for line in lines if (row := re.fullmatch(r"(.*\D)(\d+)\D*", line))]
+    rows = [*filter(None, map(re.compile(r"(.*\D)(\d+)\D*").fullmatch, lines))]
     if len(rows) < max(len(lines), _MANY):
         return "\n".join(lines)
     before, after = (
@@ -235,9 +250,8 @@ class WordCounts(Property):
         return max(there, key=lambda place: place.stat().st_mtime_ns, default=usual)
 
     def _compare(self, counted: Counts, expected: Counts) -> None:
-        wrong = sorted(
-            word for word in expected.keys() | counted.keys() if counted[word] != expected[word]
-        )
+        differing = {word for word, _ in expected.items() ^ counted.items()}
+        wrong = sorted(word for word in differing if counted[word] != expected[word])
         if not self._exact:
             wrong = sorted((expected.keys() ^ counted.keys()) - self.excused)
         if wrong:

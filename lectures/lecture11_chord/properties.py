@@ -45,7 +45,8 @@ def ring_of(run: Simulation) -> list[Node]:
 
 def owner(ring: list[Node], address: int, bits: int) -> Node:
     """Return the node that owns an address: the first one at or after it on the ring."""
-    return min(ring, key=lambda node: (node[1] - address) % 2**bits)
+    size = 2**bits
+    return min(ring, key=lambda node: (node[1] - address) % size)
 
 
 def saved(device: Any) -> list[tuple[Any, Any]]:

@@ -123,9 +123,10 @@ class Snapshots(Property):
     def on_receive(self, event: RawEvent) -> None:
         """Note a transfer of money that a node receives."""
         place = self.places.pop(event[3][1], None)  # only transfers have one
+        if place is None:
+            return
         channel = (event[3][2], event[2])
-        taken = self.taken.get(channel, ())
-        if place is not None and place not in taken:
+        if place not in (taken := self.taken.get(channel, ())):
             self.taken[channel] = (*taken, place)
 
 
