@@ -348,9 +348,10 @@ class Delivery(Property):
 
     def on_send(self, event: RawEvent) -> None:
         """Note that a message is sent over a link."""
-        key = self._count(event, 1)
+        key = self._key(event[3])
         if key is None:
             return
+        self._count(event, key, 1)
         is_new = (key, event[2]) not in self.had
         self.missing[key] += is_new
         self._started += is_new
@@ -363,13 +364,15 @@ class Delivery(Property):
 
     def on_duplicate(self, event: RawEvent) -> None:
         """Note a duplicate on a link."""
-        self._count(event, 1)
+        if (key := self._key(event[3])) is not None:
+            self._count(event, key, 1)
 
     def on_receive(self, event: RawEvent) -> None:
         """Note that a message has arrived at the end of a link."""
-        key = self._count(event, -1)
+        key = self._key(event[3])
         if key is None:
             return
+        self._count(event, key, -1)
         self.had.add((key, event[2]))
         if event[2] == self._last(event[3]):
             self.missing[key] = max(0, self.missing[key] - 1)
@@ -378,17 +381,14 @@ class Delivery(Property):
 
     def on_lose(self, event: RawEvent) -> None:
         """Note that a message was lost on a link."""
-        key = self._count(event, -1)
-        if key is not None:
+        if (key := self._key(event[3])) is not None:
+            self._count(event, key, -1)
             envelope = event[3]
             self._stuck.setdefault(key, []).append(("send", envelope[7], envelope[2], envelope))
 
-    def _count(self, event: RawEvent, change: int) -> Hashable:
-        """Change the number of copies of a message on the links; return its key, or None."""
-        key = self._key(event[3])
-        if key is not None:
-            self.on_links[key] = self.on_links.get(key, 0) + change
-        return key
+    def _count(self, event: RawEvent, key: Hashable, change: int) -> None:
+        """Change the number of copies of a message on the links."""
+        self.on_links[key] = self.on_links.get(key, 0) + change
 
     def end(self, run: Simulation) -> None:
         """Report messages that did not reach their destination."""

@@ -48,17 +48,17 @@ class DataArrives(Delivery):
             if required_field(envelope, "first") == device:
                 self.wanted[device] = required_field(envelope, "last")
                 self._asked[device] = event
-        elif device not in self.pieces and (key := routed(envelope)) is not None:
-            last = self._last(envelope)
-            if (key, device) not in self.had and self.wanted.setdefault(device, last) == last:
-                self.pieces[device] = key
-        super().on_send(event)
+        elif (key := routed(envelope)) is not None:
+            if device not in self.pieces:
+                last = self._last(envelope)
+                if (key, device) not in self.had and self.wanted.setdefault(device, last) == last:
+                    self.pieces[device] = key
+            super().on_send(event)
 
-    def _count(self, event: RawEvent, change: int) -> Hashable:
-        key = super()._count(event, change)
-        if key is not None and change > 0:
+    def _count(self, event: RawEvent, key: Hashable, change: int) -> None:
+        super()._count(event, key, change)
+        if change > 0:
             self._last_hop[key] = event
-        return key
 
     def end(self, run: Simulation) -> None:
         """Report data that has not left its device, or has not arrived."""

@@ -1,6 +1,9 @@
 """The base of all properties: the first violation counts, forks are independent, states compare."""
 
-from emulators.check.property import Property
+import pytest
+
+from emulators.check.property import Property, SafeProperty
+from emulators.trace.events import Event
 from tests.framework.check.histories import event, told
 
 
@@ -50,3 +53,19 @@ def test_states_are_equal_where_the_future_is_judged_alike():
     assert one.state() == other.state()
     assert hash(one.state()) == hash(other.state())
     assert one.state() != third.state()
+
+
+class Raw(Property):
+    """Keeps the last event."""
+
+    raw_events = True
+
+    def on_log(self, event):
+        self.last = event
+
+
+@pytest.mark.parametrize(("module", "seen"), [(__name__, tuple), ("elsewhere", Event)])
+def test_raw_events_are_inherited_only_in_the_same_file(module, seen):
+    judge = type("Heir", (Raw,), {"__module__": module})()
+    SafeProperty(judge).on_log(("log", 0, 0, "text"))
+    assert type(judge.last) is seen

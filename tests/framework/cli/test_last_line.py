@@ -93,6 +93,14 @@ def test_a_promise_that_takes_too_long_cannot_tell(monkeypatch):
     assert (status, "cannot tell: the run is too large" in line) == (0, True)
 
 
+def test_a_late_event_has_no_line_of_code_unless_somebody_asks(monkeypatch):
+    monkeypatch.setattr("emulators.runs.unasked._MOST_PLACES", 1)
+    run = ("--lecture", 5, "--algorithm", "BasicMulticast", "--seed", 1, "--duplicate", 1)
+    advice = "--check integrity names the lines of code"
+    assert advice in command(*run, "--max-rounds", 20).out
+    assert advice not in command(*run, "--max-rounds", 20, "--check", "integrity").out
+
+
 UNTOLD = """
 from emulators.check.property import Property
 
