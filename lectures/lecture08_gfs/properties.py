@@ -180,8 +180,8 @@ class SameRecords(Replicas):
             self._last = event[1]
 
     def _note(self, event: RawEvent, change: int) -> None:
-        channel = event[3][2], event[3][3]
-        if all(isinstance(end, int) and end in self.replicas for end in channel):
+        sender, to = channel = event[3][2], event[3][3]
+        if sender in self.replicas and isinstance(to, int) and to in self.replicas:
             self.unhandled[channel] = self.unhandled.get(channel, 0) + change
             self._last = event[1]
 
