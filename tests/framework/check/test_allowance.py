@@ -4,16 +4,14 @@ from types import SimpleNamespace
 
 import pytest
 
-from emulators.check import allowance
-from emulators.check.guard import SafeProperty
-from emulators.check.property import Property
+from emulators.check.property import Property, SafeProperty
 
 
 @pytest.fixture
 def clocks(monkeypatch):
     now = SimpleNamespace(real=0.0, worked=0.0)
-    monkeypatch.setattr(allowance, "perf_counter", lambda: now.real)
-    monkeypatch.setattr(allowance, "process_time", lambda: now.worked)
+    monkeypatch.setattr("emulators.check.allowance.perf_counter", lambda: now.real)
+    monkeypatch.setattr("emulators.check.allowance.process_time", lambda: now.worked)
     return now
 
 
