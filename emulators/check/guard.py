@@ -46,7 +46,7 @@ Listener = Callable[[Any], object]
 
 def handlers(judge: Property, kind: str) -> list[Callable[[RawEvent], Any]]:
     """Return the methods of a property for a kind of event; `on_event` gets those of a trace."""
-    names = _HANDLERS.get(kind, ())
+    names = _HANDLERS.get(kind) or (f"on_{kind}",)  # a search has kinds of its own
     return [method for name in names if (method := getattr(judge, name, None)) is not None]
 
 
