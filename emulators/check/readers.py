@@ -15,9 +15,9 @@ from types import ModuleType
 from typing import Any
 
 from emulators.check.violation import Missing
-from emulators.EmulatorStub import set_active_emulator
-from emulators.kernel.scheduler import set_active_scheduler
-from emulators.trace.events import IMMUTABLE, RawEnvelope, open_envelope
+from emulators.kernel.this_thread import in_this_thread
+from emulators.trace.copies import IMMUTABLE
+from emulators.trace.events import RawEnvelope, open_envelope
 
 _DEEPEST = 6
 _ADDRESSES = ("_source", "_destination")
@@ -65,12 +65,11 @@ def _field(envelope: RawEnvelope, name: str, read: Callable[[Any, str], Any]) ->
     fields = envelope[5]
     if (private := "_" + name) in fields:
         return fields[private]
-    emulator, scheduler = set_active_emulator(None), set_active_scheduler(None)
+    before, in_this_thread.active = in_this_thread.active, (None, None, {})
     try:
         return read(open_envelope(envelope), name)
     finally:
-        set_active_emulator(emulator)
-        set_active_scheduler(scheduler)
+        in_this_thread.active = before
 
 
 def missing_in(owner: Any, name: str) -> Missing:
