@@ -13,6 +13,7 @@ from emulators.start.bootstrap import ensure
 ensure("test")
 
 NAMES = (
+    "release",
     "throughput",
     "instructions",
     "scale",

@@ -1,14 +1,16 @@
 """Many short runs of a Raft over a hostile network, judged by two properties.
 
-    python hostile_runs.py FILE RUNS [FOLDER]
+    python hostile_runs.py time|share|record FOLDER
 
-It prints the messages that were sent, and the processor time. With a folder, it records the runs
-there. It uses only what every release since 791e26b has, and is run with each of them.
+The folder has the Raft as ``demo.py``. The script uses only what every release since 791e26b has,
+because it is run with each of them.
 """
 
 from __future__ import annotations
 
+import hashlib
 import random
+import signal
 import sys
 import time
 from functools import cache
@@ -22,6 +24,7 @@ from emulators.runs.run import RunConfig, prepared
 
 SERVERS, DEVICES = 3, 5
 SECONDS = 7.0
+SEEDS = range(1, 41)
 
 
 class OneLeader(Property):
@@ -57,12 +60,11 @@ def scenario(seed: int) -> Network:
     )
 
 
-def run(file: Path, seed: int, folder: Path | None = None) -> int:
+def run(folder: Path, seed: int, record: Path | None = None) -> int:
     """Do one run; return how many messages were sent."""
     config = RunConfig(
-        0, "Raft", "async", DEVICES, seed, file, max_time=SECONDS, network=scenario(seed)
+        0, "Raft", "async", DEVICES, seed, folder, max_time=SECONDS, network=scenario(seed)
     )
-    record = folder and folder / f"{seed}.jsonl"
     properties = [Linearizable(), OneLeader()]
     with prepared(config, quiet=True, properties=properties, record=record) as made:
         result = made.go()
@@ -70,10 +72,35 @@ def run(file: Path, seed: int, folder: Path | None = None) -> int:
     return result.statistics.sent
 
 
-if __name__ == "__main__":
-    raft, runs, *folders = sys.argv[1:]
-    recordings = Path(folders[0]) if folders else None
-    run(Path(raft), 0)  # imports what is needed
+def messages_a_second(folder: Path) -> float:
+    """Return the speed of all runs, with all that it takes to prepare and to judge them."""
     began = time.process_time()
-    messages = sum(run(Path(raft), seed, recordings) for seed in range(1, int(runs) + 1))
-    print(messages, time.process_time() - began)
+    return sum(run(folder, seed) for seed in SEEDS) / (time.process_time() - began)
+
+
+def share_of_raft(folder: Path) -> float:
+    """Return the share of the time in which a line of the Raft itself is at work, by samples."""
+    files: list[str] = []
+    signal.signal(signal.SIGPROF, lambda _, at: files.append(at.f_code.co_filename if at else ""))
+    signal.setitimer(signal.ITIMER_PROF, 0.001, 0.001)
+    for _ in range(4):
+        messages_a_second(folder)
+    signal.setitimer(signal.ITIMER_PROF, 0)
+    return sum(file.endswith("demo.py") for file in files) / len(files)
+
+
+def digest_of_recordings(folder: Path) -> str:
+    """Record all runs; return a hash of all lines after the headers."""
+    digest, file = hashlib.sha256(), folder / "run.jsonl"
+    for seed in SEEDS:
+        run(folder, seed, file)
+        digest.update(file.read_bytes().partition(b"\n")[2])
+    return digest.hexdigest()
+
+
+if __name__ == "__main__":
+    measure = {"time": messages_a_second, "share": share_of_raft, "record": digest_of_recordings}
+    for warming in SEEDS:
+        scenario(warming)
+    run(Path(sys.argv[2]), 0)  # imports what is needed
+    print(measure[sys.argv[1]](Path(sys.argv[2])))

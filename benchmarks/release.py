@@ -1,0 +1,132 @@
+"""What people wait for, side by side with a release: short hostile runs, and `grade`.
+
+    python3 benchmarks release
+
+The release comes out of the history of this repository. Each side grades its own reference with its
+own suite. Both have their bytecode from the second turn on, as an installed program has.
+"""
+
+from __future__ import annotations
+
+import io
+import os
+import resource
+import subprocess
+import sys
+import tempfile
+import zipfile
+from pathlib import Path
+
+from benchmarks.measuring import ROOT, report
+
+RELEASE = "791e26b"
+DATA = ROOT / "benchmarks" / "data"
+_IN_A_LIST = {"tuple(self.log[previous:])": "self.log[previous:]"}
+ENTRIES = {
+    "a tuple of named tuples": {},
+    "a list of dataclasses": {**_IN_A_LIST, "class Entry(NamedTuple):": "@dataclass\nclass Entry:"},
+    "a list of dictionaries": {
+        **_IN_A_LIST,
+        "Entry(self.term, command)": "{'term': self.term, 'command': list(command)}",
+        "].term if": "]['term'] if",
+        "entry.term": "entry['term']",
+        "entry.command": "entry['command']",
+    },
+}
+"""By what a message of Raft carries: the texts to replace in its file."""
+_SOLVED = ("--exercises", "tests/solutions")
+GRADED = {
+    "lecture 1": (("--lecture", "1", *_SOLVED), 5, "1.5"),
+    "lecture 4": (("--lecture", "4", *_SOLVED), 2, "1.5"),
+    "lecture 5": (("--lecture", "5", *_SOLVED), 2, "1.5"),
+    "lecture 4, untouched": (("--lecture", "4"), 2, "5"),
+}
+"""By name: the options of `grade`, the number of turns, and the goal."""
+
+
+class Side:
+    """The framework in a folder. Its bytecode and recordings go to the folder `scratch`."""
+
+    def __init__(self, root: Path, scratch: Path) -> None:
+        self._root, self._scratch = root, scratch
+
+    def _python(self, *arguments: object) -> str:
+        own = {"PYTHONPATH": str(self._root), "PYTHONHASHSEED": "0", "PYTHONDONTWRITEBYTECODE": ""}
+        return subprocess.run(
+            [sys.executable, *map(str, arguments)],
+            cwd=self._root,
+            env={**os.environ, **own, "PYTHONPYCACHEPREFIX": str(self._scratch / "bytecode")},
+            stdout=subprocess.PIPE,
+            text=True,
+            check=True,
+        ).stdout
+
+    def hostile(self, measure: str, folder: Path) -> str:
+        """Return a measure of many runs of the Raft in a folder."""
+        return self._python(DATA / "hostile_runs.py", measure, folder)
+
+    def grade(self, *options: str) -> float:
+        """Return the processor time of `grade`, with that of its workers."""
+        before = _time_of_children()
+        self._python("exercise_runner.py", "grade", *options, "--record", self._scratch)
+        return _time_of_children() - before
+
+
+def _time_of_children() -> float:
+    used = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return used.ru_utime + used.ru_stime
+
+
+def measure_hostile_runs(release: Side, today: Side, folder: Path) -> None:
+    """Measure the runs of Raft, and print."""
+    rows = []
+    for name, changes in ENTRIES.items():
+        text = (DATA / "raft.py").read_text(encoding="utf-8")
+        for old, new in changes.items():
+            text = text.replace(old, new)
+        (folder / "demo.py").write_text(text, encoding="utf-8")
+        is_same = release.hostile("record", folder) == today.hostile("record", folder)
+        turns = [
+            [float(side.hostile("time", folder)) for side in (release, today)] for _ in range(5)
+        ]
+        then, now = map(max, zip(*turns, strict=True))
+        share = float(today.hostile("share", folder))
+        speeds = f"{then:,.0f}", f"{now:,.0f}", f"{now / then:.2f}", "2"
+        rows.append([name, *speeds, f"{share:.0%}", "the same" if is_same else "DIFFERENT"])
+    heads = ["entries", RELEASE, "today", "ratio", "bar", "the Raft's share", "recordings"]
+    report("Messages a second in short hostile runs with properties", heads, rows)
+
+
+def measure_grade(release: Side, today: Side) -> None:
+    """Measure `grade`, and print."""
+    rows = []
+    for name, (options, goes, bar) in GRADED.items():
+        turns = [
+            (release.grade(*options), today.grade(*options, "--jobs", "1"), today.grade(*options))
+            for _ in range(goes)
+        ]
+        then, *now = map(min, zip(*turns, strict=True))
+        ours = (f"{seconds:.1f} s: {then / seconds:.2f}" for seconds in now)
+        rows.append([name, f"{then:.1f} s", *ours, bar])
+    heads = ["", RELEASE, "today on one core: ratio", "on all cores: ratio", "bar"]
+    report("Processor time of grade", heads, rows)
+
+
+def main() -> None:
+    """Measure and print."""
+    archive = subprocess.run(
+        ["git", "archive", "--format=zip", RELEASE], cwd=ROOT, capture_output=True, check=False
+    )
+    if archive.returncode:
+        print(f"\nThe release {RELEASE} is not here: clone the repository with its history.")
+        return
+    with tempfile.TemporaryDirectory() as name:
+        scratch = Path(name)
+        zipfile.ZipFile(io.BytesIO(archive.stdout)).extractall(scratch / RELEASE)
+        release, today = Side(scratch / RELEASE, scratch), Side(ROOT, scratch)
+        measure_hostile_runs(release, today, scratch)
+        measure_grade(release, today)
+
+
+if __name__ == "__main__":
+    main()
