@@ -189,12 +189,14 @@ def prepared(
     program: Program | None = None,
     console: Console | None = None,
     adversary: Adversary | None = None,
+    source_lines: bool = True,
 ) -> Iterator[Run]:
     """Context manager: construct the devices of a run, and close its files at the end.
 
     It is judged by `properties` and those that `config.checks` names; `console` prints it.
     `program` keeps the code of the files for the next run; where it has some, the configuration is
     taken for checked. What an `adversary` does is the `attack` in the configuration of the result.
+    Without `source_lines` a violation names no lines of code, which saves time.
     Raises `UsageError` for everything that is wrong with the configuration or the exercise file.
     """
     if not program:
@@ -233,7 +235,9 @@ def prepared(
             recorder = Recorder(target.file, header_of(config), recording, target.finish)
             watched.insert(0, recorder)
         announce(config)
-        emulator = loaded.emulator(watched, quiet=quiet, console=console, adversary=adversary)
+        emulator = loaded.emulator(
+            watched, quiet=quiet, console=console, adversary=adversary, source_lines=source_lines
+        )
         if replayed is not None:
             emulator.deadlock_detector.may_stop = lambda: replayed.expects("fail")
         yield Run(config, emulator, loaded.module, recorder, replayed, kept)

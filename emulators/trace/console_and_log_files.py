@@ -31,10 +31,10 @@ DEVICE_EVENTS = {
 
 def wants_color(stream: TextIO) -> bool:
     """Return whether to print colors: only on a terminal, and only without ``NO_COLOR``."""
-    if os.environ.get("NO_COLOR") or os.environ.get("TERM") == "dumb":
-        return False
     isatty = getattr(stream, "isatty", None)
-    return bool(isatty and isatty())
+    if not isatty or not isatty():
+        return False
+    return not os.environ.get("NO_COLOR") and os.environ.get("TERM") != "dumb"
 
 
 def colored(text: str, color: str, stream: TextIO) -> str:
