@@ -268,3 +268,16 @@ def test_a_long_history_has_its_verdict_though_there_is_no_time_to_shorten_the_c
     verdict = linearize(long.spoilt(long.history(10_000)), patience=0)
     assert not verdict.linearizable
     assert len(explain(verdict.conflict)) < 10_000
+
+
+@pytest.mark.parametrize("kind", [*ASKED, None], ids=lambda kind: kind and kind.__name__)
+@settings(max_examples=40)
+@given(data=st.data())
+def test_answer_by_answer_the_verdict_is_that_of_the_whole_history(kind, data):
+    operations = data.draw(histories(kind or Register, swaps=kind is None))
+    judge = Linearizable(kind or Register)
+    events = [("invoke", op.start, op.client, (op.name, op.argument, None)) for op in operations]
+    events += [("respond", op.end, op.client, op.result) for op in operations if op.end]
+    for event in sorted(events, key=lambda event: event[1]):
+        getattr(judge, f"on_{event[0]}")(event)
+    assert (judge.violation is None) == brute_force(operations, (kind or Register)())

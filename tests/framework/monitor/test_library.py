@@ -101,11 +101,11 @@ def test_after_the_end_nobody_may_execute_and_who_waits_is_told(alone):
 
 def test_sockets_and_the_thread_are_closed_and_one_that_starts_late_takes_part():
     where = free_addresses(2)
-    before = threading.active_count()
+    before = set(threading.enumerate())
     for _ in range(3):  # the addresses are free again each time
         with DistributedMonitor(Numbers, 0, where, 0.0, 0.0):
             pass
-    assert threading.active_count() == before
+    assert set(threading.enumerate()) <= before
     with DistributedMonitor(Numbers, 0, where, start_delay=0.0) as first:
         first.execute(None, appending(1))
         with DistributedMonitor(Numbers, 1, where) as late:

@@ -1,7 +1,9 @@
 """Code that runs on without touching the medium is found, named by its line, and interrupted."""
 
+import os
 import re
 import sys
+import threading
 import time
 from typing import Any
 
@@ -184,3 +186,37 @@ for threshold in range(1, 30):
 def test_a_finalizer_cannot_block_a_look_at_a_thread():
     done = process("-c", FINALIZERS)
     assert (done.returncode, done.stderr) == (0, "")
+
+
+class Still:
+    def progress(self):
+        return 0
+
+
+def watchdog_threads():
+    return [thread for thread in threading.enumerate() if thread.name == "watchdog"]
+
+
+def test_runs_within_each_other_share_one_thread():
+    with watchdog.Watchdog(Still()), watchdog.Watchdog(Still()):
+        assert len(watchdog_threads()) == 1
+
+
+def loop_until_interrupted():
+    with pytest.raises(Unresponsive), watchdog.Watchdog(Still()):  # noqa: PT012
+        while True:
+            pass
+
+
+@pytest.mark.usefixtures("impatient")
+@pytest.mark.skipif(not hasattr(os, "fork"), reason="no fork on this system")
+@pytest.mark.filterwarnings("ignore:.*multi-threaded.*:DeprecationWarning")
+def test_parent_and_child_are_both_watched_after_a_fork():
+    loop_until_interrupted()
+    if not (child := os.fork()):
+        try:
+            loop_until_interrupted()
+        finally:
+            os._exit(sys.exc_info()[0] is not None)
+    loop_until_interrupted()
+    assert os.waitpid(child, 0)[1] == 0

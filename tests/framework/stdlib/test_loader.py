@@ -327,3 +327,13 @@ def test_what_a_file_raises_comes_out_until_it_is_mended(tmp_path, source, error
     with pytest.raises(error):
         loaded(tmp_path, exercise1=source)
     assert loaded(tmp_path, exercise1="value = 'mended'").value == "mended"
+
+
+def test_dataclasses_of_two_runs_share_their_code_but_not_their_defaults(tmp_path):
+    source = "from dataclasses import dataclass\n@dataclass\nclass Entry:\n    term: int = {}\n"
+    for term in (1, 2):
+        (tmp_path / f"raft{term}.py").write_text(source.format(term), encoding="utf-8")
+    first, second = (Loader(tmp_path).load(f"raft{term}").Entry for term in (1, 2))
+    assert (first().term, second().term) == (1, 2)
+    assert first.__init__.__code__ is second.__init__.__code__
+    assert not hasattr(sys.modules["dataclasses"], "exec")

@@ -1,5 +1,6 @@
 """A message arrives as it was sent and shares nothing that can change, copied or as bytes."""
 
+import copy
 import math
 import sys
 from collections import Counter, OrderedDict, defaultdict, deque
@@ -187,3 +188,33 @@ def test_fields_that_share_an_object_share_its_copy_and_may_lead_back_to_themsel
     received = copied(message)
     assert received.same is received.text is received.deep[0]
     assert received.endless[0] is received.endless is not message.endless
+
+
+class Careful:
+    """Leaves its cache out of a copy."""
+
+    def __init__(self):
+        self.items, self.cache = [1], [2]
+
+    def __getstate__(self):
+        return {"items": self.items}
+
+
+def test_a_class_that_says_how_it_is_copied_is_copied_so():
+    assert vars(copied(Note(0, 1, [Careful()])).text[0]) == {"items": [1]}
+
+
+def test_a_tuple_may_lead_back_to_itself():
+    loop = ([],)
+    loop[0].append(loop)
+    arrived = copied(Note(0, 1, loop)).text
+    assert arrived is not loop
+    assert arrived[0][0] is arrived
+
+
+def test_sets_keep_the_orders_on_which_recordings_rest():
+    thinned = set(range(40))
+    thinned -= set(range(40)) - {1, 9, 17, 33, 2}
+    arrived = copy_message_fields(Note(0, 1, thinned))["text"]
+    nested = copy_message_fields(Note(0, 1, [thinned]))["text"][0]
+    assert [list(arrived), list(nested)] == [list(thinned.copy()), list(copy.deepcopy(thinned))]

@@ -70,3 +70,14 @@ def test_a_value_has_the_size_of_a_compact_encoding():
 def test_a_member_of_an_enum_has_the_size_of_a_number_whatever_its_name():
     kinds = Enum("Kind", "GO A_REQUEST_WITH_A_LONG_NAME")
     assert {total(kind) for kind in kinds} == {total(1)}
+
+
+def test_large_messages_do_not_stay_in_memory_until_their_size_is_asked_for():
+    @device
+    def floods(self):
+        for _ in range(200):
+            self.medium.send(Note(0, 0, "x" * 100_000))
+
+    counted = run(SyncEmulator, floods, 1).simulation.statistics
+    assert len(counted._unsized) < 40
+    assert counted.bytes == 200 * total("x" * 100_000)
