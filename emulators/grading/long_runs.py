@@ -1,4 +1,4 @@
-"""Runs that do not end: once they have cost enough, the next ones are cut short.
+"""Runs that flood or do not end: once they have cost enough, the next ones are cut short.
 
 A case about safety passes although no run ends, and would do each of them up to a limit that is
 meant to be generous. What a run that was cut short seems to do wrong proves nothing: whoever cuts
@@ -9,18 +9,20 @@ from __future__ import annotations
 
 from collections import Counter
 from dataclasses import replace
+from math import inf
 
 from emulators.kernel.time_units import ROUND, seconds
 from emulators.runs.config import RunConfig
 
 FREE = 5_000
-"""Work of runs that do not end, before the first one is cut."""
+"""Work of such runs before the first one is cut."""
 SHARED = 12_000
 """Work that the runs share from then on …"""
 LEAST = 200
 """… and what each of them gets at least."""
-CUT_SHORT = "some runs with lower limits, after others had not ended"
-_LIMITS = ("rounds", "time", "messages")
+CUT_SHORT = "some runs with lower limits, after others were very long"
+_GENEROUS = 3
+"""A limit of messages is at least so many times what a run is expected to need."""
 _WAITS = 5
 """Rounds of a device that cost as much as a message."""
 
@@ -31,16 +33,18 @@ def work_of(messages: int, devices: int, time: int) -> int:
 
 
 class LongRuns:
-    """The work of those among so many `runs` that have not ended, and the limits of the next."""
+    """The work of those among so many `runs` that flood or do not end, and the limits of the next."""
 
     def __init__(self, runs: int) -> None:
         self._share = max(LEAST, SHARED // runs)
         self._in_vain = 0
         self._longest: Counter[str] = Counter()
 
-    def note(self, config: RunConfig, stopped_by: str, work: int) -> None:
-        """Count a run. One that need not end is expected to reach its limit of time."""
-        if stopped_by == "messages" or (stopped_by in _LIMITS and "termination" in config.promises):
+    def note(self, config: RunConfig, stopped_by: str, messages: int, time: int) -> None:
+        """Count a run of so many ticks. One that need not end is to reach its limit of time."""
+        work = work_of(messages, config.devices, time)
+        floods = messages * _GENEROUS > (config.limits.messages or inf)
+        if floods or (stopped_by in ("rounds", "time") and "termination" in config.promises):
             self._in_vain += work
         else:
             self._longest[config.type] = max(self._longest[config.type], work)
@@ -51,7 +55,7 @@ class LongRuns:
         return self._in_vain > FREE
 
     def cut(self, config: RunConfig) -> RunConfig:
-        """Return a run with its share as the limit, or twice the longest that has ended."""
+        """Return a run with its share as the limit, or twice the longest usual one."""
         work, limits = max(self._share, 2 * self._longest[config.type]), config.limits
         config = replace(config, max_messages=min(work, limits.messages or work))
         if "termination" not in config.promises:

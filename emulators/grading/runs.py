@@ -199,9 +199,10 @@ class Runs:
         began, floods, of_failed = time.process_time(), 0, 0
         asked = (*judgements, *self.always)
         for number, config in enumerate(configs, start=1):
-            run = self._cut_short(config, asked, long_runs) or self._attacked(config, asked)
-            if long_runs is not None:
-                long_runs.note(run.config, run.stopped_by, run.work)
+            short = self._cut_short(config, asked, long_runs)
+            run = short or self._attacked(config, asked)
+            if long_runs is not None and (short is None or not run.stopped_by):
+                long_runs.note(config, run.stopped_by, run.statistics.sent, run.statistics.time)
             self.coverage.add(run)
             slow = too_slow(number, began)
             run.violations += [slow] if slow is not None else []

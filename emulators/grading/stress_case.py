@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from emulators.check.mistakes import PropertyMistake
 from emulators.errors import UsageError, listed
 from emulators.grading.graded_run import Judgement
-from emulators.grading.long_runs import CUT_SHORT, LongRuns, work_of
+from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.runs import EFFORT, LONGEST, Runs, affordable
 from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
 from emulators.stress.finds import made_short
@@ -94,8 +94,7 @@ class Stress:
                 found = Found(number, model, trial.config, flaw.kind)
                 raise self._blame(found, flaw, run.sent, attacker)
             if long_runs is not None and not run.timing.has_own_clocks:
-                work = work_of(run.sent, len(run.ids), run.scheduler.now)
-                long_runs.note(model.config, run.stopped_by, work)
+                long_runs.note(model.config, run.stopped_by, run.sent, run.scheduler.now)
                 if long_runs.cuts:
                     return
 

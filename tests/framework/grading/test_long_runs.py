@@ -23,7 +23,7 @@ BUDGETS = {
     "runs.LONGEST": 300,
     "graded_run.LONG_RUN": 200,
 }
-CUT_SHORT = "some runs with lower limits, after others had not ended"
+CUT_SHORT = "some runs with lower limits, after others were very long"
 
 
 @pytest.fixture(autouse=True)
