@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import gc
+import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
@@ -41,7 +42,9 @@ from emulators.stress.finds import GoOn, shorten
 EFFORT = 8_000
 """What it may cost to make the evidence of a case short, in steps of the scheduler: a second."""
 LONGEST = 3_000
-"""Messages up to the failure of a run that is still made short: that repeats it many times."""
+"""Messages of a run that is still made short: that repeats it many times."""
+_SPARE = 100
+"""Messages that a variant may have beyond twice those of the run: it might flood."""
 _VARIED = 20_000
 """Messages of all its variants, if each were as long as the run."""
 _SHORT = 12
@@ -169,17 +172,18 @@ class Runs:
         if run.hangs or run.statistics.received <= _SHORT or not (is_promise or name == _FAILS):
             return run, ""
         checks = (name,) * is_promise
+        if run.statistics.sent > LONGEST:
+            return run, ""
+        most = min(2 * run.statistics.sent + _SPARE, config.limits.messages or sys.maxsize)
+        bounded = replace(config, checks=checks or (NO_CHECKS,), max_messages=most)
         until = None if run.violations[0].at_end else run.length
         messages = sum(event.kind == "send" for event in islice(run.trace, until))
-        if messages > LONGEST:
-            return run, ""
         with contextlib.suppress(UsageError, NotPassed, CannotTell):
-            find = shorten(
-                replace(config, checks=checks or (NO_CHECKS,)), EFFORT, affordable(messages)
-            )
-            if find is not None and find.shortening:
-                short = self.one(replace(find.run.config, checks=()), checks)
-                if _kind(short) == _kind(run):
+            find = shorten(bounded, EFFORT, affordable(messages))
+            if find is not None and find.shortening:  # perhaps only because of that bound
+                unbounded = replace(find.run.config, checks=(), max_messages=config.max_messages)
+                short = self.one(unbounded, checks)
+                if _kind(short) == _kind(run) and short.statistics.sent <= most:
                     return short, find.shortening
         return run, ""
 

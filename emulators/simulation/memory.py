@@ -34,8 +34,7 @@ def growth_of_memory() -> Iterator[Callable[[], int]]:
 
 
 def _resident(descriptor: int) -> int:
-    os.lseek(descriptor, 0, os.SEEK_SET)
-    return int(os.read(descriptor, 200).split()[1]) * os.sysconf("SC_PAGE_SIZE")
+    return int(os.pread(descriptor, 200, 0).split()[1]) * os.sysconf("SC_PAGE_SIZE")
 
 
 def peak_memory() -> int:
