@@ -42,10 +42,17 @@ def template_of_file(lecture: int, file: Path) -> str:
         return OURS
     try:
         texts = [path.read_bytes() for path in (file, given_template(lecture, file), known)]
+        if _keeps_most_lines(*texts[:2]):  # the usual file, which then need not be taken apart
+            return OURS
         ours, original = resemblances(*texts)
     except (OSError, SyntaxError, ValueError, RecursionError):
         return OURS
     return ORIGINAL if original > max(ours, 0) else OURS
+
+
+def _keeps_most_lines(file: bytes, template: bytes) -> bool:
+    lines = set(template.splitlines())
+    return 4 * len(lines.intersection(file.splitlines())) > 3 * len(lines)
 
 
 def added_statements(lecture: int, tree: ast.Module) -> int:
@@ -116,14 +123,18 @@ def _traits_of(node: ast.AST) -> Iterator[str]:
             yield name
         case ast.Expr(ast.Call(ast.Name("todo"))):  # it is meant to go
             pass
-        case ast.stmt() if len(kinds := [*_shape(node)]) >= _LEAST_NODES:
+        case ast.stmt() if len(kinds := _shape(node, [])) >= _LEAST_NODES:
             yield " ".join(kinds)
 
 
-def _shape(node: ast.AST) -> Iterator[str]:
-    """Return the kinds of the nodes of a statement, without the statements inside it."""
+def _shape(node: ast.AST, kinds: list[str]) -> list[str]:
+    """Add the kinds of the nodes of a statement to a list, without the statements inside it."""
     if not (isinstance(node, ast.Call) and not node.args and not node.keywords):
-        yield type(node).__name__  # self.index() is self.index
-    for part in () if isinstance(node, ast.JoinedStr) else ast.iter_child_nodes(node):
+        kinds.append(type(node).__name__)  # self.index() is self.index
+    for part in () if isinstance(node, _LEAVES) else ast.iter_child_nodes(node):
         if not isinstance(part, (ast.stmt, ast.expr_context)):
-            yield from _shape(part)
+            _shape(part, kinds)
+    return kinds
+
+
+_LEAVES = (ast.JoinedStr, ast.Name, ast.Constant)
