@@ -10,6 +10,7 @@ import sys
 from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from contextvars import copy_context
 from heapq import heappop, heappush, heappushpop
 from typing import Any, Protocol
 
@@ -130,6 +131,10 @@ class Scheduler:
         self.ready: deque[Resumable] = deque()
         self.timers: list[tuple[int, int, Resumable]] = []
         self.tasks: dict[Task, None] = {}
+        self.most_spare = 0
+        """How many coroutines of ended tasks are kept for new ones, until `kill_all`. To start one
+        takes as long as three messages."""
+        self._spare: list[tuple[Coroutine, list[Any]]] = []
         self._serial = -1
         self._firsts = 0
         self.on_idle: Callable[[], bool] | None = None
@@ -167,13 +172,30 @@ class Scheduler:
         """Return a new task for `function`, ready to run."""
         assert self._carrier is not None, "attach() comes first"
         task = Task(self.next_serial(), name, owner)
-        task.coroutine = self._carrier.spawn(lambda: self._body(task, function))
+        if self._spare:
+            task.coroutine, job = self._spare.pop()
+            job += task, function
+        else:
+            job = [task, function]
+            task.coroutine = self._carrier.spawn(lambda: self._work(job))
         task.resume = task.coroutine.resume
         self.tasks[task] = None
         self.ready.append(task)
         return task
 
-    def _body(self, task: Task, function: Callable[[], Any]) -> None:
+    def _work(self, job: list[Any]) -> None:
+        """Run a task; then the next that is put into `job`, as long as the coroutine is reused."""
+        coroutine = job[0].coroutine
+        while self._body(*job) and len(self._spare) < self.most_spare and not copy_context():
+            job.clear()
+            self._spare.append((coroutine, job))
+            try:
+                self.suspend()
+            except Killed:
+                return
+
+    def _body(self, task: Task, function: Callable[[], Any]) -> bool:
+        """Run a task; return whether it has ended by itself."""
         error: BaseException | None = None
         task.started = True
         coroutine = task.coroutine
@@ -192,8 +214,10 @@ class Scheduler:
             error = raised
         finally:
             _begun.discard(coroutine)
+        is_alive = task.alive
         self._forget(task)
         self.on_task_end(task, error)
+        return is_alive
 
     def _forget(self, task: Task) -> None:
         if task.coroutine is None:  # it was killed, and now has ended
@@ -383,6 +407,8 @@ class Scheduler:
         self.switch_directly_timed = self.switch_directly_ready = False
         for task in reversed(list(self.tasks)):
             self.kill(task)
+        while self._spare:
+            self._spare.pop()[0].kill()
         self.ready.clear()
         self.timers.clear()
 

@@ -63,6 +63,8 @@ if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.simulation.adversary import Adversary
     from emulators.simulation.attack_injector import AttackInjector
 
+_SPARE_COROUTINES = 32
+
 
 class Simulation(EmulatorStub):
     """A run of `number_of_devices` devices of a `kind` in one process, on virtual time.
@@ -274,6 +276,7 @@ class Simulation(EmulatorStub):
             with self.active_run(), self.watchdog, rare_garbage_collection():
                 self.check_thread()
                 self.scheduler.attach_to_current_greenlet()
+                self.scheduler.most_spare = 0 if self.in_steps else _SPARE_COROUTINES
                 try:
                     self._run()
                 finally:

@@ -1,6 +1,7 @@
 """The scheduler: one task at a time, in the order of virtual time, ties by serial number."""
 
 import itertools
+from contextvars import ContextVar
 
 import pytest
 from hypothesis import given
@@ -90,3 +91,37 @@ def test_idle_is_asked_outside_every_task_before_the_clock_moves(scheduler):
 
 
 # -- ends
+
+
+# -- coroutines that are used again
+
+
+def coroutine_after(scheduler, function):
+    """Run a function as a task; return the coroutine that it had."""
+    coroutine = scheduler.spawn(function, "a").coroutine
+    scheduler.run()
+    return coroutine
+
+
+def test_the_coroutine_of_an_ended_task_runs_the_next_one(scheduler):
+    scheduler.most_spare, log = 1, []
+    first = coroutine_after(scheduler, lambda: log.append(1))
+    assert coroutine_after(scheduler, lambda: log.append(2)) is first
+    scheduler.kill_all()
+    assert log == [1, 2]
+    assert first.dead
+
+
+def test_a_task_in_a_used_coroutine_can_be_killed_before_it_begins(scheduler):
+    scheduler.most_spare, log = 1, []
+    coroutine_after(scheduler, int)
+    scheduler.kill(scheduler.spawn(lambda: log.append("killed"), "b"))
+    coroutine_after(scheduler, lambda: log.append("next"))
+    assert log == ["next"]
+
+
+def test_a_task_does_not_inherit_the_context_of_the_one_before(scheduler):
+    scheduler.most_spare, variable, log = 1, ContextVar("precision", default=28), []
+    coroutine_after(scheduler, lambda: variable.set(2))
+    coroutine_after(scheduler, lambda: log.append(variable.get()))
+    assert log == [28]
