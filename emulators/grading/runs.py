@@ -237,7 +237,8 @@ class Runs:
             return run
         if run.violations or run.unjudged.keys() - self.coverage.judged:
             return None
-        self.coverage.note(CUT_SHORT)
+        if getattr(short.limits, run.stopped_by, 0) != getattr(config.limits, run.stopped_by, 0):
+            self.coverage.note(CUT_SHORT)
         return run
 
 
