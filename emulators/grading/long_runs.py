@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections import Counter
 from dataclasses import replace
-from math import inf
+from math import ceil, inf
 
 from emulators.kernel.time_units import ROUND, seconds
 from emulators.runs.config import RunConfig
@@ -55,9 +55,10 @@ class LongRuns:
         return self._in_vain > FREE
 
     def cut(self, config: RunConfig) -> RunConfig:
-        """Return a run with its share as the limit, or twice the longest usual one."""
+        """Return a run with its share as the limit, or twice the longest usual one; no flood."""
         work, limits = max(self._share, 2 * self._longest[config.type]), config.limits
-        config = replace(config, max_messages=min(work, limits.messages or work))
+        most = min(work, ceil(limits.messages / _GENEROUS)) if limits.messages else work
+        config = replace(config, max_messages=most)
         if "termination" not in config.promises:
             return config
         rounds = max(1, work * _WAITS // config.devices)

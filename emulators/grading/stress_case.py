@@ -94,7 +94,9 @@ class Stress:
                 found = Found(number, model, trial.config, flaw.kind)
                 raise self._blame(found, flaw, run.sent, attacker)
             if long_runs is not None and not run.timing.has_own_clocks:
-                long_runs.note(model.config, run.stopped_by, run.sent, run.scheduler.now)
+                has_to_end = model.faults <= {*(model.config.declared.survives or ())}
+                stopped_by = run.stopped_by if has_to_end else ""
+                long_runs.note(model.config, stopped_by, run.sent, run.scheduler.now)
                 if long_runs.cuts:
                     return
 

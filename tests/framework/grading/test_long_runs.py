@@ -69,9 +69,9 @@ def test_runs_that_need_not_end_keep_their_time(done):
 
 def test_a_run_is_not_cut_below_twice_the_longest_that_has_ended(tmp_path, done):
     flood = f"while self.number_of_devices > 2: {SENDS}\n        for _ in range(99): {SENDS}"
-    asked = submitted(tmp_path, flood).runs(**{**TEN, "devices": (2, 3)}, max_messages=1_000)
+    asked = submitted(tmp_path, flood).runs(**{**TEN, "devices": (2, 3)}, max_messages=1_500)
     asked.satisfy(lambda run: None)
-    assert sent(done) == [200] * 10 + [1_000] + [400] * 9
+    assert sent(done) == [200] * 10 + [1_500] + [400] * 9
 
 
 def test_what_only_a_cut_run_does_wrong_costs_no_point(tmp_path):
