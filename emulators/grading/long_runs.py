@@ -33,7 +33,7 @@ def work_of(messages: int, devices: int, time: int) -> int:
 
 
 class LongRuns:
-    """The work of those among so many `runs` that flood or do not end, and the limits of the next."""
+    """The work of floods and endless runs among so many `runs`, and the limits of the next."""
 
     def __init__(self, runs: int) -> None:
         self._share = max(LEAST, SHARED // runs)
