@@ -27,8 +27,9 @@ from emulators.page.run_data import RunRecorder
 from emulators.runs.config import exercise_file
 from emulators.runs.run import Result, Run, RunConfig, prepared
 from emulators.simulation.adversary import Adversary
-from emulators.simulation.memory import MOST_GROWTH, growth_of_memory
+from emulators.simulation.memory import MOST_GROWTH
 from emulators.simulation.simulation import Simulation
+from emulators.simulation.watchdog import strictly
 from emulators.stdlib.loader import TextCapture, capture_output
 from emulators.trace.events import MESSAGE_KINDS, Event, Observer, RawEvent, Trace
 from emulators.trace.statistics import Statistics
@@ -313,7 +314,7 @@ def graded_run(
     properties = [one for one in asked if isinstance(one, Property)]
     output = BoundedText()
     with (
-        growth_of_memory() as growth,
+        strictly() as growth,
         capture_output(output),
         prepared(
             config,

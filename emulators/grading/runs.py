@@ -37,6 +37,7 @@ from emulators.grading.verdict import CouldNotRun, Evidence, Failed, NotPassed, 
 from emulators.runs.config import NO_CHECKS, UnknownAlgorithm, exercise_file
 from emulators.runs.run import RunConfig
 from emulators.simulation.adversary import Adversary
+from emulators.simulation.watchdog import strictly
 from emulators.stress.finds import GoOn, shorten
 
 EFFORT = 8_000
@@ -421,7 +422,8 @@ class Schedules:
             with contextlib.suppress(OSError):  # a read-only folder: the verdict is the same
                 self.recording.parent.mkdir(parents=True, exist_ok=True)
         try:
-            answer = explore(self.config, checks=checks, save=self.recording, **self.asked)
+            with strictly():
+                answer = explore(self.config, checks=checks, save=self.recording, **self.asked)
         except PropertyMistake:
             raise
         except UsageError as error:

@@ -11,6 +11,7 @@ from emulators.grading.graded_run import Judgement
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.runs import EFFORT, LONGEST, Runs, affordable
 from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
+from emulators.simulation.watchdog import strictly
 from emulators.stress.finds import made_short
 from emulators.stress.model import Model, named_checks
 from emulators.stress.series import Attacker, Found, Series, Tally
@@ -42,10 +43,11 @@ class Stress:
         names = tuple(name for name in judgements if isinstance(name, str))
         checks = named_checks(replace(self.models[0].config, checks=names))
         try:
-            if len(names) == len(judgements):
-                self._search(checks, each)
-            else:
-                self._storms(judgements, each)
+            with strictly():
+                if len(names) == len(judgements):
+                    self._search(checks, each)
+                else:
+                    self._storms(judgements, each)
         except PropertyMistake:
             raise
         except UsageError as error:

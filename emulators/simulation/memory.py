@@ -7,6 +7,7 @@ import sys
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from functools import partial
+from io import FileIO
 from pathlib import Path
 
 if sys.platform not in ("win32", "emscripten"):
@@ -26,15 +27,18 @@ def growth_of_memory() -> Iterator[Callable[[], int]]:
     with ExitStack() as stack:
         in_use: Callable[[], int]
         try:
-            in_use = partial(_resident, stack.enter_context(_OF_LINUX.open("rb", 0)).fileno())
+            in_use = partial(_resident, stack.enter_context(_OF_LINUX.open("rb", 0)))
         except OSError:
             in_use = peak_memory
         before = in_use()
         yield lambda: in_use() - before
 
 
-def _resident(descriptor: int) -> int:
-    return int(os.pread(descriptor, 200, 0).split()[1]) * os.sysconf("SC_PAGE_SIZE")
+def _resident(file: FileIO) -> int:
+    try:
+        return int(os.pread(file.fileno(), 200, 0).split()[1]) * os.sysconf("SC_PAGE_SIZE")
+    except (OSError, ValueError, IndexError):  # another thread asks just as it is closed
+        return 0
 
 
 def peak_memory() -> int:

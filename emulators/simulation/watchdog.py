@@ -13,9 +13,10 @@ import os
 import sys
 import threading
 import time
+from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from types import FrameType
+from types import CodeType, FrameType
 from typing import Protocol
 
 from emulators.errors import (
@@ -25,6 +26,7 @@ from emulators.errors import (
     is_library_file,
     location_of_frame,
 )
+from emulators.simulation.memory import MOST_GROWTH, growth_of_memory
 
 PATIENCE = 3.5
 """Real seconds without progress after which student code is interrupted."""
@@ -45,6 +47,39 @@ _ASKING = ("emulators.stdlib.loader", "pdb", "bdb", "cmd", "code", "pydevd", "_p
 on_unresponsive: Callable[[SourceLocation], object] | None = None
 """Called, beside the run, before the process ends with status 1 because code at a place cannot be
 interrupted. None: the process does not end. A command line sets it."""
+_SAMPLES = 8
+"""The last so many looks before an interrupt tell which lines belong to the loop."""
+_Calls = tuple[tuple[CodeType, int], ...]
+_endless: set[_Calls] = set()
+_growth: Callable[[], int] | None = None
+
+
+@contextmanager
+def strictly() -> Iterator[Callable[[], int]]:
+    """Context manager for many runs of a program: some loops are interrupted without patience.
+
+    These are loops that fill the memory, and those that were endless before, reached by the same
+    calls. It gives a function that returns by how many bytes the process has grown.
+    """
+    global _growth
+    before = _growth
+    with growth_of_memory() as growth:
+        _growth = growth
+        try:
+            yield growth
+        finally:
+            _growth = before
+
+
+def _calls(frame: FrameType | None) -> _Calls:
+    """Return the code and the line of each call of the student's that has led to a frame."""
+    calls = []
+    while frame is not None:
+        file = frame.f_code.co_filename
+        if not is_framework_file(file) and not is_library_file(file):
+            calls.append((frame.f_code, frame.f_lineno))
+        frame = frame.f_back
+    return tuple(calls)
 
 
 def reduce_patience(part: float) -> None:
@@ -74,6 +109,7 @@ class Watchdog:
         self._inside = self._interrupts = self._watched = 0
         self._progress: int | None = None
         self._since = self._cpu = 0.0
+        self._seen: deque[_Calls] = deque(maxlen=_SAMPLES)
 
     def __enter__(self) -> None:
         with _lookout.lock:
@@ -98,9 +134,16 @@ class Watchdog:
         if now != self._progress or _asks_a_person(frame_of_thread(self._watched)):
             self._progress, self._interrupts = now, 0
             self._since, self._cpu = time.monotonic(), time.process_time()
+            self._seen.clear()
             return
         elapsed, cpu = time.monotonic() - self._since, time.process_time() - self._cpu
-        if (elapsed >= PATIENCE and cpu >= _LEAST_CPU) or elapsed >= _MOST_PATIENCE:
+        is_late = (elapsed >= PATIENCE and cpu >= _LEAST_CPU) or elapsed >= _MOST_PATIENCE
+        if (growth := _growth) is not None and (calls := _calls(frame_of_thread(self._watched))):
+            self._seen.append(calls)
+            if is_late := is_late or growth() > MOST_GROWTH:
+                _endless.update(self._seen)
+            is_late = is_late or (calls in _endless and cpu >= _LOOK / 2)
+        if is_late:
             self._interrupt()
 
     def _interrupt(self) -> None:

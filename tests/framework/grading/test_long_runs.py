@@ -128,3 +128,14 @@ def test_a_state_that_grows_is_stopped(tmp_path, monkeypatch):
     grows = "self.kept = b'x' * 40_000_000; self.medium.wait_for_next_round()"
     error = failed(submitted(tmp_path, grows).runs(**TEN))
     assert error.happened.startswith("a run takes more than 20 MB of memory")
+
+
+@pytest.mark.slow
+def test_a_loop_that_was_endless_once_is_not_waited_for_again(tmp_path, monkeypatch):
+    asked = submitted(tmp_path, "for _ in range(10**9): self.index + 1").runs(**TEN)
+    monkeypatch.setattr("emulators.simulation.watchdog._MOST_PATIENCE", 0.3)
+    first = failed(asked)
+    for name in ("PATIENCE", "_MOST_PATIENCE"):
+        monkeypatch.setattr(f"emulators.simulation.watchdog.{name}", float("inf"))
+    assert failed(asked).happened == first.happened
+    assert "endless loop" in first.happened
