@@ -86,6 +86,7 @@ MOVED = {
     "cli.grade": "cli.grade_class cli.grade_mutants",
     "course.property_registry": "check.factories",
     "grading.batch.submitted_files": "grading.downloads.paths",
+    "grading.runs": "grading.schedules",
     "page.export_formats": "page.html_page page.notebook_cell page.repeated_run page.text_formats",
     "runs.run": "runs.prepared_run runs.recording_reader runs.run_in_steps",
     "todo": "course.unfinished course.class_source course.fingerprints",

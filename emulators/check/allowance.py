@@ -11,8 +11,8 @@ from collections.abc import Callable, Iterator
 from time import perf_counter, process_time
 from typing import Any
 
-_MOST_GROWTH = 300_000_000
-"""Bytes by which the process may grow during a run."""
+from emulators.simulation.memory import MOST_GROWTH, peak_memory
+
 _MOST_CALLS = 97
 """Calls for which a timed one stands; a prime, so that no rhythm of a run hides the slow ones."""
 _MOST_SECONDS = 0.01
@@ -32,7 +32,7 @@ class Allowance:
 
     def __init__(self, seconds: float) -> None:
         self._seconds, self._spent = seconds, 0.0
-        self._began, self._memory = (perf_counter(), process_time()), _peak_memory()
+        self._began, self._memory = (perf_counter(), process_time()), peak_memory()
 
     def timed(self, work: Callable[[Any], object], argument: object) -> int:
         """Do some work, and return for how many calls it stands. Raises `Exhausted`."""
@@ -51,7 +51,7 @@ class Allowance:
         return worked * min(1.0, self._spent / max(real, 1e-9))
 
     def _has_grown(self) -> bool:
-        return _peak_memory() - self._memory > _MOST_GROWTH
+        return peak_memory() - self._memory > MOST_GROWTH
 
     @contextlib.contextmanager
     def watched(self) -> Iterator[None]:
@@ -60,7 +60,7 @@ class Allowance:
             yield
             return
         worker, until = ctypes.c_ulong(threading.get_ident()), process_time() + self._seconds
-        over, self._memory = threading.Event(), _peak_memory()
+        over, self._memory = threading.Event(), peak_memory()
 
         def watch() -> None:
             while not over.wait(_LOOK):
@@ -75,13 +75,3 @@ class Allowance:
         finally:
             over.set()
             thread.join()  # an interrupt that is on its way arrives here at the latest
-
-
-def _peak_memory() -> int:
-    """Return the most bytes that this process has had so far, or 0 where that is not known."""
-    if sys.platform in ("win32", "emscripten"):
-        return 0
-    import resource
-
-    peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
-    return peak if sys.platform == "darwin" else 1024 * peak

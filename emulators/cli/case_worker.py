@@ -1,13 +1,15 @@
 """Worker process that tests cases of one submission, beside others that do the same.
 
 Workers cannot disturb each other, as none does anything but compute. Before a case writes a file,
-prints, or asks a person, its worker ends and gives it back to the process of the command.
+prints, or asks a person, its worker ends and gives it back to the process of the command. It does
+the same with a case that changes a variable of its suite.
 """
 
 from __future__ import annotations
 
 import builtins
 import contextlib
+import inspect
 import io
 import os
 import pickle
@@ -25,6 +27,7 @@ from emulators.cli.stuck_run import last_words
 from emulators.errors import is_engine_file, is_library_file
 from emulators.grading.grader import Judging
 from emulators.grading.suites import Case, suite
+from emulators.grading.verdict import Outcome
 from emulators.processes.child_process import (
     die_with_parent,
     take_standard_input,
@@ -113,11 +116,35 @@ def work(parent: Channel, judging: Judging) -> None:
         with handling({"SIGTSTP": suspend}), last_words(parent.send):
             for case, needed in iter(orders.get, None):
                 judging.known.update(needed)
-                parent.send(judging.verdict(case))
+                is_as_before = _variables_of_suite(case)
+                verdict = judging.verdict(case)
+                if verdict.outcome is Outcome.SUITE_ERROR or not is_as_before():
+                    give_back()  # one case may leave something for another
+                parent.send(verdict)
     except (KeyboardInterrupt, SystemExit) as ending:
         parent.send(ending)
     except Exception:  # the command knows how to tell it
         give_back()
+
+
+def _variables_of_suite(case: Case) -> Callable[[], bool]:
+    """Return a function that says whether the global variables of a case's file are as now."""
+    variables = getattr(inspect.unwrap(case.judge), "__globals__", {})
+
+    def held() -> list[tuple[str, Any]]:
+        return [(name, value) for name, value in variables.items() if not name.startswith("__")]
+
+    before = [(name, _contents(value)) for name, value in held()]
+    return lambda: before == held()
+
+
+def _contents(value: Any, depth: int = 4) -> Any:
+    """Return a copy of the collections in a value; all else in it is the same object."""
+    if depth and isinstance(value, dict):
+        return {key: _contents(item, depth - 1) for key, item in value.items()}
+    if depth and isinstance(value, list):
+        return [_contents(item, depth - 1) for item in value]
+    return value.copy() if isinstance(value, set) else value
 
 
 def _keep_inside(give_back: Callable[..., NoReturn]) -> None:

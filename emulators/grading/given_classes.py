@@ -8,13 +8,13 @@ from contextlib import suppress
 from dataclasses import dataclass, fields
 from pathlib import Path
 from types import CodeType, ModuleType, SimpleNamespace
-from typing import Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from emulators.course.catalog import current_course
 from emulators.course.given_templates import given_text
 from emulators.errors import Unresponsive
 from emulators.grading.alike import are_alike
-from emulators.grading.runs import Runs, Schedules
+from emulators.grading.runs import Runs
 from emulators.grading.stress_case import Stress
 from emulators.grading.submission import Submission
 from emulators.kernel.decisions import Seeded
@@ -23,7 +23,10 @@ from emulators.runs.config import RunConfig, network_of
 from emulators.simulation.watchdog import Watchdog
 from emulators.stdlib.loader import Loader, capture_output
 
-_Search = TypeVar("_Search", Schedules, Stress)
+if TYPE_CHECKING:
+    from emulators.grading.schedules import Schedules
+
+_Search = TypeVar("_Search", "Schedules", Stress)
 _RUNS, _STATES = 1, 20
 """What a brief test has in place of each series of runs, and of a search that it begins with."""
 

@@ -54,21 +54,21 @@ class Effort(Observer):
 
     `reached` says that it cost too much. `violation` is why; an endless loop has a failure of its
     own. `is_decided` says that it was stopped because nothing could make up for a violation.
-    `growth` returns the bytes that the run has taken.
     """
 
-    def __init__(self, growth: Callable[[], int]) -> None:
+    def __init__(self) -> None:
         self.reached = self.is_decided = False
         self.violation: Violation | None = None
         self._began = time.process_time()
         self._next_look = time.monotonic() + min(_LOOK, MOST_CPU)
-        self._growth = growth
+        self._growth: Callable[[], int] = int
         self._statistics = Statistics(0)
         self._stop: Callable[[str], object] = lambda reason: None
         self._judges: list[Property] = []
 
-    def watch(self, emulator: Simulation) -> None:
-        """Set the run to check and to stop."""
+    def watch(self, emulator: Simulation, growth: Callable[[], int]) -> None:
+        """Set the run to check and to stop; `growth` returns the bytes that it has taken."""
+        self._growth = growth
         self._statistics, self._stop = emulator.statistics, partial(_stop, emulator)
         self._judges = [guard.judge for guard in emulator.properties]
 
@@ -105,19 +105,23 @@ class Effort(Observer):
                 "what is gone through again and again, and does it grow without end?",
                 event,
             )
+        self.look_at_memory(event)
+
+    def look_at_memory(self, *events: RawEvent) -> None:
+        """Stop the run if it is too large. The watchdog asks, too: a run may have no events."""
         if self._growth() > MOST_GROWTH:
             self._give_up(
-                f"a run takes more than {MOST_GROWTH // 1_000_000} MB of memory{who}",
+                f"a run takes more than {MOST_GROWTH // 1_000_000} MB of memory",
                 "what does a device keep that grows without end?",
-                event,
+                *events,
             )
 
     on_round = on_receive
 
-    def _give_up(self, reason: str, hint: str, event: RawEvent) -> None:
+    def _give_up(self, reason: str, hint: str, *events: RawEvent) -> None:
         if not self.reached:
             self.reached = True
-            self.violation = Violation("effort", REASONABLE_EFFORT, reason, (event,), hint)
+            self.violation = Violation("effort", REASONABLE_EFFORT, reason, events, hint)
             self._stop("interrupted")  # what is not over is not judged
 
 
@@ -312,21 +316,22 @@ def graded_run(
     config = replace(config, checks=(*config.checks, *names))
     asked = [_new(one) for one in judgements if not isinstance(one, str)]
     properties = [one for one in asked if isinstance(one, Property)]
-    output = BoundedText()
+    output, effort = BoundedText(), Effort()
     with (
-        strictly() as growth,
+        strictly(effort.look_at_memory) as growth,
         capture_output(output),
         prepared(
             config,
-            observers=[effort := Effort(growth), *observers, *([recorder] if recorder else [])],
+            observers=[effort, *observers, *([recorder] if recorder else [])],
             properties=properties,
             quiet=True,
             trace=True,
             record=record,
             adversary=adversary,
+            source_lines=recorder is not None,
         ) as made,
     ):
-        effort.watch(made.emulator)
+        effort.watch(made.emulator, growth)
         if recorder is not None:
             recorder.watch(made.emulator)
         if repair is not None:

@@ -43,7 +43,7 @@ class LongRuns:
     def note(self, config: RunConfig, stopped_by: str, messages: int, time: int) -> None:
         """Count a run of so many ticks. One that need not end is to reach its limit of time."""
         work = work_of(messages, config.devices, time)
-        floods = messages * _GENEROUS > (config.limits.messages or inf)
+        floods = bool(stopped_by) and messages * _GENEROUS > (config.limits.messages or inf)
         if floods or (stopped_by in ("rounds", "time") and "termination" in config.promises):
             self._in_vain += work
         else:

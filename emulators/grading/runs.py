@@ -10,18 +10,16 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import count, groupby, islice
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING
 
 from emulators.check.property import CannotTell, PropertyMistake, Violation
 from emulators.course.catalog import current_course
 from emulators.course.given_templates import given_template
 from emulators.course.unfinished import UNTOUCHED, open_parts
 from emulators.errors import Failure, UsageError
-from emulators.explore.answer import HOLDS, Answer, Counterexample, Line
-from emulators.explore.explorer import explore
-from emulators.explore.search_options import SearchOptions
+from emulators.former_names import moved_names
 from emulators.grading.coverage import Coverage
-from emulators.grading.evidence import LINES, evidence, replay_of
+from emulators.grading.evidence import evidence
 from emulators.grading.graded_run import (
     REASONABLE_EFFORT,
     GradedRun,
@@ -33,11 +31,10 @@ from emulators.grading.graded_run import (
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.reached_code import reached_lines
 from emulators.grading.suites import Case
-from emulators.grading.verdict import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
+from emulators.grading.verdict import CouldNotRun, Failed, NotPassed, NotYetImplemented
 from emulators.runs.config import NO_CHECKS, UnknownAlgorithm, exercise_file
 from emulators.runs.run import RunConfig
 from emulators.simulation.adversary import Adversary
-from emulators.simulation.watchdog import strictly
 from emulators.stress.finds import GoOn, shorten
 
 EFFORT = 8_000
@@ -50,9 +47,9 @@ _VARIED = 20_000
 """Messages of all its variants, if each were as long as the run."""
 _SHORT = 12
 """Messages of a run that is shown as it is."""
-_FAILS = "no_failure"
-_NO_FAILURE, _SOME_MESSAGES = "The run ends without a failure.", "The devices send messages."
-SENTENCES_OF_ANY_RUN = (_NO_FAILURE, _SOME_MESSAGES, REASONABLE_EFFORT)
+FAILS = "no_failure"
+NO_FAILURE, _SOME_MESSAGES = "The run ends without a failure.", "The devices send messages."
+SENTENCES_OF_ANY_RUN = (NO_FAILURE, _SOME_MESSAGES, REASONABLE_EFFORT)
 """What is expected whatever the case is about; its hint does not explain these."""
 _DEADLOCK = "all devices wait for ever"
 _FLOOD = 10_000
@@ -114,7 +111,7 @@ class Runs:
                     failed += 1
                     shortest = run if shortest is None or run.length < shortest.length else shortest
             if shortest is not None:
-                is_silent = silent and shortest.violations[0].property not in (_FAILS, "effort")
+                is_silent = silent and shortest.violations[0].property not in (FAILS, "effort")
                 why = _silence(shortest) if is_silent else None
                 raise self.blame(shortest, f"{failed} of {same} such runs fail", why)
         if silent:
@@ -170,7 +167,7 @@ class Runs:
         """
         name, config = run.violations[0].property, run.config
         is_promise = name in config.promises and name in config.checks
-        if run.hangs or run.statistics.received <= _SHORT or not (is_promise or name == _FAILS):
+        if run.hangs or run.statistics.received <= _SHORT or not (is_promise or name == FAILS):
             return run, ""
         checks = (name,) * is_promise
         if run.statistics.sent > LONGEST:
@@ -288,7 +285,7 @@ def _kind(run: GradedRun) -> tuple[str, str] | None:
     if not run.violations:
         return None
     first = run.violations[0]
-    return first.property, first.reason.rpartition(", at ")[2] * (first.property == _FAILS)
+    return first.property, first.reason.rpartition(", at ")[2] * (first.property == FAILS)
 
 
 def _name_of(judgement: Judgement) -> str:
@@ -390,77 +387,13 @@ def _as_violation(failure: Failure, run: GradedRun) -> Violation:
     events = tuple(tuple(event) for event in run.trace.of("fail") if event.subject is failure)
     place = f", at {failure.place}" if failure.place else ""
     return Violation(
-        _FAILS,
-        _NO_FAILURE,
+        FAILS,
+        NO_FAILURE,
         f"{failure.headline}{place}",
         events,
         failure.hint,
     )
 
 
-@dataclass
-class Schedules:
-    """Search through all schedules of an algorithm, as a case requires it.
-
-    `recording` is the file for a run that fails.
-    """
-
-    config: RunConfig
-    recording: Path | None = None
-    case: Case | None = None
-    asked: dict[str, Any] = field(default_factory=dict)
-    coverage: Coverage = field(default_factory=Coverage)
-
-    def satisfy(self, *checks: str) -> None:
-        """Search all schedules, and raise `Failed` if one violates a property.
-
-        `checks` are names as after ``--check``. Raises `Failed`, or `CouldNotRun` where the file
-        cannot be loaded.
-        """
-        self.config.chosen_properties(SearchOptions(self.config, checks).run_properties)
-        if self.recording is not None:
-            with contextlib.suppress(OSError):  # a read-only folder: the verdict is the same
-                self.recording.parent.mkdir(parents=True, exist_ok=True)
-        try:
-            with strictly():
-                answer = explore(self.config, checks=checks, save=self.recording, **self.asked)
-        except PropertyMistake:
-            raise
-        except UsageError as error:
-            raise CouldNotRun(str(error)) from None
-        example = answer.counterexample
-        if example is not None:
-            violation = example.violation
-            if violation.property == _FAILS:
-                violation = replace(violation, sentence=_NO_FAILURE)
-            raise Failed(violation.reason, violation.sentence, violation.hint, _evidence(example))
-        self.coverage.note(_how_far(answer, self.config))
-
-
-def _how_far(answer: Answer, config: RunConfig) -> str:
-    """Return what a search that has found nothing wrong has seen."""
-    schedules = f"schedules of {config.devices} devices"
-    if not answer.holds:
-        return f"a search of the {schedules} could not tell"
-    return (
-        f"all {schedules}"
-        if answer.verdict == HOLDS
-        else f"some {schedules} ({answer.states:,} states)"
-    )
-
-
-def _evidence(example: Counterexample) -> Evidence:
-    config, recording = example.config, example.recording
-    replay = replay_of(recording, config) if recording is not None else ""
-    return Evidence(
-        run=f"{config.algorithm}, one of all schedules, {config.devices} devices",
-        lines=tuple(map(_shown, example.lines[-LINES:])),
-        recording=recording,
-        replay=replay,
-        window=f"{replay} --gui" if replay else "",
-    )
-
-
-def _shown(line: Line) -> str:
-    where = f"  (line {line.place.line})" if line.place is not None else ""
-    return f"  {line.text}{where}"
+if not TYPE_CHECKING:  # new code imports them from where they are
+    __getattr__ = moved_names(__name__)

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import cycle, islice, product
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from emulators.course.catalog import default_exercises
 from emulators.course.class_source import defines
@@ -18,7 +18,7 @@ from emulators.errors import UsageError
 from emulators.grading.coverage import Coverage
 from emulators.grading.former_methods import FormerMethods
 from emulators.grading.graded_run import Judgement, graded_run
-from emulators.grading.runs import Runs, Schedules, no_class, template_of
+from emulators.grading.runs import Runs, no_class, template_of
 from emulators.grading.stress_case import Stress
 from emulators.grading.suites import Case
 from emulators.grading.verdict import CouldNotRun, NotPassed, NotYetImplemented
@@ -27,6 +27,9 @@ from emulators.runs.config import UnknownAlgorithm, check_options, constant_of, 
 from emulators.runs.run import RunConfig, check
 from emulators.simulation.adversary import Adversary
 from emulators.stress.model import models_of
+
+if TYPE_CHECKING:  # few suites need the model checker, which takes a while to import
+    from emulators.grading.schedules import Schedules
 
 BOTH = ("sync", "async")
 _BRIEF: dict[str, Any] = {"max_time": 10, "max_messages": 1_000}
@@ -268,6 +271,8 @@ class Submission(FormerMethods):
         are other fields of a `SearchOptions`: `bounds`, `faults`.
         Raises `NotYetImplemented` and `CouldNotRun` as `runs` does.
         """
+        from emulators.grading.schedules import Schedules
+
         name = self.name_of(algorithm or self.algorithm)
         config = RunConfig(
             self.lecture, name, type, devices, 1, self.folder, settings=dict(settings or {})

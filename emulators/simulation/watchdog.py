@@ -52,23 +52,25 @@ _SAMPLES = 8
 _Calls = tuple[tuple[CodeType, int], ...]
 _endless: set[_Calls] = set()
 _growth: Callable[[], int] | None = None
+_on_look: Callable[[], object] | None = None
 
 
 @contextmanager
-def strictly() -> Iterator[Callable[[], int]]:
+def strictly(on_look: Callable[[], object] | None = None) -> Iterator[Callable[[], int]]:
     """Context manager for many runs of a program: some loops are interrupted without patience.
 
     These are loops that fill the memory, and those that were endless before, reached by the same
     calls. It gives a function that returns by how many bytes the process has grown.
+    `on_look` is called beside a run that goes on, a few times a second.
     """
-    global _growth
-    before = _growth
+    global _growth, _on_look
+    before = _growth, _on_look
     with growth_of_memory() as growth:
-        _growth = growth
+        _growth, _on_look = growth, on_look
         try:
             yield growth
         finally:
-            _growth = before
+            _growth, _on_look = before
 
 
 def _calls(frame: FrameType | None) -> _Calls:
@@ -135,6 +137,8 @@ class Watchdog:
             self._progress, self._interrupts = now, 0
             self._since, self._cpu = time.monotonic(), time.process_time()
             self._seen.clear()
+            if (on_look := _on_look) is not None:
+                on_look()
             return
         elapsed, cpu = time.monotonic() - self._since, time.process_time() - self._cpu
         is_late = (elapsed >= PATIENCE and cpu >= _LEAST_CPU) or elapsed >= _MOST_PATIENCE

@@ -19,8 +19,8 @@ BRIEF = {"max_time": 20, "max_messages": 3_000}
 
 
 def limited(config):
-    """A run with many times the messages that a chatty solution needs: a flood ends soon."""
-    return replace(config, max_messages=min(300 * max(3, config.devices) ** 2, 100_000))
+    """A run with enough messages for all to tell all in every turn until the time is over."""
+    return replace(config, max_messages=min(4_000 * config.devices**2, 100_000))
 
 
 def trial(submission):

@@ -40,6 +40,7 @@ _JUDGING_PACKAGES = ("emulators.check", "emulators.course", "emulators.explore",
 _JUDGING_MODULES = (
     *("emulators.grading.evidence", "emulators.runs.release_rules", "emulators.runs.replay"),
     *("emulators.trace.recording", "emulators.simulation.attack_injector"),
+    "emulators.grading.schedules",
 )
 _STACK = 16 * 2**20
 STUCK = "an endless loop that cannot be interrupted, at "

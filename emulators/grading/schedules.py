@@ -1,0 +1,89 @@
+"""Search through all schedules of a submission, as a case requires it."""
+
+from __future__ import annotations
+
+import contextlib
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any
+
+from emulators.check.property import PropertyMistake
+from emulators.errors import UsageError
+from emulators.explore.answer import HOLDS, Answer, Counterexample, Line
+from emulators.explore.explorer import explore
+from emulators.explore.search_options import SearchOptions
+from emulators.grading.coverage import Coverage
+from emulators.grading.evidence import LINES, replay_of
+from emulators.grading.runs import FAILS, NO_FAILURE
+from emulators.grading.suites import Case
+from emulators.grading.verdict import CouldNotRun, Evidence, Failed
+from emulators.runs.run import RunConfig
+from emulators.simulation.watchdog import strictly
+
+
+@dataclass
+class Schedules:
+    """Search through all schedules of an algorithm, as a case requires it.
+
+    `recording` is the file for a run that fails.
+    """
+
+    config: RunConfig
+    recording: Path | None = None
+    case: Case | None = None
+    asked: dict[str, Any] = field(default_factory=dict)
+    coverage: Coverage = field(default_factory=Coverage)
+
+    def satisfy(self, *checks: str) -> None:
+        """Search all schedules, and raise `Failed` if one violates a property.
+
+        `checks` are names as after ``--check``. Raises `Failed`, or `CouldNotRun` where the file
+        cannot be loaded.
+        """
+        self.config.chosen_properties(SearchOptions(self.config, checks).run_properties)
+        if self.recording is not None:
+            with contextlib.suppress(OSError):  # a read-only folder: the verdict is the same
+                self.recording.parent.mkdir(parents=True, exist_ok=True)
+        try:
+            with strictly():
+                answer = explore(self.config, checks=checks, save=self.recording, **self.asked)
+        except PropertyMistake:
+            raise
+        except UsageError as error:
+            raise CouldNotRun(str(error)) from None
+        example = answer.counterexample
+        if example is not None:
+            violation = example.violation
+            if violation.property == FAILS:
+                violation = replace(violation, sentence=NO_FAILURE)
+            raise Failed(violation.reason, violation.sentence, violation.hint, _evidence(example))
+        self.coverage.note(_how_far(answer, self.config))
+
+
+def _how_far(answer: Answer, config: RunConfig) -> str:
+    """Return what a search that has found nothing wrong has seen."""
+    schedules = f"schedules of {config.devices} devices"
+    if not answer.holds:
+        return f"a search of the {schedules} could not tell"
+    return (
+        f"all {schedules}"
+        if answer.verdict == HOLDS
+        else f"some {schedules} ({answer.states:,} states)"
+    )
+
+
+def _evidence(example: Counterexample) -> Evidence:
+    config, recording = example.config, example.recording
+    replay = replay_of(recording, config) if recording is not None else ""
+    return Evidence(
+        run=f"{config.algorithm}, one of all schedules, {config.devices} devices",
+        lines=tuple(map(_shown, example.lines[-LINES:])),
+        recording=recording,
+        replay=replay,
+        window=f"{replay} --gui" if replay else "",
+    )
+
+
+def _shown(line: Line) -> str:
+    where = f"  (line {line.place.line})" if line.place is not None else ""
+    return f"  {line.text}{where}"
