@@ -18,39 +18,51 @@ CHATTY = 300  # messages among 10 devices: task 1 allows that, but 50 devices wo
 BRIEF = {"max_time": 20, "max_messages": 3_000}
 
 
-def limited(config):
-    """A run with enough messages for all to tell all in every turn until the time is over."""
-    return replace(config, max_messages=min(4_000 * config.devices**2, 100_000))
-
-
 def trial(submission):
     """One short run, which shows how a class behaves."""
     return next(iter(submission.runs(devices=(7,), seeds=1, types=("async",), **BRIEF)))
 
 
-def time_for(submission):
-    """The virtual seconds of a run: fewer where all is told soon, but some devices stay."""
+def patience_with(submission):
+    """The virtual seconds of a run, and its messages for each pair of devices.
+
+    Fewer seconds where all is told soon, but some devices stay. Fewer messages where not even two
+    devices come to an end: one that ends may tell all others in every turn until then.
+    """
+    silent = replace(submission, evidence=False)
     try:
-        run = trial(replace(submission, evidence=False))
+        run = trial(silent)
+        if run.ended == "done":
+            return 200, 4_000
+        is_quick = all(event.time < ticks(2) for event in run.trace.of("send"))
+        seconds = 20 if is_quick and not everybody_learns_everything(run) else 200
+        pair = silent.runs(
+            devices=(2,), seeds=1, types=("async",), max_time=200, max_messages=8_000
+        )
+        return seconds, 4_000 if next(iter(pair)).ended == "done" else 300
     except Failed:  # the case says so
-        return 200
-    is_quick = all(event.time < ticks(2) for event in run.trace.of("send"))
-    return 20 if run.ended != "done" and is_quick and not everybody_learns_everything(run) else 200
+        return 200, 4_000
+
+
+def limited(config, each):
+    """A run with so many messages for each pair of devices."""
+    return replace(config, max_messages=min(each * max(3, config.devices) ** 2, 100_000))
 
 
 def runs(submission, **options):
     """Runs in async, which the tasks are for."""
-    made = submission.runs(types=("async",), max_time=time_for(submission), **options)
-    return replace(made, configs=[limited(config) for config in made.configs])
+    seconds, each = patience_with(submission)
+    made = submission.runs(types=("async",), max_time=seconds, **options)
+    return replace(made, configs=[limited(config, each) for config in made.configs])
 
 
 def attacked(submission, devices, seeds=10, **options):
     """Runs against the adversary; plain ones for the original course, which asks for less."""
     if submission.is_original:
         return runs(submission, devices=devices, seeds=seeds, **options)
-    limits = Limits(rounds=1000, time=time_for(submission))
-    made = submission.stress(runs=2 * seeds, devices=devices, limits=limits)
-    models = [replace(model, config=limited(model.config)) for model in made.models]
+    seconds, each = patience_with(submission)
+    made = submission.stress(runs=2 * seeds, devices=devices, limits=Limits(1000, seconds))
+    models = [replace(model, config=limited(model.config, each)) for model in made.models]
     return replace(made, models=models)
 
 

@@ -198,3 +198,14 @@ def test_ctrl_z_holds_all_processes_until_the_command_goes_on(tmp_path):
         (tmp_path / "go").touch()
         child.send_signal(signal.SIGCONT)
         assert "3 passed" in child.stdout.read()
+
+
+@on_linux
+def test_a_case_finds_what_an_earlier_one_has_left_in_a_variable_of_the_suite(tmp_path):
+    last = 'if "LEFT" not in globals(): raise Failed("nothing is left")'
+    arguments = grade(tmp_path, first='globals()["LEFT"] = 1', last=last)
+    suite = tmp_path / "tests/lectures/test_lecture42.py"
+    head = '@case("PingPong")\ndef test_last'
+    needing = head.replace(")", ", needs=[test_first])")
+    suite.write_text(suite.read_text(encoding="utf-8").replace(head, needing), encoding="utf-8")
+    assert "3 passed, 1 failed, 1 could not run" in process(*arguments).stdout

@@ -139,3 +139,16 @@ def test_a_loop_that_was_endless_once_is_not_waited_for_again(tmp_path, monkeypa
         monkeypatch.setattr(f"emulators.simulation.watchdog.{name}", float("inf"))
     assert failed(asked).happened == first.happened
     assert "endless loop" in first.happened
+
+
+def test_runs_that_end_by_themselves_are_never_cut_however_much_they_send(tmp_path, done):
+    submission = submitted(tmp_path, f"for _ in range(399): {SENDS}")
+    submission.runs(**TEN, max_messages=1_000).satisfy(lambda run: None)
+    assert sent(done) == [800] * 10
+
+
+def test_a_state_that_grows_without_any_event_is_stopped(tmp_path, monkeypatch):
+    monkeypatch.setattr(graded_run, "MOST_GROWTH", -sys.maxsize)
+    monkeypatch.setattr(graded_run, "_LOOK", 1e9)
+    asked = submitted(tmp_path, STAYS).runs(types=("async",), devices=(2,), seeds=1, max_time=1e9)
+    assert "MB of memory" in failed(asked).happened
