@@ -4,6 +4,7 @@
 
 The release comes out of the history of this repository. Each side grades its own reference with its
 own suite. Both have their bytecode from the second turn on, as an installed program has.
+A ratio is the median of turns that follow each other: a machine's speed drifts.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ import sys
 import tempfile
 import zipfile
 from pathlib import Path
+from statistics import median
 
 from benchmarks.measuring import ROOT, report
 
@@ -36,16 +38,16 @@ ENTRIES = {
 """By what a message of Raft carries: the texts to replace in its file."""
 _SOLVED = ("--exercises", "tests/solutions")
 GRADED = {
-    "lecture 1": (("--lecture", "1", *_SOLVED), 5, "1.5"),
-    "lecture 4": (("--lecture", "4", *_SOLVED), 2, "1.5"),
-    "lecture 5": (("--lecture", "5", *_SOLVED), 2, "1.5"),
-    "lecture 4, untouched": (("--lecture", "4"), 2, "5"),
+    "lecture 1": (("--lecture", "1", *_SOLVED), 7, "1.5"),
+    "lecture 4": (("--lecture", "4", *_SOLVED), 3, "1.5"),
+    "lecture 5": (("--lecture", "5", *_SOLVED), 3, "1.5"),
+    "lecture 4, untouched": (("--lecture", "4"), 3, "5"),
 }
 """By name: the options of `grade`, the number of turns, and the goal."""
 
 
 class Side:
-    """The framework in a folder. Its bytecode and recordings go to the folder `scratch`."""
+    """The framework in a folder. Its bytecode goes to the folder `scratch`."""
 
     def __init__(self, root: Path, scratch: Path) -> None:
         self._root, self._scratch = root, scratch
@@ -68,7 +70,7 @@ class Side:
     def grade(self, *options: str) -> float:
         """Return the processor time of `grade`, with that of its workers."""
         before = _time_of_children()
-        self._python("exercise_runner.py", "grade", *options, "--record", self._scratch)
+        self._python("exercise_runner.py", "grade", *options)
         return _time_of_children() - before
 
 
@@ -87,11 +89,12 @@ def measure_hostile_runs(release: Side, today: Side, folder: Path) -> None:
         (folder / "demo.py").write_text(text, encoding="utf-8")
         is_same = release.hostile("record", folder) == today.hostile("record", folder)
         turns = [
-            [float(side.hostile("time", folder)) for side in (release, today)] for _ in range(5)
+            [float(side.hostile("time", folder)) for side in (release, today)] for _ in range(9)
         ]
-        then, now = map(max, zip(*turns, strict=True))
+        then, now = map(median, zip(*turns, strict=True))
+        ratio = median(ours / theirs for theirs, ours in turns)
         share = float(today.hostile("share", folder))
-        speeds = f"{then:,.0f}", f"{now:,.0f}", f"{now / then:.2f}", "2"
+        speeds = f"{then:,.0f}", f"{now:,.0f}", f"{ratio:.2f}", "2"
         rows.append([name, *speeds, f"{share:.0%}", "the same" if is_same else "DIFFERENT"])
     heads = ["entries", RELEASE, "today", "ratio", "bar", "the Raft's share", "recordings"]
     report("Messages a second in short hostile runs with properties", heads, rows)
@@ -102,12 +105,15 @@ def measure_grade(release: Side, today: Side) -> None:
     rows = []
     for name, (options, goes, bar) in GRADED.items():
         turns = [
-            (release.grade(*options), today.grade(*options, "--jobs", "1"), today.grade(*options))
+            (today.grade(*options, "--jobs", "1"), release.grade(*options), today.grade(*options))
             for _ in range(goes)
         ]
-        then, *now = map(min, zip(*turns, strict=True))
-        ours = (f"{seconds:.1f} s: {then / seconds:.2f}" for seconds in now)
-        rows.append([name, f"{then:.1f} s", *ours, bar])
+        cells = [
+            f"{median(turn[side] for turn in turns):.1f} s: "
+            f"{median(turn[1] / turn[side] for turn in turns):.2f}"
+            for side in (0, 2)
+        ]
+        rows.append([name, f"{median(turn[1] for turn in turns):.1f} s", *cells, bar])
     heads = ["", RELEASE, "today on one core: ratio", "on all cores: ratio", "bar"]
     report("Processor time of grade", heads, rows)
 

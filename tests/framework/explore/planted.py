@@ -240,7 +240,7 @@ NOT_BY_A_SEARCH = {
     "sends_to_one_group_only": "nothing is wrong with the order: there is none to keep",
     "each_vote_of_a_device_counts": "the liar of the search votes once",
     "zero_is_no_value": "only where 0 was accepted: the suite makes devices propose it",
-    "last_promise_wins_and_no_patience": "as the one before, and nobody decides among many",
+    "last_promise_wins_and_no_patience": "only where 0 was accepted, or two promises differ",
     "gives_up_after_one_try": "nobody decides any more, and all look for messages for ever",
 }
 """Mutants of lectures 4, 5 and 6 that these questions do not find."""
