@@ -86,7 +86,9 @@ def _parts(value: Any) -> tuple[object, list[Any]]:
     if kind in (list, tuple, set, frozenset):
         return None, [*value]
     if kind in (dict, MappingProxyType):
-        return None, [*value, *value.values()]
+        is_of_class = "__firstlineno__" in value  # annotations hold it since Python 3.14
+        table = _own(value) if is_of_class else value
+        return None, [*table, *table.values()]
     if kind is FunctionType:
         return _of_function(value)
     if issubclass(kind, type):
