@@ -94,14 +94,23 @@ def on_cluster(
     """
     with connected(address, purpose or Purpose()) as cluster:
         waiting = iter(jobs)
-        pending: set[Future[Result]] = set()
+        pending: dict[Future[Result], list[Job]] = {}  # with the job, while it has a second try
         while True:
             room = max(0, cluster.room() - len(pending))
-            pending |= {cluster.submit(work, job) for job in islice(waiting, room)}
+            pending |= {cluster.submit(work, job): [job] for job in islice(waiting, room)}
             if not pending:
                 return
-            done, pending = wait(pending, _LOOK, FIRST_COMPLETED)
-            yield from map(cluster.result, done)
+            for future in wait(pending, _LOOK, FIRST_COMPLETED).done:
+                again = pending.pop(future)
+                if again and _is_spoilt(future):
+                    pending[cluster.submit(work, again[0])] = []
+                else:
+                    yield cluster.result(future)
+
+
+def _is_spoilt(future: Future[Any]) -> bool:
+    """Return whether Dask may have lost a result: it raises so if the worker leaves just then."""
+    return not future.cancelled() and isinstance(future.exception(), TypeError)
 
 
 @contextlib.contextmanager

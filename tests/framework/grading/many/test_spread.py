@@ -6,7 +6,7 @@ import socket
 import pytest
 
 from emulators.errors import UsageError
-from emulators.grading.batch.isolated_process import Job, judged
+from emulators.grading.batch.isolated_process import Job, judged, on_cluster
 from tests.framework.grading.many.attacking import entry
 
 
@@ -77,3 +77,15 @@ def test_a_cluster_that_has_lost_its_scheduler_says_so(cluster):
     cluster.sync(cluster.scheduler.close)
     with pytest.raises(UsageError, match=r"the connection to the Dask scheduler at .* is lost"):
         list(records)
+
+
+@pytest.mark.slow
+@pytest.mark.filterwarnings("ignore")
+def test_a_result_that_dask_spoils_is_computed_again(cluster, tmp_path):
+    def spoilt_once(mark):
+        if not mark.exists():
+            mark.touch()
+            raise TypeError("cannot unpack non-iterable Record object")
+        return "done"
+
+    assert [*on_cluster(spoilt_once, [tmp_path / "mark"], cluster.scheduler_address)] == ["done"]
