@@ -1,4 +1,4 @@
-"""Progress of a command with the interface of a bar of tqdm, for the status line of a terminal."""
+"""Progress bar with the interface of tqdm, for programs of earlier releases; see `Progress`."""
 
 from __future__ import annotations
 

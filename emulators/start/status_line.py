@@ -97,7 +97,7 @@ class _Line:
                 is_silent = time.monotonic() - self._last_output >= SILENCE
                 if is_silent and self.is_free and self._is_in_foreground():
                     width = os.get_terminal_size(self._terminal.fileno()).columns or 80
-                    self._draw("".join(text() for text in self.texts[-1:])[: width - 1])
+                    self._draw(_fitted("".join(text() for text in self.texts[-1:]), width))
 
     def _is_in_foreground(self) -> bool:
         """Return whether the terminal is this command's, and not at the prompt of its shell."""
@@ -112,6 +112,15 @@ class _Line:
             with contextlib.suppress(OSError, ValueError):
                 if self._is_in_foreground():
                     os.write(self._terminal.fileno(), f"{_ERASE}{text}".encode("ascii", "replace"))
+
+
+def _fitted(text: str, width: int) -> str:
+    """Return a text that leaves room for ``^C``, and keeps the clock in parentheses at its end."""
+    room = max(0, width - 3)
+    if len(text) > room and " (" in text:
+        clock = text[text.rindex(" (") :]
+        text = f"{text[: max(0, room - len(clock) - 3)]}...{clock}"
+    return text[:room]
 
 
 _line: _Line | None = None
