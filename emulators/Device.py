@@ -84,10 +84,10 @@ class Device:
 
     # -- optional methods
 
-    def appearance(self) -> dict[str, str]:
-        """Return how the window shows this device: any of ``text``, ``color`` and ``shape``.
+    def appearance(self) -> dict[str, Any]:
+        """Return how the picture shows this device: its marks, ``text``, ``color`` and ``shape``.
 
-        For example ``{"text": "leader", "color": "green"}``.
+        For example ``{"role": "leader", "values": {"term": 4}}``; docs/pictures.md has them all.
         """
         return {}
 

@@ -78,7 +78,13 @@ FORMER = {
     "table": "cli.original_widgets",
     "trace.log": "trace.recording",
     "untimed": "kernel.decisions simulation.untimed",
-    "window.lecture_pictures": "course.layout window.block_tree",
+    "window.block_tree": "picture.block_tree",
+    "window.event_index": "picture.history picture.causes picture.rows",
+    "window.lecture_pictures": "course.layout picture.block_tree",
+    "window.network_layout": "picture.network_layout",
+    "window.shapes": "picture.shapes",
+    "window.step_reason": "picture.reasons picture.lookahead",
+    "window.student_code_guards": "window.captured_output picture.student_calls",
 }
 """By former name: the modules that have its contents now."""
 MOVED = {
@@ -88,9 +94,11 @@ MOVED = {
     "grading.batch.submitted_files": "grading.downloads.paths",
     "grading.runs": "grading.schedules",
     "page.export_formats": "page.html_page page.notebook_cell page.repeated_run page.text_formats",
+    "page.run_data": "picture.sentences picture.findings page.event_table",
     "runs.run": "runs.prepared_run runs.recording_reader runs.run_in_steps",
     "todo": "course.unfinished course.class_source course.fingerprints",
     "trace.events": "trace.copies",
+    "window.snapshot": "picture.description picture.scene",
 }
 """By the name of a module that is still there: the modules that have some of its former names."""
 _RENAMED = {"import_zmq": "zmq_module", "ScheduleOptions": "Plan"}

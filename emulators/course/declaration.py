@@ -98,7 +98,7 @@ class Algorithm(NamedTuple):
 
 
 class Picture(NamedTuple):
-    """Layout of the picture of a lecture's network. Without one, devices stand in a circle."""
+    """The picture of a lecture's network: places and marks. Without one, devices stand in a circle."""
 
     places: Callable[[Sequence[Device]], Sequence[tuple[float, float]]] | None = None
     """Returns where the devices stand, in a unit square."""
@@ -108,6 +108,13 @@ class Picture(NamedTuple):
     """Returns a device's address on a ring, or None. Devices stand in the order of addresses."""
     chain: Callable[[object], Sequence[tuple[str, str]]] | None = None
     """Returns the blocks that a device or a message holds, each as its name and its parent's."""
+    marks: Callable[[Any], Mapping[str, Any] | None] | None = None
+    """Returns the marks of a device, as its ``appearance()`` would; that one has the last word."""
+    message_marks: Callable[[Any], Mapping[str, Any] | None] | None = None
+    """Returns the marks of a message: what it `holds`, and its `dots`."""
+    sentences: Mapping[str, str] = _NOTHING
+    """By the name of a mark, in which * is any text: the headline of a step that changes it, with
+    ``{device}``, ``{name}`` and the new ``{value}``. The first one that fits is taken."""
 
 
 class Command(NamedTuple):

@@ -48,7 +48,7 @@ class Layout:
         if device is None:
             return None
         declared = self.picture.partners
-        found = self._asked("partners", lambda: declared(device)) if declared else None
+        found = self.asked("partners", lambda: declared(device)) if declared else None
         if found is None:
             found = vars(device).get("neighbors")
         with contextlib.suppress(TypeError, ValueError):  # a student keeps something else there
@@ -88,7 +88,7 @@ class Layout:
                 raise ValueError("every device needs one place, with x and y from 0 to 1")
             return found
 
-        return self._asked("places", checked) or ()
+        return self.asked("places", checked) or ()
 
     def chain(self, holder: object) -> list[tuple[str, str]]:
         """Return the blocks that a device or a message holds, each with its parent."""
@@ -97,7 +97,7 @@ class Layout:
             declared = self.picture.chain(holder) if self.picture.chain else ()
             return [(str(name), str(parent)) for name, parent in declared]
 
-        return self._asked("chain", checked) or []
+        return self.asked("chain", checked) or []
 
     def _by_roles(self, devices: Sequence[Device]) -> Places:
         """Return positions with the most common role at the bottom, and the others on top."""
@@ -119,14 +119,15 @@ class Layout:
             found = map(address, devices[: MOST_DEVICES + 1]) if address else ()
             return {index: int(place) for index, place in enumerate(found) if place is not None}
 
-        return self._asked("address", checked) or {}
+        return self.asked("address", checked) or {}
 
     def _ring(self, devices: Sequence[Device]) -> list[int]:
         """Return the devices with an address in the order of a ring; none if only one has one."""
         addresses = self._addresses(devices)
         return sorted(addresses, key=addresses.__getitem__) if len(addresses) > 1 else []
 
-    def _asked(self, name: str, question: Callable[[], _Answer]) -> _Answer | None:
+    def asked(self, name: str, question: Callable[[], _Answer]) -> _Answer | None:
+        """Return what a function of the picture answers; None, with a warning, if it fails."""
         try:
             return question()
         except Exception as error:

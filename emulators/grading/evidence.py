@@ -15,7 +15,7 @@ from emulators.errors import UsageError, shown_path
 from emulators.grading.coverage import in_words
 from emulators.grading.graded_run import GradedRun, graded_run, identity
 from emulators.grading.verdict import Evidence
-from emulators.page.run_data import RunRecorder, shown
+from emulators.page.run_data import RunRecorder
 from emulators.runs.config import options_for
 from emulators.runs.run import RunConfig
 from emulators.start.file_locations import command
@@ -87,22 +87,7 @@ def _recorded(
         if file is None:
             raise
         return _recorded(run, length, None, witness)
-    return file, _with_verdict(again.played, run, recorder)
-
-
-def _with_verdict(
-    played: dict[str, Any] | None, run: GradedRun, recorder: RunRecorder
-) -> dict[str, Any] | None:
-    """Let the page begin where the case fails, and end with the reason."""
-    if played is not None and run.violations:
-        wrong = run.violations[0]
-        reason = shown(f"{wrong.reason[:1].upper()}{wrong.reason[1:]}")
-        played["end"] = {"good": False, "text": reason, "detail": shown(wrong.hint)}
-        name = wrong.property.replace("_", " ") or "expected"
-        place = recorder.place(wrong.events)
-        played["start"] = place if wrong.events else len(played["events"])
-        played["properties"] = [{"name": name, "holds": False, "text": reason, "event": place}]
-    return played
+    return file, recorder.data_with(run.violations[0]) if run.violations else again.played
 
 
 def described(config: RunConfig) -> str:

@@ -333,7 +333,7 @@ def graded_run(
     ):
         effort.watch(made.emulator, growth)
         if recorder is not None:
-            recorder.watch(made.emulator)
+            recorder.watch(made.emulator, config.declaration.picture)
         if repair is not None:
             repair(made.emulator.devices)
         result = made.go_as_part()

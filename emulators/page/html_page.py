@@ -18,7 +18,7 @@ def page(data: dict[str, Any]) -> str:
     before, _, after = PLAYER.read_text(encoding="utf-8").partition(">DATA<")
     return (
         before.replace("<title>A run</title>", f"<title>{title}</title>")
-        + f">{in_html(data)}<"
+        + f">{in_html({'story': data['story']})}<"
         + after
     )
 

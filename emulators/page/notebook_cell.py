@@ -34,7 +34,7 @@ def record_for_notebook(emulator: Simulation) -> None:
     if config.is_unasked:
         _guards[emulator] = _attached(emulator, config)
     emulator.observe(recorder)
-    recorder.watch(emulator)
+    recorder.watch(emulator, config.declaration.picture)
 
 
 def notebook_html(emulator: Simulation) -> str:
@@ -49,11 +49,11 @@ def notebook_html(emulator: Simulation) -> str:
         if not guard.is_over and result.ended != "interrupted":
             guard.end(emulator)
     emulator.properties = guards or [_guarded(judge) for judge in own]
+    about = f"{devices} devices, {emulator.name} network, seed {emulator.seed}"
     try:
-        data = recorder.data(result)
+        data = recorder.data(result, about=about)
     finally:  # a script sees the properties that it has asked for, and no others
         emulator.properties = own
-    data["about"] = f"{devices} devices, {emulator.name} network, seed {emulator.seed}"
     style = "width: 100%; height: 640px; border: 0"
     return (
         f'<iframe sandbox="allow-scripts" name="alone" title="The run, step by step" '

@@ -17,12 +17,12 @@ from emulators.trace.recording import Recorded
 
 def run_again(config: RunConfig, recorded: Recorded | None = None) -> tuple[dict[str, Any], str]:
     """Repeat a run; return its data, and where the program diverges from its recording."""
-    recorder = RunRecorder()
+    recorder = RunRecorder(explains=True)
     with (
         without_output(),
         prepared(config, replay=recorded, observers=[recorder], quiet=True) as run,
     ):
-        recorder.watch(run.emulator)
+        recorder.watch(run.emulator, config.declaration.picture)
         result = run.go()
         return recorder.data(result), result.departure
 

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 from html import escape
 from typing import Any
 
-from emulators.page.run_data import UNREAD, unread_messages
+from emulators.page.event_table import UNREAD, unread_messages
 
 _LANE, _LEFT, _TOP = 56, 64, 64
 _WIDEST, _NARROWEST = 40, 9

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from emulators.kernel.time_units import seconds
-from emulators.page.run_data import UNREAD, unread_messages
+from emulators.page.event_table import UNREAD, unread_messages
 
 _NEITHER = {"send", "duplicate", "delay"}
 """Events that are no line of a sequence diagram: the arrow stands where the message arrives."""

@@ -18,8 +18,9 @@ from emulators.window import theme as themes
 from emulators.window.theme import Theme, short
 
 if TYPE_CHECKING:
+    from emulators.picture.description import DeviceView
     from emulators.window.session import Session
-    from emulators.window.snapshot import DeviceView, MessageInTransit
+    from emulators.window.snapshot import MessageInTransit
 
 
 @dataclass(frozen=True)
@@ -231,7 +232,7 @@ def device_menu(session: Session, view: DeviceView, parent: QWidget) -> QMenu:
     menu.addSeparator()
     crash = menu.addAction("&Crash", lambda: session.request("act", "crash", index))
     assert crash is not None
-    crash.setEnabled(not view.ended and "crashed" not in view.marks)
+    crash.setEnabled(not {"ended", "crashed", "failed"} & {*view.flags})
     menu.addAction("&Restart", lambda: session.request("act", "restart", index))
     return menu
 

@@ -19,10 +19,12 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
-from emulators.window.network_layout import network_picture
+from emulators.picture.description import EventRow
+from emulators.picture.network_layout import network_picture
+from emulators.picture.sentences import words_of
 from emulators.window.network_view import NetworkPainter
 from emulators.window.session import Session
-from emulators.window.snapshot import BranchView, EventRow, Snapshot
+from emulators.window.snapshot import BranchView, Snapshot
 from emulators.window.theme import Ruler, Theme
 from emulators.window.widgets import Button, TallRows, describe_widget
 
@@ -179,7 +181,7 @@ class HistoryView(QWidget):
 
 
 def _words(event: EventRow | None) -> str:
-    return "" if event is None else f"{event.row}  {event.words}"
+    return "" if event is None else f"{event.row}  {words_of(event)}"
 
 
 def miniature(snapshot: Snapshot, theme: Theme, font: QFont) -> QPixmap:
@@ -192,8 +194,8 @@ def miniature(snapshot: Snapshot, theme: Theme, font: QFont) -> QPixmap:
         snapshot.waiting,
         size,
         Ruler(font),
-        places=snapshot.places,
-        edges=snapshot.edges,
+        places=snapshot.step.network.places,
+        edges=snapshot.step.network.edges,
     )
     with QPainter(pixmap) as painter:
         NetworkPainter(painter, picture, snapshot, theme, font).paint()
@@ -208,7 +210,7 @@ def align_events(left: Sequence[EventRow], right: Sequence[EventRow]) -> list[Pa
 
     Equal is all but the time and the number of the message.
     """
-    a, b = ([(row.kind, row.device, row.words) for row in rows] for rows in (left, right))
+    a, b = ([(row.kind, row.device, words_of(row)) for row in rows] for rows in (left, right))
     same = sum(1 for _ in takewhile(lambda pair: pair[0] == pair[1], zip(a, b, strict=False)))
     until = same + _MOST_ALIGNED
     pairs: list[Pair] = list(zip(left[:same], right, strict=False))

@@ -2,20 +2,19 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from html import escape
-from itertools import takewhile
 
 from PyQt6.QtCore import QRectF, QSize, Qt
 from PyQt6.QtGui import QFontMetricsF, QPainter, QPainterPath, QPaintEvent
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QToolTip, QWidget
 
 from emulators.check.judgement import BAD, OPEN
+from emulators.picture.description import Light, Part
+from emulators.picture.shapes import short_texts
 from emulators.runs.config import OWN_CLOCKS
 from emulators.window.session import Session
-from emulators.window.shapes import short_texts
-from emulators.window.snapshot import STEPS, Content, EventRow, Light, Part, Snapshot, name_of
+from emulators.window.snapshot import Snapshot
 from emulators.window.theme import color, sized
 
 _SILENT = frozenset({"round"})
@@ -27,40 +26,13 @@ _ASKS = "{device} asks {to} to let it enter: {message}"
 _AVOID, _NAMES = "avoid", "names"
 
 
-def story(events: Sequence[EventRow]) -> tuple[EventRow | None, list[EventRow]]:
-    """Return the event for the headline, and earlier events back to the last send or receive."""
-    told = [row for row in events[-_MOST_BEFORE:] if row.kind not in _SILENT]
-    if not told:
-        return None, []
-    last = told.pop()
-    before: list[EventRow] = []
-    while told and told[-1].kind not in STEPS:
-        before.insert(0, told.pop())
-    if told and last.kind not in STEPS:
-        before.insert(0, told.pop())
-    return last, [row for row in before if row.kind != "pick"]
-
-
-_MOST_BEFORE = 30
-
-
-def _with_devices(text: str, row: EventRow) -> list[Part]:
-    """Return a text as parts of a sentence, its devices with their names and colors."""
-    parts: list[Part] = []
-    for number, part in enumerate(re.split(r"\bdevice (\d+)\b", text)):
-        index = int(part) if number % 2 else None
-        parts += [(part if index is None else name_of(index, row.names), index)] if part else []
-    (first, device), *rest = parts
-    return [(first[:1].upper() + first[1:], device), *rest]
-
-
 class Headline(QWidget):
     """One large sentence that says what happens, in the colors of the devices."""
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self._session = session
-        self._parts: list[Part] = [("Loading …", None)]
+        self._parts: list[Part] = [Part("Loading …")]
         self._before: list[Part] = []
         self._detail = ""
         self._ink = ""
@@ -73,61 +45,23 @@ class Headline(QWidget):
     @property
     def text(self) -> str:
         """The sentence as plain text."""
-        return "".join(text for text, _ in self._parts)
+        return "".join(part.text for part in self._parts)
 
     def _on_failed(self, text: str) -> None:
         """Say that there is no run yet, where the exercise file could not be loaded."""
         if self._session.snapshot is None:
-            self._parts, self._ink = [("The run cannot begin", None)], BAD
+            self._parts, self._ink = [Part("The run cannot begin")], BAD
             self._detail = "mend it and press Space"
             self.update()
 
     def _on_moved(self, snapshot: Snapshot) -> None:
-        self._ink, self._before = "", []
-        row, before = story(self._session.events)
-        if snapshot.ending is not None:
-            self._ink, text, self._detail = snapshot.ending
-            self._parts = [(text, None)]
-            if row is not None and snapshot.waits:
-                waits = ", ".join(
-                    f"device {a} waits for device {b}" for a, b in sorted(snapshot.waits)
-                )
-                self._before = _with_devices(f"Deadlock: {waits}", row)
-        elif row is None:
-            self._parts, self._detail = [("Press Space for the next message", None)], ""
-        else:
-            self._tell(snapshot, row, before)
-        self._states_rule = not self._before and self._ink != BAD
-        if self._states_rule:
-            self._before = [(snapshot.rule, None)]
-        self.setToolTip(escape(self._detail) if snapshot.ending else "")
+        step = snapshot.step
+        self._parts, self._before = list(step.sentence), list(step.above)
+        self._ink, self._detail, self._states_rule = step.tone, step.detail, step.is_rule
+        self.setToolTip(escape(self._detail) if step.is_end else "")
         self.setAccessibleName(self.text)
-        self.setAccessibleDescription("".join(text for text, _ in self._before))
+        self.setAccessibleDescription("".join(part.text for part in self._before))
         self.update()
-
-    def _tell(self, snapshot: Snapshot, row: EventRow, before: list[EventRow]) -> None:
-        """Set the headline to an event, and the line above to its reason or earlier events."""
-        device = self._session.device(-1 if row.device is None else row.device)
-        asks = device and "waiting" in device.marks and row.text.lower().startswith("request")
-        self._parts = list(row.sentence(_ASKS if asks and row.kind == "send" else ""))
-        self._detail = (
-            f"round {snapshot.round}" if snapshot.synchronous else f"{snapshot.time / 1e6:.3f} s"
-        )
-        rows = reversed(self._session.events) if snapshot.in_batch else ()
-        taken = [*takewhile(lambda one: (one.kind, one.device) == ("receive", row.device), rows)]
-        outcome = "enters the critical section" if device and device.enters else snapshot.silence
-        if outcome and row.kind == "receive":
-            before, self._parts = (
-                [*before, row],
-                _with_devices(f"device {row.device} {outcome}", row),
-            )
-        elif snapshot.reason and not before:
-            self._before = _with_devices(f"because {snapshot.reason}:", row)
-        elif len(taken) > 1 and device and device.changes:
-            text = f"it takes {len(taken)} messages at once, so a change may come from any of them"
-            self._before = _with_devices(text, row)
-        for one in before[-_MOST_TOLD:]:
-            self._before += [*([("   ·   ", None)] if self._before else []), *one.sentence()]
 
     def _large(self) -> float:
         """Return the size of the large letters: they grow with the window."""
@@ -182,31 +116,26 @@ class Headline(QWidget):
     ) -> float:
         """Paint the colored parts of a sentence in one line; return the x coordinate of its end."""
         theme = self._session.theme
-        parts = [
-            (
-                Content(f" {short_texts(text, 44, len)[0]} ")
-                if isinstance(text, Content)
-                else text,
-                device,
-            )
-            for text, device in parts
+        texts = [
+            f" {short_texts(part.text, 44, len)[0]} " if part.is_message else part.text
+            for part in parts
         ]
-        whole = "".join(text for text, _ in parts)
+        whole = "".join(texts)
         metrics = QFontMetricsF(sized(self.font(), size, bold))
         shrunk = 0.97 * area.width() / max(1.0, metrics.horizontalAdvance(whole))
         painter.setFont(sized(self.font(), size * min(1.0, max(_LEAST, shrunk)), bold))
         metrics, x = QFontMetricsF(painter.font()), area.x()
         over = metrics.horizontalAdvance(whole) - area.width()
-        longest = max((text for text, _ in parts), key=len, default="")
+        longest = max(texts, key=len, default="")
         plain = theme.of_tone(self._ink) if bold else theme.text
         plain = theme.muted if self._states_rule and not bold else plain
-        for text, device in parts:
+        for text, part in zip(texts, parts, strict=True):
             room = area.right() - x
             if over > 0 and text is longest:
                 room = min(room, max(8 * size, metrics.horizontalAdvance(text) - over - size))
             shown = metrics.elidedText(text, Qt.TextElideMode.ElideRight, room)
-            painter.setPen(color(plain if device is None else theme.device(device)))
-            if isinstance(text, Content):
+            painter.setPen(color(plain if part.device < 0 else theme.device(part.device)))
+            if part.is_message:
                 ground = QPainterPath()
                 top, high = area.center().y() - metrics.height() / 2, metrics.height()
                 ground.addRoundedRect(
@@ -250,7 +179,7 @@ class Header(QWidget):
         elif link == _AVOID:
             self._session.request("avoid")
         else:
-            self._session.go_to_event(int(link))
+            self._session.request("go_to", int(link))
 
     def refresh(self) -> None:
         """Show the run and its verdicts so far."""
@@ -297,6 +226,6 @@ _SIGNS = {True: "✓", False: "✗", None: "○"}
 
 def _link(light: Light, ink: str) -> str:
     text = f"<b style='color:{ink}'>✗ {escape(light.name)}</b>"
-    if light.row < 0:
+    if light.step < 0:
         return text
-    return f"<a style='color:{ink}' href='{light.row}'>{text}</a>"
+    return f"<a style='color:{ink}' href='{light.step}'>{text}</a>"

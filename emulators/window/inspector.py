@@ -11,9 +11,10 @@ from PyQt6.QtGui import QFont, QFontDatabase, QPainter, QPaintEvent
 from PyQt6.QtWidgets import QHBoxLayout, QTabWidget, QTextBrowser, QWidget
 
 from emulators.errors import SourceLocation
-from emulators.window.block_tree import Block, rows_of
+from emulators.picture.block_tree import Block, rows_of
+from emulators.picture.description import DeviceView
 from emulators.window.session import NONE, Session
-from emulators.window.snapshot import DeviceView, Snapshot
+from emulators.window.snapshot import Snapshot
 from emulators.window.theme import Theme, color, pen, sized
 from emulators.window.widgets import describe_widget
 
@@ -39,10 +40,10 @@ class BlockTreeView(QWidget):
         session.theme_changed.connect(lambda theme: self.update())
 
     def _on_moved(self, snapshot: Snapshot) -> None:
-        self.setVisible(bool(snapshot.blocks))
-        rows = rows_of(snapshot.blocks)
+        self.setVisible(bool(snapshot.step.blocks))
+        rows = rows_of(snapshot.step.blocks)
         chains = max(rows.values(), default=0) + 1
-        length = max((block.height for block in snapshot.blocks), default=0)
+        length = max((block.height for block in snapshot.step.blocks), default=0)
         forks = f", {chains - 1} fork{'s' * (chains > 2)}" if chains > 1 else ""
         self.setAccessibleDescription(f"The longest chain has {length} blocks{forks}")
         self.update()
@@ -50,9 +51,9 @@ class BlockTreeView(QWidget):
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
         """Paint the last blocks, as many as there is room for."""
         snapshot, theme = self._session.snapshot, self._session.theme
-        if snapshot is None or not snapshot.blocks:
+        if snapshot is None or not snapshot.step.blocks:
             return
-        tree, rows = snapshot.blocks, rows_of(snapshot.blocks)
+        tree, rows = snapshot.step.blocks, rows_of(snapshot.step.blocks)
         count, longest = max(rows.values()) + 1, tree[-1].height
         high = min(self.width() / 12, (self.height() - 4) / (count * 1.75))
         wide = 1.7 * high
@@ -164,7 +165,9 @@ class Inspector(QWidget):
             _show(self.state, f"<pre>{html.escape(snapshot.output.rpartition(_RESULTS)[2])}</pre>")
         else:
             _show(self.state, state_as_html(device, theme))
-        place = device.place
+        place = device.place and SourceLocation(
+            snapshot.files[device.place.file], device.place.line, ""
+        )
         name = "Code" if place is None else f"{os.path.basename(place.file)}, line {place.line}"
         self._below.setTabText(0, name)
         self._below.setVisible(place is not None and not results)
@@ -214,16 +217,15 @@ def _show(browser: QTextBrowser, text: str) -> None:
 
 def state_as_html(device: DeviceView, theme: Theme) -> str:
     """Return the attributes of a device as an HTML table, with former values struck out."""
-    rows = []
-    for name, text in sorted(device.state, key=lambda one: one[0] not in device.changed):
-        value = html.escape(text[:_LONGEST])
-        if name in device.changed:
-            old = html.escape(device.changed[name][:_LONGEST])
+    rows, changed = [], {change.line: change.before for change in device.changed}
+    for number, line in enumerate(device.state):
+        value = html.escape(line.text)
+        if number in changed:
             value = (
-                f"<s style='color:{theme.muted}'>{old}</s> "
+                f"<s style='color:{theme.muted}'>{html.escape(changed[number])}</s> "
                 f"<span style='background:{theme.lit}'>&nbsp;{value}&nbsp;</span>"
             )
-        own = html.escape(name.lstrip("_"))
+        own = html.escape("  " * line.depth + line.name)
         title = f"<td style='color:{theme.muted}; white-space:pre'>{own}  </td>"
         rows.append(f"<tr>{title}<td>{value}</td></tr>")
     return f"<table cellspacing='2'>{''.join(rows)}</table>" if rows else "Nothing to show"

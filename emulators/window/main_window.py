@@ -26,12 +26,12 @@ from PyQt6.QtWidgets import (
 
 from emulators.files import write_whole
 from emulators.page.export_formats import FORMATS
+from emulators.picture.network_layout import LAYOUTS
 from emulators.runs.run import RunConfig
 from emulators.window import theme as themes
 from emulators.window.actions import ActionEntry, Actions
 from emulators.window.headline import Header, Headline
 from emulators.window.inspector import BlockTreeView, Inspector
-from emulators.window.network_layout import LAYOUTS
 from emulators.window.network_view import NetworkView
 from emulators.window.panels import Footer, Panels
 from emulators.window.session import NONE, Session
@@ -168,7 +168,7 @@ class MainWindow(QMainWindow):
         device = self.session.device(self.session.selected_device)
         if device is None:
             self.session.noted.emit("Select a device first: click it, or press ← or →")
-        elif kind == "crash" and (device.ended or "crashed" in device.marks):
+        elif kind == "crash" and {"ended", "crashed", "failed"} & {*device.flags}:
             self.session.noted.emit(f"Device {device.index} has {device.condition} already")
         else:
             self.session.request("act", kind, device.index)
@@ -273,7 +273,9 @@ class MainWindow(QMainWindow):
         said = (*snapshot.failures, *broken)
         new = [text for text in said if text not in self._said]
         if snapshot.ended:  # the headline says the rest
-            new = [] if snapshot.waits else [text for text in new if text in snapshot.failures]
+            new = (
+                [] if snapshot.step.failure else [text for text in new if text in snapshot.failures]
+            )
         if new:
             self.banner.say(new[0], self.session.theme)
         elif len(said) < len(self._said):

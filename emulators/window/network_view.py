@@ -25,9 +25,8 @@ from PyQt6.QtGui import (
 )
 from PyQt6.QtWidgets import QApplication, QStyle, QToolTip, QWidget
 
-from emulators.simulation.stepping_emulator import LINK
-from emulators.window.actions import device_menu, message_menu, open_menu
-from emulators.window.network_layout import (
+from emulators.picture.description import EventRow
+from emulators.picture.network_layout import (
     LAYOUTS,
     NetworkPicture,
     Node,
@@ -35,9 +34,18 @@ from emulators.window.network_layout import (
     network_picture,
     positions,
 )
+from emulators.picture.shapes import (
+    Box,
+    Point,
+    arrow_head,
+    color_by_name,
+    corners_of,
+    text_color_on,
+)
+from emulators.simulation.stepping_emulator import LINK
+from emulators.window.actions import device_menu, message_menu, open_menu
 from emulators.window.session import Session
-from emulators.window.shapes import Box, Point, arrow_head, color_by_name, corners_of, text_color_on
-from emulators.window.snapshot import EventRow, MessageInTransit, Snapshot
+from emulators.window.snapshot import MessageInTransit, Snapshot
 from emulators.window.theme import (
     Ruler,
     Theme,
@@ -116,19 +124,25 @@ class NetworkView(QWidget):
             return
         last = self._session.last_message
         places = positions(len(snapshot.devices), self.layout_name)
-        if self.layout_name == LAYOUTS[0] and len(snapshot.places) == len(snapshot.devices):
-            places = snapshot.places
+        if self.layout_name == LAYOUTS[0] and len(snapshot.step.network.places) == len(
+            snapshot.devices
+        ):
+            places = snapshot.step.network.places
         self.picture = network_picture(
             snapshot.devices,
-            () if snapshot.waits else snapshot.waiting,
+            snapshot.waiting,
             (self.width(), self.height()),
             Ruler(self.font()),
-            current=None if last is None else last.envelope,
+            current=None
+            if last is None
+            else MessageInTransit(
+                last.message, last.source or 0, last.destination or 0, last.text, True
+            ),
             arrives=last is not None and last.kind == "receive",
             first=self._session.selected_device,
             places=places,
             moved=self._moved,
-            edges=snapshot.edges,
+            edges=snapshot.step.network.edges,
         )
         self.setAccessibleDescription(self._text_of(*self._chosen()) or _ABOUT)
         self.update()
@@ -200,7 +214,7 @@ class NetworkView(QWidget):
         if messages:
             return "\n".join([*(one.about for one in messages[:12]), "A click delivers it."])
         if node is not None and self._session.snapshot is not None:
-            return self._session.snapshot.devices[node.index].about
+            return self._session.snapshot.devices[node.index].condition
         return ""
 
     def tip_at(self, place: QPointF) -> str:
@@ -357,15 +371,15 @@ class NetworkPainter:
             self._device(node)
         for pill in reversed(self.picture.pills):
             self._pill(pill)
-        for one, other in self.snapshot.waits:
+        for one, other in self.snapshot.step.failure.waits if self.snapshot.step.failure else ():
             self._wait(one, other)
 
     def _channels(self) -> None:
         painter, picture, theme, unit = self.painter, self.picture, self.theme, self.picture.unit
         sides = [{one: at for at, group in enumerate(split) for one in group}
-                 for split in self.snapshot.splits]  # fmt: skip
+                 for split in self.snapshot.step.network.splits]  # fmt: skip
         usual = pen(color(theme.lane), 1.2 * unit)
-        if self.snapshot.edges is not None:  # then it matters who is linked
+        if self.snapshot.step.network.edges is not None:  # then it matters who is linked
             usual = pen(color(blend(theme.lane, theme.muted, 0.4)), 2.5 * unit)
         for one, other in picture.channels:
             apart = ((side.get(one), side.get(other)) for side in sides)
@@ -419,8 +433,8 @@ class NetworkPainter:
         view = self.snapshot.devices[node.index]
         center, radius = qpoint(node.center), node.radius
         active = self.last is not None and self.last.device == node.index
-        stopped = bool({"crashed", "failed"} & view.marks)
-        inside = "inside" in view.marks or view.enters
+        stopped = bool({"crashed", "failed"} & {*view.flags})
+        inside = "inside" in view.flags
         main = theme.bad if stopped else theme.inside if inside else theme.device(node.index)
         own = color_by_name(view.color)
         filled = not stopped and (inside or active)
@@ -429,9 +443,9 @@ class NetworkPainter:
             painter.setPen(Qt.PenStyle.NoPen)
             painter.setBrush(color(main, 0.22))
             painter.drawEllipse(center, radius * 1.28, radius * 1.28)
-        faint = view.ended and not active and not stopped
+        faint = ("ended" in view.flags) and not active and not stopped
         painter.setOpacity(0.5 if faint else 1.0)
-        style = _DASHED if "waiting" in view.marks and not filled else Qt.PenStyle.SolidLine
+        style = _DASHED if "waiting" in view.flags and not filled else Qt.PenStyle.SolidLine
         painter.setPen(
             pen(color(main), (5 if active else 3) * max(0.4, min(unit, radius / 20)), style)
         )
@@ -465,7 +479,7 @@ class NetworkPainter:
         painter, theme, unit = self.painter, self.theme, self.picture.unit
         line = node.box.height / len(node.words)
         view = self.snapshot.devices[node.index]
-        changes = len(view.words) - len(view.changes)
+        changes = len(node.words) - len(view.changes)
         for number, text in enumerate(node.words):
             area = QRectF(node.box.x, node.box.y + number * line, node.box.width, line)
             change = number >= changes

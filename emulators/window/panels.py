@@ -18,10 +18,11 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
+from emulators.picture.description import STEPS
 from emulators.window.actions import Actions, controls_as_html, device_menu, message_menu
 from emulators.window.branch_tree_view import HistoryView
 from emulators.window.session import NONE, Session
-from emulators.window.snapshot import STEPS, Snapshot
+from emulators.window.snapshot import Snapshot
 from emulators.window.tables import DeviceTable, EventView, TransitTable
 from emulators.window.theme import palette_with_edges
 from emulators.window.widgets import Button, LineEdit, OutputText, TableView, describe_widget

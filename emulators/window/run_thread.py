@@ -12,15 +12,13 @@ import threading
 import time
 from collections import deque
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 from typing import Any
 
 from PyQt6.QtCore import QObject
 
-from emulators.course.declaration import Picture
-from emulators.course.layout import Layout
 from emulators.errors import (
     SourceLocation,
     Unresponsive,
@@ -31,20 +29,20 @@ from emulators.errors import (
 )
 from emulators.page.export_formats import FORMATS, check_path, write
 from emulators.page.repeated_run import run_again
-from emulators.page.run_data import message_label
+from emulators.picture.description import STEPS, EventRow
+from emulators.picture.lookahead import Lookahead, result_so_far
+from emulators.picture.sentences import message_label
 from emulators.runs.breakpoints import BreakCondition, parse_condition, violated
 from emulators.runs.results import print_results
-from emulators.runs.run import RunConfig, in_steps, open_recording, save_recording
+from emulators.runs.run import Result, RunConfig, in_steps, open_recording, save_recording
 from emulators.runs.run_in_steps import config_of_branch
 from emulators.runs.stepper import Branch, Stepper, without_output
 from emulators.runs.unasked import with_promises
-from emulators.runs.verdict import verdict_of
+from emulators.runs.verdict import is_stuck, verdict_of
 from emulators.simulation.watchdog import frame_of_thread
 from emulators.trace.events import Event
-from emulators.window.event_index import EventRows
-from emulators.window.snapshot import STEPS, EventRow
-from emulators.window.snapshot_maker import SnapshotMaker, result_so_far
-from emulators.window.student_code_guards import CapturedOutput
+from emulators.window.captured_output import CapturedOutput
+from emulators.window.snapshot_maker import SnapshotMaker
 from emulators.window.widgets import signal
 
 Request = tuple[str, tuple[Any, ...]]
@@ -146,7 +144,6 @@ class RunThread(QObject):
         """Interrupt the present request."""
         if self._loaded:
             self.stepper.interrupt()
-            self._maker.lookahead.interrupt()
 
     def stop(self, patience: float) -> bool:
         """End the run and the thread; return False if that takes too long."""
@@ -216,7 +213,7 @@ class RunThread(QObject):
 
     def _show(self) -> None:
         slow = self.goal is None or 0 < self.goal.speed <= SLOW
-        with self.output.capture(), self.stepper.emulator.watchdog:
+        with self.output.capture():
             text = self.output.text
             made = self._maker.snapshot(self.config, self.stepper, text, slow)
         self._shown = False
@@ -386,8 +383,12 @@ class RunThread(QObject):
             print_results(emulator)
             print("Statistics")
             emulator.print_statistics()
-            print(verdict_of(result_so_far(self.config, self.stepper)[0]))
+            print(verdict_of(self._result()))
         self.output.steps = 0
+
+    def _result(self) -> Result:
+        config = replace(self.config, actions=tuple(self.stepper.branch.actions))
+        return result_so_far(config, self.stepper.emulator)
 
     # -- acting
 
@@ -398,13 +399,13 @@ class RunThread(QObject):
 
     def inspect(self, index: int) -> None:
         """Choose the device whose attributes are updated at each step."""
-        self._maker.inspected = index
+        self._maker.lookahead.select(self.config, index)
 
     def restart(self, new_seed: bool = False) -> None:
         """Start the run again, with the same random seed or another one."""
         self._leave()
         self.output.clear()
-        self._maker.student_calls.reset()
+        self._maker.lookahead.student_calls.reset()
         with self.output.capture():
             self.stepper.restart(secrets.randbits(32) if new_seed else None)
 
@@ -447,8 +448,9 @@ class RunThread(QObject):
         self._report("compared", (f"Branch {one}", f"Branch {other}", *found))
 
     def _rows_of(self, stepper: Stepper) -> tuple[EventRow, ...]:
-        with self.output.capture(), stepper.emulator.watchdog:
-            return EventRows(self._maker.student_calls, Layout(Picture())).update(stepper.trace)[1]
+        with contextlib.closing(Lookahead()) as lookahead:
+            step = lookahead.step(self.config, stepper, stepper.position, hurried=True)
+            return tuple(lookahead.rows[: step.rows])
 
     def avoid(self) -> None:
         """Search for a message whose delay prevents the current violation.
@@ -503,7 +505,7 @@ class RunThread(QObject):
 
     def _broken(self) -> set[str]:
         """Return the properties that are violated so far; a deadlock is one."""
-        stuck = result_so_far(self.config, self.stepper)[1]
+        stuck = self.stepper.ended and is_stuck(self._result())
         return {*violated(self.stepper.emulator), *(["deadlock"] if stuck else [])}
 
     def _violated_if_delayed(self, serial: int, steps: int) -> set[str]:

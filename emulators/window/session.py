@@ -15,12 +15,14 @@ from pathlib import Path
 from PyQt6.QtCore import QObject, QTimer, pyqtSlot
 
 from emulators.errors import SourceLocation, UsageError
+from emulators.picture.description import DeviceView, EventRow
+from emulators.picture.history import EventIndex
+from emulators.picture.step_filter import StepFilter
 from emulators.runs.run import RunConfig
 from emulators.window import theme as themes
-from emulators.window.event_index import EventIndex
 from emulators.window.presenter_remote import DuplicateKeys, PresenterRemote
 from emulators.window.run_thread import SLOW, RunThread
-from emulators.window.snapshot import STEPS, DeviceView, EventRow, MessageInTransit, Snapshot
+from emulators.window.snapshot import MessageInTransit, Snapshot
 from emulators.window.theme import Theme
 from emulators.window.widgets import signal
 
@@ -62,6 +64,7 @@ class Session(QObject):
         self.selected_row = NONE
         self.selected_device = NONE
         self.selected_message = 0
+        self.step_filter = StepFilter()
         self.miniatures: dict[int, Snapshot] = {}
         self.theme: Theme = themes.theme(theme)
         self.is_running = False
@@ -159,15 +162,9 @@ class Session(QObject):
 
     @property
     def last_message(self) -> EventRow | None:
-        """The message that was just sent or received, with that event; None if something else has
-        happened since.
-        """
-        for event in () if self.snapshot and self.snapshot.ended else reversed(self.events):
-            if event.kind in STEPS:
-                return event
-            if event.kind not in ("round", "lose", "duplicate", "delay", "corrupt"):
-                return None
-        return None
+        """The event of the message of the present step; None at the beginning and the end."""
+        step = self.snapshot and self.snapshot.step
+        return self.events[step.event] if step and 0 <= step.event < len(self.events) else None
 
     def device(self, index: int) -> DeviceView | None:
         """Return the present state of a device."""

@@ -15,20 +15,9 @@ from itertools import islice
 from PyQt6.QtCore import QPointF, QRectF, Qt
 from PyQt6.QtGui import QBrush, QColor, QFont, QFontMetricsF, QPainter, QPainterPath
 
-from emulators.window.event_index import (
-    CONCURRENT,
-    FLYING,
-    FUTURE,
-    LOST,
-    PAST,
-    RECEIVED,
-    SELECTED,
-    Arrow,
-    CausalCone,
-    EventIndex,
-    device_of_step,
-)
-from emulators.window.shapes import Box, Point, arrow_head, distance_to_line, short_texts
+from emulators.picture.causes import CONCURRENT, FUTURE, PAST, SELECTED, CausalCone, device_of_step
+from emulators.picture.history import FLYING, LOST, RECEIVED, Arrow, EventIndex
+from emulators.picture.shapes import Box, Point, arrow_head, distance_to_line, short_texts
 from emulators.window.theme import Theme, color, draw_cross, pen, qpoint, qpolygon, qrect, sized
 
 MOST_ARROWS = 1200

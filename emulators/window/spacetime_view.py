@@ -22,15 +22,18 @@ from PyQt6.QtGui import (
 )
 from PyQt6.QtWidgets import QAbstractScrollArea, QFrame, QScrollBar, QToolTip, QWidget
 
-from emulators.window.event_index import CausalCone, EventIndex, causal_cone, device_of_step
-from emulators.window.shapes import Point, elided
+from emulators.picture.causes import CausalCone, causal_cone, device_of_step
+from emulators.picture.history import EventIndex
+from emulators.picture.sentences import words_of
+from emulators.picture.shapes import Point, elided
 from emulators.window.spacetime_painter import SpaceTimePainter, SpaceTimePicture, Viewport
 from emulators.window.theme import as_tooltip, color, sized
 from emulators.window.widgets import describe_widget
 
 if TYPE_CHECKING:
+    from emulators.picture.description import EventRow
     from emulators.window.session import Session
-    from emulators.window.snapshot import EventRow, Snapshot
+    from emulators.window.snapshot import Snapshot
 
 
 _WIDEST, _NARROWEST = 90.0, 0.002
@@ -298,7 +301,7 @@ class SpaceTimeView(QAbstractScrollArea):
         left = max(0.0, (same - _BEFORE) * column)
         view = replace(view, height=view.height - title, lane=lane, column=column, left=left, top=0)
         for name, history in self._compared:
-            first = history.rows[same].words if same < len(history) else "ends here"
+            first = words_of(history.rows[same]) if same < len(history) else "ends here"
             painter.fillRect(QRectF(0, 0, view.width, title), color(theme.line))
             painter.setPen(color(theme.text))
             painter.setFont(sized(font, font.pixelSize(), bold=True))
@@ -318,7 +321,7 @@ class SpaceTimeView(QAbstractScrollArea):
     def event_text(self, row: int) -> str:
         """Return an event as text, with its time and logical clocks."""
         event: EventRow = self._history.rows[row]
-        text = f"{event.words}, {event.time / 1_000_000:.3f} s"
+        text = f"{words_of(event)}, {event.time / 1_000_000:.3f} s"
         if device_of_step(self._history, row) is not None:
             text += f"\nLamport clock {self._history.clock('lamport', row)}"
         return text

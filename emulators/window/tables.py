@@ -21,8 +21,10 @@ from PyQt6.QtGui import QColor
 from PyQt6.QtWidgets import QComboBox, QHBoxLayout, QLabel, QVBoxLayout, QWidget
 
 from emulators.kernel.time_units import seconds
+from emulators.picture.description import DeviceView, EventRow
+from emulators.picture.sentences import words_of
 from emulators.window.session import NONE, Session
-from emulators.window.snapshot import DeviceView, EventRow, MessageInTransit, Snapshot
+from emulators.window.snapshot import MessageInTransit, Snapshot
 from emulators.window.theme import Theme
 from emulators.window.widgets import LineEdit, TableView, describe_widget
 
@@ -120,7 +122,7 @@ class EventTable(TextTable):
     def cells(self, item: int) -> tuple[str, ...]:
         """Return the texts for an event."""
         event = self.session.events[item]
-        return str(event.row), f"{seconds(event.time):.6g}", event.words
+        return str(event.row), f"{seconds(event.time):.6g}", words_of(event)
 
     def color(self, item: int, theme: Theme) -> str:
         """Return the color for an event: that of its device, unless something is wrong."""
@@ -158,7 +160,7 @@ class EventFilter(QSortFilterProxyModel):
             return False
         if self._type and self._type not in (event.kind, event.type):
             return False
-        return not self._text or self._text in f"{event.type} {event.words}".casefold()
+        return not self._text or self._text in f"{event.type} {words_of(event)}".casefold()
 
 
 class DeviceTable(TextTable):
@@ -180,7 +182,7 @@ class DeviceTable(TextTable):
 
     def color(self, item: DeviceView, theme: Theme) -> str:
         """Return the color for a device."""
-        return theme.bad if {"crashed", "failed"} & item.marks else theme.device(item.index)
+        return theme.bad if {"crashed", "failed"} & {*item.flags} else theme.device(item.index)
 
 
 class TransitTable(TextTable):

@@ -16,7 +16,7 @@ from PyQt6.QtGui import QColor, QFont, QFontMetricsF, QPainter, QPalette, QPen, 
 from PyQt6.QtWidgets import QApplication, QToolTip
 
 from emulators.check.judgement import BAD, GOOD, OPEN
-from emulators.window.shapes import Box, Point
+from emulators.picture.shapes import Box, Point
 
 PRESENTATION = 1.4
 """How much larger the type is in presentation mode."""

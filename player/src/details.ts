@@ -14,8 +14,8 @@ export function make<K extends keyof HTMLElementTagNameMap>(tag: K, className = 
 
 export function coloured(parts: Part[]): HTMLElement[] {
   return parts.map((part) => {
-    const span = make("span", part.device === undefined ? "" : "device-name", part.text);
-    if (part.device !== undefined) span.style.color = colour(part.device);
+    const span = make("span", part.device < 0 ? "" : "device-name", part.text);
+    if (part.device >= 0) span.style.color = colour(part.device);
     return span;
   });
 }

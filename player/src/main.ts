@@ -1,6 +1,8 @@
 /** Starts the player with the run that the page carries. */
 
+import type { Story } from "./description";
+import { unpacked } from "./packing";
 import { Player } from "./player";
 
-const data = document.getElementById("run")!.textContent!;
-new Player(document.body, JSON.parse(data));
+const data = JSON.parse(document.getElementById("run")!.textContent!);
+new Player(document.body, unpacked<Story>(data.story));

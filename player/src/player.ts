@@ -1,8 +1,9 @@
 /** The player: one position in a run, moved by buttons, keys, the slider, a search, and links. */
 
-import { coloured, make, showCode, showEvents, showState } from "./details";
+import type { Arrow, Story } from "./description";
+import { coloured, make } from "./details";
 import { NetworkView } from "./network";
-import { Run, type Message, type RunData } from "./run";
+import { Run } from "./run";
 import { SpaceTimeView } from "./spacetime";
 
 const SPEEDS = [0.5, 1, 2, 4, 10, 30];
@@ -19,15 +20,14 @@ export class Player {
   private speed = 1;
   private timer = 0;
 
-  constructor(private readonly page: HTMLElement, data: RunData) {
+  constructor(private readonly page: HTMLElement, data: Story) {
     this.run = new Run(data);
     this.network = new NetworkView(this.find("#network svg"), this.run, (device) => this.pick(device),
       window.parent === window || window.name === "alone" ? null : (message) => this.destroy(message));
-    this.spacetime = new SpaceTimeView(this.find("#spacetime svg"), this.run, (event) => this.go(event));
+    this.spacetime = new SpaceTimeView(this.find("#spacetime svg"), this.run, (number) => this.go(this.run.placeOf(number)));
     this.find("#title").textContent = data.title;
     this.find("#about").textContent = data.about;
     document.title = `${data.title}: ${data.about}`;
-    this.listProperties();
     this.connect();
     this.go(this.linked() ?? data.start ?? 0);
   }
@@ -37,7 +37,7 @@ export class Player {
   }
 
   private get last(): number {
-    return this.run.length;
+    return this.run.story.steps.length - 1;
   }
 
   // -- moving
@@ -45,12 +45,12 @@ export class Player {
   go(event: number): void {
     this.at = Math.max(0, Math.min(this.last, event));
     this.show();
-    if (location.protocol !== "about:") history.replaceState(null, "", `#event=${this.at + 1}`); // not inside another page
+    if (location.protocol !== "about:") history.replaceState(null, "", `#step=${this.at}`); // not inside another page
   }
 
   private linked(): number | null {
-    const number = /event=(\d+)/.exec(location.hash)?.[1];
-    return number ? Number(number) - 1 : null;
+    const number = /step=(\d+)/.exec(location.hash)?.[1];
+    return number ? Number(number) : null;
   }
 
   private pick(device: number): void {
@@ -59,7 +59,7 @@ export class Player {
   }
 
   /** Ask the page around this one for the same run without a message that is on its way. */
-  private destroy(message: Message): void {
+  private destroy(message: Arrow): void {
     window.parent.postMessage({ destroy: message.number, event: this.at, steps: this.run.steps(this.at) }, "*");
   }
 
@@ -93,27 +93,10 @@ export class Player {
   // -- showing
 
   private show(): void {
-    const end = this.at === this.last;
-    const event = Math.min(this.at, this.last - 1);
-    const { data } = this.run;
-    const sentence = this.find("#sentence");
-    if (end || event < 0) {
-      sentence.replaceChildren(make("span", "", make("span", data.end.tone ?? (data.end.good ? "good" : "bad"), data.end.text),
-        make("small", "", data.end.detail)));
-    } else {
-      sentence.replaceChildren(make("span", "", ...coloured(this.run.sentence(event)),
-        make("small", "", this.run.when(event))));
-    }
-    this.find<HTMLInputElement>("#position").value = String(this.at);
-    this.find<HTMLInputElement>("#position").setAttribute("aria-valuetext", sentence.textContent ?? "");
-    this.find("#count").textContent = end ? `end of ${this.last}` : `${this.at + 1} of ${this.last}`;
-    const device = this.selected >= 0 ? this.selected : Math.max(0, this.run.device(event));
-    this.network.show(event, this.selected, end);
-    const cone = this.causes && event >= 0 ? { past: this.run.past(event), future: this.run.future(event) } : null;
-    this.spacetime.show(event, cone);
-    showState(this.find("#state"), this.run, device, event);
-    showCode(this.find("#code"), this.run, event, device);
-    if (this.find<HTMLDetailsElement>("#events").open) this.list();
+    const step = this.run.story.steps[this.at]!;
+    this.find("#sentence").replaceChildren(make("span", "", ...coloured(step.sentence)));
+    for (const show of [() => this.network.show(step, this.selected, false), () => this.spacetime.show(step, this.selected, this.causes, false)])
+      try { show(); } catch (error) { console.error(error); }
   }
 
   private list(): void {
@@ -147,7 +130,6 @@ export class Player {
     const slider = this.find<HTMLInputElement>("#position");
     slider.max = String(this.last);
     slider.addEventListener("input", () => this.go(Number(slider.value)));
-    this.mark();
     const click = (selector: string, does: () => void) => this.find(selector).addEventListener("click", does);
     click("#first", () => this.go(0));
     click("#back", () => this.go(this.at - 1));

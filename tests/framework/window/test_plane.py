@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from emulators.picture.shapes import Point
 from emulators.window import shapes
-from emulators.window.shapes import Point
 
 
 @given(st.text("iMé …\n", max_size=40), st.floats(0, 300))

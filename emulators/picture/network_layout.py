@@ -14,10 +14,19 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from emulators.network.topology import Graph, circle
-from emulators.window.shapes import Box, Point, distance_to_line, elided, outline_reach, short_texts
+from emulators.picture.shapes import (
+    Box,
+    Point,
+    distance_to_line,
+    elided,
+    outline_reach,
+    short_texts,
+)
 
 if TYPE_CHECKING:
-    from emulators.window.snapshot import DeviceView, MessageInTransit
+    from typing import Any as MessageInTransit
+
+    from emulators.picture.description import DeviceView
 
 Measure = Callable[[str, float], float]
 """How wide a text is in letters of a size."""
@@ -201,17 +210,21 @@ class _Space:
             self._way = [
                 Box.around(self._along(current, part / 40), wide, wide) for part in range(41)
             ]
-        found = [self._node(device) for device in sorted(devices, key=lambda one: not one.acts)]
+        found = [self._node(device) for device in sorted(devices, key=lambda one: not one.changed)]
         return tuple(sorted(found, key=lambda node: node.index))
 
     def _node(self, device: DeviceView) -> Node:
         """Lay out one device, with as many lines of its label as fit beside it."""
         center, radius = self._centers[device.index], self._radius
-        if not device.words or len(self._centers) > _MOST_WORDS:
+        said = [*filter(None, (device.condition, device.text, *device.changes))]
+        said += [
+            f"{m.name} {m.text or m.numbers or [c.text for c in m.cells]}" for m in device.marks
+        ]
+        if not said or len(self._centers) > _MOST_WORDS:
             return Node(device.index, center, radius)
         size = 17 * self._unit
         whole = [elided(one, 270 * self._unit, lambda text: self._measure(text, size))
-                 for one in device.words]  # fmt: skip
+                 for one in said]  # fmt: skip
         reach = radius * outline_reach(device.shape) + 9 * self._unit
         for count, side in itertools.product(range(len(whole), 0, -1), range(4)):
             words = whole[:count]

@@ -12,23 +12,16 @@ import re
 import sys
 from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache
-from types import FrameType, MethodType
+from types import CodeType, FrameType, MethodType
 from typing import Any, NamedTuple
 
 from emulators.Device import WorkerDevice
-from emulators.errors import is_framework_file, is_library_file
 from emulators.MessageStub import MessageStub
-from emulators.runs.stepper import Stepper, attributes, format_value, without_output
-from emulators.simulation.stepping_emulator import SteppingEmulator
-from emulators.trace.events import Observer, RawEvent
-from emulators.window.snapshot import MOST_INSPECTED, State
+from emulators.picture.student_calls import is_of_program, stack
+from emulators.runs.stepper import format_value
 
 _LONGEST = 70
 _MOST_NOTED = 2000
-_MOST_AHEAD = 40
-"""Steps of one device in a row up to which it is watched."""
-_FARTHEST = 5000
-"""Steps up to which a run is repeated to look ahead."""
 _SIGNS = {ast.Lt: "<", ast.LtE: "≤", ast.Gt: ">", ast.GtE: "≥", ast.Eq: "=", ast.NotEq: "≠"}
 _OPPOSITE = {"<": "≥", "≤": ">", ">": "≤", "≥": "<", "=": "≠", "≠": "="}
 _FUNCTIONS = (len, min, max, sum, isinstance)
@@ -40,156 +33,50 @@ _DONE = re.compile(
 """What a device has done; other names of attributes say how it is."""
 
 
+def forget_programs() -> None:
+    """Read the files of programs anew, which may have been edited."""
+    linecache.checkcache()
+    for cached in (_program, _tests_around, _senders):
+        cached.cache_clear()
+
+
 class _UnknownReason(Exception):
     """Raised for a condition that cannot be told in a few words."""
 
 
-def reason_of(frame: FrameType | None) -> str:
+def reason_of(frames: Iterable[FrameType]) -> str:
     """Return why a program has come to the line at which it stands, or an empty text."""
-    for one in filter(_is_program, _stack(frame)):
-        for test, holds in _tests_around(one.f_code.co_filename, one.f_lineno):
+    for frame in frames:
+        for test, holds in _tests_around(frame.f_code.co_filename, frame.f_lineno):
             if not _is_trivial(test):
-                return _reason(test, holds, one)
+                return _reason(test, holds, frame)
     return ""
 
 
-def _stack(frame: FrameType | None) -> Iterator[FrameType]:
-    while frame is not None:
-        yield frame
-        frame = frame.f_back
-
-
 def _is_program(frame: FrameType) -> bool:
-    return _is_own(frame.f_code.co_filename)
+    return is_of_program(frame.f_code.co_filename)
 
 
-def _is_own(file: str) -> bool:
-    """Return whether a file belongs to a program, not to this framework or to a library."""
-    return not is_framework_file(file) and not is_library_file(file)
-
-
-def _message_in(frames: Iterable[FrameType]) -> MessageStub | None:
-    """Return the message that a device is about to get, where it stands in the framework."""
-    values = (value for frame in frames for value in frame.f_locals.values())
-    return next((value for value in values if isinstance(value, MessageStub)), None)
-
-
+@lru_cache(maxsize=1024)
 def _is_trivial(test: ast.expr) -> bool:
     """Return whether a condition only asks whether there is a value."""
     return ast.unparse(test).removesuffix(" is not None").isidentifier()
 
 
-class Effect(NamedTuple):
-    """What a device does after a message: its state then, whether it `enters` the critical section,
-    and what it does, and why, where it does not answer.
-    """
-
-    state: State
-    enters: bool
-    silence: str = ""
-    in_batch: bool = False
-
-
-class Lookahead(Observer):
-    """A copy of the run that is ahead: it knows what a device does with a message.
-
-    The run itself stands where the message is received, before the device has handled it. `_known`
-    has what follows from the messages that a device receives one after the other, by step.
-    """
-
-    def __init__(self) -> None:
-        self._emulator: SteppingEmulator | None = None
-        self._way: tuple[object, ...] = ()
-        self._known: dict[int, Effect] = {}
-        self._wanted = -1
-        self._entered: list[State] = []
-        self._last: RawEvent | None = None
-
-    def on_enter(self, event: RawEvent) -> None:
-        """Keep the state with which the device enters the critical section."""
-        if event[2] == self._wanted:
-            self._entered.append(self._state(self._wanted))
-
-    def on_send(self, event: RawEvent) -> None:
-        """Note the last step."""
-        self._last = event
-
-    on_receive = on_undeliverable = on_send
-
-    def _state(self, index: int) -> State:
-        ports = {} if self._emulator is None else self._emulator.ports
-        return tuple(attributes(ports[index].device).items()) if index in ports else ()
-
-    def effect(self, stepper: Stepper, index: int) -> Effect | None:
-        """Return the effect of the message that a device has just received; None in a large run."""
-        if stepper.position > _FARTHEST or len(stepper.emulator.ports) > MOST_INSPECTED:
-            return None
-        branch, step = stepper.branch, stepper.emulator.steps
-        way = (id(branch.program), branch.seed, *branch.actions)
-        if way != self._way or step not in self._known:
-            if self._emulator is None or way != self._way or self._emulator.steps > step:
-                self.close()
-                self._emulator, self._way = stepper.copy(self), way
-            with without_output():
-                self._known = self._look(self._emulator, step, index)
-        return self._known.get(step)
-
-    def _look(self, emulator: SteppingEmulator, step: int, index: int) -> dict[int, Effect]:
-        """Run a copy of the run ahead while device `index` acts; return the effect of each step."""
-        emulator.advance(step)
-        task, found = emulator.ports[index].main, dict[int, tuple[Any, State, bool]]()
-        frames = task.coroutine.frames if task and task.coroutine else lambda: iter(())
-        handling = Handling(emulator.ports[index].device, frames())
-        self._wanted, received = index, 0
-        in_batch = any(frame.f_code.co_name == "receive_all" for frame in frames())
-        while (last := self._last) is not None and last[2] == index and len(found) < _MOST_AHEAD:
-            message = None
-            if last[0] == "receive":
-                received, message = last[1], _message_in(frames())
-                handling.receives(message)
-            else:
-                handling.sends(frames(), last[3][3], last[1] > received)
-            self._entered.clear()
-            with handling:
-                emulator.advance(emulator.steps + 1)
-            state = [*self._entered, self._state(index)][0]
-            found[step + len(found)] = message, state, bool(self._entered)
-            if emulator.ended:
-                break
-        self._wanted = -1
-        return {
-            at: Effect(
-                state,
-                enters,
-                "" if enters or message is None else handling.silence(message),
-                in_batch,
-            )
-            for at, (message, state, enters) in found.items()
-        }
-
-    def interrupt(self) -> None:
-        """Stop it, if it is at work in another thread."""
-        if self._emulator is not None:
-            self._emulator.scheduler.interrupt()
-
-    def close(self) -> None:
-        """End the copy of the run."""
-        emulator, self._emulator = self._emulator, None
-        self._known = {}
-        if emulator is not None:
-            emulator.close()
-
-
 class Handling:
     """What a device does with messages: the last condition that has kept it from sending.
 
-    `frames` are those of the program, which stands where it receives the first message.
+    It traces the program between `start` and `stop`. Messages are known by the numbers of the steps
+    in which they are received.
     """
 
-    def __init__(self, device: Any, frames: Iterable[FrameType]) -> None:
+    def __init__(self, device: Any) -> None:
         kind: Any = type(device)
         self._device, self._senders = device, _senders(kind)
-        self._frames = [frame for frame in frames if _is_program(frame)]
+        self._frames: list[FrameType] = []
+        self._is_tracing = False
+        self._awaited = 0
+        self._steps: dict[int, MessageStub] = {}
         self._reasons: dict[int, tuple[int, str]] = {}
         self._messages: dict[int, MessageStub] = {}
         self._answered: set[int] = set()
@@ -198,40 +85,55 @@ class Handling:
         self._queued: set[int] = set()
         self._noted = 0
 
-    def receives(self, message: MessageStub | None) -> None:
-        """Note that the device has got another message."""
-        if message is not None:
-            self._messages[id(message)] = message
+    def receives(self, step: int, giving: FrameType, frames: Iterable[FrameType]) -> None:
+        """Note that the frame `giving` is about to return a message to the program's `frames`."""
+        self._note_queues()
+        self._awaited, self._frames = step, [giving, *frames]
+        self.start()
 
     def sends(self, frames: Iterable[FrameType], to: object, later: bool) -> None:
         """Note that the device sends something, because of the message that it handles; or just
         after the last one, unless that is `later`.
         """
+        self._note_queues()
+        self._frames = list(frames)
         last = next(reversed(self._messages.values()), None)
         if last is not None and not later:
             (self._answered if last.source == to else self._followed).add(id(last))
-        held = (self._held(frame) for frame in frames if _is_program(frame))
-        self._answered |= next(filter(None, held), set())
+        self._answered |= next(filter(None, map(self._held, self._frames)), set())
 
     def _held(self, frame: FrameType) -> set[int]:
         return {id(value) for value in frame.f_locals.values()} & self._messages.keys()
 
-    def __enter__(self) -> None:
-        self._usual = sys.gettrace()
-        if self._usual is None:
+    def start(self) -> None:
+        """Trace the program, unless a debugger does."""
+        if self._is_tracing or sys.gettrace() is None:
+            self._is_tracing = True
             sys.settrace(self._on_call)
             for frame in self._frames:
-                frame.f_trace = self._on_line
+                frame.f_trace = self._on_line if _is_program(frame) else self._on_return
                 _report_lines(frame)
 
-    def __exit__(self, *error: object) -> None:
-        if self._usual is None:
+    def stop(self) -> None:
+        """Stop tracing."""
+        if self._is_tracing:
+            self._is_tracing = False
             sys.settrace(None)
-        lists = [one for one in vars(self._device).values() if isinstance(one, list)]
+            for frame in self._frames:
+                frame.f_trace = None
+        self._note_queues()
+
+    def _note_queues(self) -> None:
+        lists = [value for value in vars(self._device).values() if isinstance(value, list)]
         for key in self._queued:
-            if any(_has(one, self._messages[key]) for one in lists):
+            if any(_has(entries, self._messages[key]) for entries in lists):
                 self._kept.add(key)
         self._queued -= self._kept
+
+    def _on_return(self, frame: FrameType, event: str, value: Any) -> Any:
+        if event == "return" and isinstance(value, MessageStub):
+            self._messages[id(value)] = self._steps[self._awaited] = value
+        return self._on_return
 
     def _on_call(self, frame: FrameType, event: str, value: Any) -> Any:
         return self._on_line if self._noted < _MOST_NOTED and _is_program(frame) else None
@@ -244,7 +146,7 @@ class Handling:
         if event != "line" or not known or self._noted >= _MOST_NOTED:
             return self._on_line
         self._noted += 1
-        around = [self._held(one) for one in _stack(frame) if _is_program(one)]
+        around = [self._held(one) for one in stack(frame) if _is_program(one)]
         message = next((one for held in around for one in held), 0)
         depth = sum(message in held for held in around)
         if message and found is None:
@@ -255,8 +157,12 @@ class Handling:
                 self._reasons[message] = depth, said
         return self._on_line
 
-    def silence(self, message: MessageStub) -> str:
-        """Return in words why the device does not answer a message, or an empty text."""
+    def silences(self) -> dict[int, str]:
+        """Return in words why the device does not answer messages, by the steps of these."""
+        found = {step: self._silence(message) for step, message in self._steps.items()}
+        return {step: words for step, words in found.items() if words}
+
+    def _silence(self, message: MessageStub) -> str:
         reason = self._reasons.get(id(message), (0, ""))[1]
         if not reason or id(message) in self._answered:
             return ""
@@ -289,6 +195,7 @@ def _has(entries: list[Any], message: MessageStub) -> bool:
     return any(one is message or (type(one) is int and one == message.source) for one in ends)
 
 
+@lru_cache(maxsize=1024)
 def _is_routing(test: ast.expr) -> bool:
     """Return whether a condition only chooses to whom a message is sent, such as not to oneself."""
     if not isinstance(test, ast.Compare) or not isinstance(test.ops[0], (ast.Eq, ast.NotEq)):
@@ -357,7 +264,9 @@ def _program(file: str) -> _Program:
 def _senders(kind: type) -> frozenset[str]:
     """Return the names of the functions that send something, in the files of a class."""
     codes = (getattr(one, "__code__", None) for part in kind.__mro__ for one in vars(part).values())
-    files = {code.co_filename for code in codes if code is not None and _is_own(code.co_filename)}
+    files = {
+        code.co_filename for code in codes if code is not None and is_of_program(code.co_filename)
+    }
     functions = [one for file in files for one in _program(file).functions]
     return frozenset(_closure({"send"}, functions, lambda one, known: _called(*one.body) & known))
 
@@ -388,6 +297,7 @@ def _called(*nodes: ast.AST) -> set[str]:
     return {getattr(one.func, "attr", getattr(one.func, "id", "")) for one in calls}
 
 
+@lru_cache(maxsize=1024)
 def _tests_around(file: str, line: int) -> list[tuple[ast.expr, bool]]:
     """Return the conditions around a line of a function, the closest first, and whether each was
     true; without those that only choose to whom a message is sent.
@@ -561,10 +471,14 @@ def _value(node: ast.expr, frame: FrameType) -> Any:
             ):
                 raise _UnknownReason
     try:
-        code = compile(ast.Expression(node), "<condition>", "eval")
-        return eval(code, frame.f_globals, frame.f_locals)
+        return eval(_compiled(node), frame.f_globals, frame.f_locals)
     except Exception:
         raise _UnknownReason from None
+
+
+@lru_cache(maxsize=1024)
+def _compiled(node: ast.expr) -> CodeType:
+    return compile(ast.Expression(node), "<condition>", "eval")
 
 
 def _name(node: ast.expr) -> str:

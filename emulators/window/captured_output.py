@@ -1,4 +1,4 @@
-"""Guards around student code: what it prints is kept, and a call that never returns is given up.
+"""Captured output: what a run prints is kept, step by step.
 
 Printing goes through ``sys.stdout``, which all threads share: only what the thread of the run
 writes is kept, everything else goes where it always went.
@@ -9,15 +9,13 @@ from __future__ import annotations
 import contextlib
 import io
 import sys
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from threading import get_ident
-from typing import Any, TextIO, TypeVar
+from typing import Any, TextIO
 
 from emulators.EmulatorStub import active_emulator
-from emulators.errors import Unresponsive
 from emulators.simulation.stepping_emulator import SteppingEmulator
 
-_Value = TypeVar("_Value")
 _MOST = 2_000_000
 """Characters that are kept; a run that prints more loses the oldest."""
 
@@ -126,28 +124,3 @@ class _Stream:
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self.passes_on_to, name)
-
-
-class StudentCalls:
-    """Calls methods of student classes, but never again one that did not return."""
-
-    def __init__(self) -> None:
-        self._endless: set[tuple[str, str, str]] = set()
-
-    def call(self, kind: type, what: str, call: Callable[[], _Value]) -> _Value:
-        """Call student code and return its result.
-
-        Raises `Unresponsive` where the watchdog had to end it, now or before.
-        """
-        name = (kind.__module__, kind.__qualname__, what)
-        if name in self._endless:
-            raise Unresponsive
-        try:
-            return call()
-        except Unresponsive:
-            self._endless.add(name)
-            raise
-
-    def reset(self) -> None:
-        """Allow all calls again, because the exercise file was loaded anew."""
-        self._endless.clear()

@@ -1,0 +1,215 @@
+"""Description of a step: all that a painter shows of it, as immutable values.
+
+A step is a message that is sent or received; step 0 is the beginning of a run, and its end is one
+more. A step shows the acting device as it is when it next stops: at its next step, when it waits,
+or when it enters the critical section. Only what changes between two sends belongs to the second.
+ player/src/description.ts has the same types.
+"""
+
+from __future__ import annotations
+
+from msgspec import Struct
+
+from emulators.picture.block_tree import Block
+
+STEPS = ("send", "receive", "undeliverable")
+"""Kinds of events that are steps of the run."""
+NOBODY = -1
+
+
+class Part(Struct, frozen=True):
+    """A part of a sentence, in the color of its `device`. A message stands on that color."""
+
+    text: str
+    device: int = NOBODY
+    is_message: bool = False
+
+
+Sentence = tuple[Part, ...]
+
+
+class Cell(Struct, frozen=True):
+    """An entry of a log, a chain or a queue. Entries with the same caption have the same color."""
+
+    text: str
+    caption: str = ""
+
+
+class Mark(Struct, frozen=True):
+    """One thing that a device or a message shows: a `kind` of `marks.KINDS`, and its name.
+
+    `text` is a role or a value. `numbers` are the devices of dots and points; for pips, how many of
+    how many; for cells, how many are final, if some can be. The first `skipped` cells are left out.
+    A mark that has `changed` in this step has the `new` devices, or the places of the new `cells`.
+    """
+
+    kind: str
+    name: str
+    text: str = ""
+    numbers: tuple[int, ...] = ()
+    cells: tuple[Cell, ...] = ()
+    bold: bool = False
+    changed: bool = False
+    new: tuple[int, ...] = ()
+    skipped: int = 0
+
+
+class StateLine(Struct, frozen=True):
+    """A line in the tree of a state; its parts follow it, one `depth` further in.
+
+    The local variables of a running function stand below a line that `is_function`.
+    """
+
+    depth: int
+    name: str
+    text: str
+    is_function: bool = False
+
+
+class Change(Struct, frozen=True):
+    """The number of a line of a state that this step has changed, and its text before, if any."""
+
+    line: int
+    before: str = ""
+
+
+class Place(Struct, frozen=True):
+    """A line of the program; `file` is a name without a folder."""
+
+    file: str
+    line: int
+
+
+class DeviceView(Struct, frozen=True):
+    """A device at a step.
+
+    `label` stands in its circle. `name`, `text`, `color` and `shape` are its own choice, if any;
+    `legend` explains the text. `flags` are some of inside, waiting, crashed, failed, paused, ended
+    and liar; `condition` says the first of them in words. `related` are the devices that it deals
+    with. `changes` says in short what is `changed` in its `state`, unless it has `marks` for that.
+    """
+
+    index: int
+    label: str
+    name: str = ""
+    flags: tuple[str, ...] = ()
+    condition: str = ""
+    marks: tuple[Mark, ...] = ()
+    state: tuple[StateLine, ...] = ()
+    place: Place | None = None
+    changed: tuple[Change, ...] = ()
+    changes: tuple[str, ...] = ()
+    related: tuple[int, ...] = ()
+    text: str = ""
+    color: str = ""
+    shape: str = ""
+    legend: str = ""
+
+
+class Network(Struct, frozen=True):
+    """Where the devices stand in a unit square, and their channels: None if all reach all.
+
+    `splits` are the groups of each partition that holds.
+    """
+
+    places: tuple[tuple[float, float], ...] = ()
+    edges: tuple[tuple[int, int], ...] | None = None
+    splits: tuple[tuple[tuple[int, ...], ...], ...] = ()
+
+
+class EventRow(Struct, frozen=True):
+    """An event of the run, with its `row` among all and the `step` to which it belongs.
+
+    `message` is the number of the message that it is about, 0 for none; `type` is its class.
+    `line` is where the program's main file stands, or 0.
+    """
+
+    row: int
+    kind: str
+    time: int
+    device: int | None
+    step: int = 0
+    text: str = ""
+    line: int = 0
+    message: int = 0
+    source: int | None = None
+    destination: int | None = None
+    type: str = ""
+    marks: tuple[Mark, ...] = ()
+
+
+class Light(Struct, frozen=True):
+    """The verdict of a property so far: `holds` is None while it is neither kept nor violated.
+
+    `title` says what is the case in a word or two. One that is violated has the `step` of that.
+    """
+
+    name: str
+    title: str
+    holds: bool | None
+    text: str
+    step: int = -1
+
+
+class Focus(Struct, frozen=True):
+    """What the diagram of a failure shows: some `rows` in some `lanes`.
+
+    `guilty` rows show the failure, and the `decisive` one completes it. `folded` counts the rest.
+    """
+
+    rows: tuple[int, ...]
+    lanes: tuple[int, ...]
+    guilty: tuple[int, ...] = ()
+    decisive: int = -1
+    folded: str = ""
+
+
+class Failure(Struct, frozen=True):
+    """What has gone wrong first: a `title` such as a property's name, and one sentence.
+
+    `waits` says who waits for whom.
+    """
+
+    title: str
+    sentence: Sentence
+    step: int
+    devices: tuple[int, ...] = ()
+    focus: Focus | None = None
+    waits: tuple[tuple[int, int], ...] = ()
+
+
+class Broadcast(Struct, frozen=True):
+    """Messages of one class that a device has sent in a row, by the rows of their events."""
+
+    sentence: Sentence
+    rows: tuple[int, ...]
+
+
+class Step(Struct, frozen=True):
+    """A step of a run. It has the first `rows` events; `event` is the row of its message.
+
+    `sentence` is the headline, with `detail` beside it, in the `tone` of a verdict. The line
+    `above` it is a reason or what has led to it, or else `is_rule`: what the algorithm does.
+    `changes_mark` and `is_inner`, which holds within a broadcast, tell where a story stops.
+    The `failure` is there from its step on; at that step and at the end the picture `is_focused`.
+    """
+
+    number: int
+    rows: int
+    event: int = -1
+    actor: int = NOBODY
+    sentence: Sentence = ()
+    detail: str = ""
+    above: Sentence = ()
+    devices: tuple[DeviceView, ...] = ()
+    network: Network = Network()
+    lights: tuple[Light, ...] = ()
+    is_rule: bool = False
+    changes_mark: bool = False
+    is_inner: bool = False
+    broadcast: Broadcast | None = None
+    blocks: tuple[Block, ...] = ()
+    failure: Failure | None = None
+    is_focused: bool = False
+    tone: str = ""
+    is_end: bool = False

@@ -1,0 +1,135 @@
+"""Lookahead: describes the steps of a stepper from a copy of its run that is a little ahead.
+
+The run itself stands where a message is sent or received, so that a person can act. Only the copy
+knows what the device does next.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from types import ModuleType
+
+from emulators.picture.description import NOBODY, EventRow, Step
+from emulators.picture.findings import Findings, findings_of, judged
+from emulators.picture.narrator import Narrator
+from emulators.picture.scene import MOST_INSPECTED
+from emulators.picture.step_filter import StepFilter
+from emulators.picture.student_calls import StudentCalls
+from emulators.runs.config import RunConfig
+from emulators.runs.prepared_run import Result, Run
+from emulators.runs.stepper import Stepper, without_output
+from emulators.simulation.stepping_emulator import SteppingEmulator
+
+_BEFORE = 24
+"""Steps before the one asked for that are described too, for who goes back from there."""
+_MOST_KEPT = 5000
+
+
+class Lookahead:
+    """Describes any step of the present branch of a stepper.
+
+    `rows` are the events so far, also some after that step; `files` has the paths of its places.
+    """
+
+    def __init__(self) -> None:
+        self.student_calls = StudentCalls()
+        self.findings = Findings()
+        self._narrator: Narrator | None = None
+        self._emulator: SteppingEmulator | None = None
+        self._way: tuple[object, ...] = ()
+        self._first = 0
+        self._selected = NOBODY
+        self._is_over = False
+        self.rows: Sequence[EventRow] = ()
+        self.files: dict[str, str] = {}
+        self._known: dict[int, Step] = {}
+
+    def step(self, config: RunConfig, stepper: Stepper, number: int, hurried: bool = False) -> Step:
+        """Return the description of a step, or of the end if the run has not so many.
+
+        In a `hurried` run the steps before it are not described, to save time.
+        """
+        branch = stepper.branch
+        way = (stepper, id(branch.program), branch.seed, *branch.actions)
+        if way != self._way:
+            self.close()
+            self._way, self.findings, self.rows = way, Findings(), ()
+        if number not in self._known:
+            with without_output():
+                self._look(config, stepper, number, 1 if hurried else _BEFORE)
+        return judged(self._known.get(number) or self._known[max(self._known)], self.findings)
+
+    def next_stop(
+        self, config: RunConfig, stepper: Stepper, steps: range, stops: StepFilter
+    ) -> int | None:
+        """Return the first of some steps at which a story stops, or None."""
+        for number in steps:
+            step = self.step(config, stepper, number)
+            if stops.stops_at(step, self.rows[step.event] if step.event >= 0 else None):
+                return step.number
+        return None
+
+    def select(self, config: RunConfig, index: int) -> None:
+        """Choose the device whose state is wanted, in a run with too many to look at all."""
+        if index != self._selected and config.devices > MOST_INSPECTED:
+            self.close()
+        self._selected = index
+
+    def _look(self, config: RunConfig, stepper: Stepper, number: int, before: int) -> None:
+        """Let the copy run until a step is described; begin it anew if it has passed that."""
+        narrator, emulator = self._narrator, self._emulator
+        if self._is_over and narrator is not None and number > narrator.count:
+            return
+        if narrator is not None and number - before > narrator.count:
+            self._first = number - before
+        if narrator is None or emulator is None or number <= max(self._first, narrator.settled):
+            self._end_copy()
+            self._first = number - before
+            narrator = Narrator(self.student_calls)
+            narrator.wanted = lambda step: step >= self._first
+            emulator = stepper.copy(narrator)
+            self._narrator, self._emulator = narrator, emulator
+            with emulator.watchdog:
+                narrator.watch(emulator, config.declaration.picture)
+            narrator.scene.selected = self._selected
+        with narrator:
+            while narrator.settled < number and not emulator.ended:
+                emulator.advance(max(number, emulator.steps) + 1)
+        with emulator.watchdog:
+            self._keep(replace(config, actions=tuple(stepper.branch.actions)), narrator, emulator)
+
+    def _keep(self, config: RunConfig, narrator: Narrator, emulator: SteppingEmulator) -> None:
+        """Keep the steps that are settled, and what is found of the run so far."""
+        if emulator.ended and not self._is_over:
+            self._is_over = True
+            narrator.end()
+        if len(narrator.rows) >= len(self.rows) and self.findings.verdict is None:
+            self.rows = narrator.rows
+            self.findings = findings_of(result_so_far(config, emulator), narrator)
+        self.files.update(narrator.looks.files)
+        if len(self._known) > _MOST_KEPT:
+            self._known.clear()
+        for number in [*narrator.steps]:
+            if self._is_over or number <= narrator.settled:
+                step = narrator.steps.pop(number)
+                if number != self._first or number == 0 or step.is_end:  # it is only compared with
+                    self._known[number] = step
+
+    def close(self) -> None:
+        """End the copy of the run, and forget its steps."""
+        self._known = {}
+        self._end_copy()
+
+    def _end_copy(self) -> None:
+        emulator, self._emulator, self._narrator = self._emulator, None, None
+        self._is_over = False
+        if emulator is not None:
+            with without_output():
+                emulator.close()
+
+
+def result_so_far(config: RunConfig, emulator: SteppingEmulator) -> Result:
+    """Return the result of a run in steps; until its end, one that has not `ended`."""
+    run = Run(config, emulator, ModuleType(config.algorithm))
+    return run.result() if emulator.ended else Result(config, emulator, run.module, "")

@@ -1,0 +1,171 @@
+"""Looks at the devices of a run: how each stands, what it shows, and what has changed in it."""
+
+from __future__ import annotations
+
+import inspect
+import os
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from types import FrameType
+from typing import Any, NamedTuple
+
+from emulators.course.layout import Layout
+from emulators.errors import Unresponsive, legible, safe_str
+from emulators.picture import state
+from emulators.picture.description import DeviceView, Mark, Place
+from emulators.picture.marks import LOOKS, compared, marks_of, merged
+from emulators.picture.student_calls import StudentCalls
+
+FLAGS: dict[str, tuple[tuple[str, bool], ...]] = {
+    "ask": (("waiting", True),),
+    "enter": (("waiting", False), ("inside", True)),
+    "leave": (("inside", False),),
+    "crash": (("crashed", True), ("inside", False), ("waiting", False)),
+    "restart": (("crashed", False), ("failed", False), ("ended", False)),
+    "fail": (("failed", True),),
+    "end": (("waiting", False), ("ended", True)),
+    "pause": (("paused", True),),
+    "resume": (("paused", False),),
+}
+"""By kind of event: the flags of its device that it sets or clears."""
+_CONDITIONS = {
+    "crashed": "crashed",
+    "failed": "failed",
+    "inside": "inside",
+    "waiting": "waits to enter",
+    "paused": "paused",
+    "ended": "finished",
+    "liar": "",
+}
+
+
+class Look(NamedTuple):
+    """What was seen of a device at one moment. `own` are the `LOOKS` that it has chosen."""
+
+    own: Mapping[str, str]
+    marks: tuple[Mark, ...]
+    tree: state.Tree
+    place: Place | None
+    related: tuple[int, ...]
+    legend: str
+
+
+UNSEEN = Look({}, (), {}, None, (), "")
+
+
+class Looks:
+    """Looks at devices. `files` has the path of each file that a place names."""
+
+    def __init__(self, layout: Layout, student_calls: StudentCalls) -> None:
+        self.files: dict[str, str] = {}
+        self._layout, self._student_calls = layout, student_calls
+        self._legends: dict[type, str] = {}
+
+    def at(self, device: Any, frames: Sequence[FrameType], closely: bool) -> Look:
+        """Return what is seen of a device; its state only if one looks `closely`."""
+        if device is None:
+            return UNSEEN
+        kind = type(device)
+        own, marks = self._appearance(device)
+        if kind not in self._legends:
+            self._legends[kind] = _legend(kind)
+        return Look(
+            own,
+            marks,
+            self._tree(device, frames) if closely else {},
+            self.place_of(frames),
+            self._layout.partners(device) or (),
+            self._legends[kind],
+        )
+
+    def place_of(self, frames: Sequence[FrameType]) -> Place | None:
+        """Return the line at which the innermost frame of a program stands."""
+        return self.place(frames[0].f_code.co_filename, frames[0].f_lineno) if frames else None
+
+    def place(self, file: str, line: int) -> Place:
+        """Return a line of a file as a place."""
+        name = os.path.basename(file)
+        self.files[name] = file
+        return Place(name, line)
+
+    def marks_of_message(self, message: Any) -> tuple[Mark, ...]:
+        """Return the marks of a message: the declared ones and those of its ``appearance()``."""
+        declared = self._declared("message_marks", message)
+        return merged(declared, self._own(message)[1] if hasattr(message, "appearance") else ())
+
+    def _appearance(self, device: Any) -> tuple[Mapping[str, str], tuple[Mark, ...]]:
+        own, marks = self._own(device)
+        return own, merged(self._declared("marks", device), marks)
+
+    def _declared(self, name: str, holder: Any) -> tuple[Mark, ...]:
+        declared = getattr(self._layout.picture, name)
+        if declared is None:
+            return ()
+
+        def read() -> tuple[Mark, ...]:
+            return self._layout.asked(name, lambda: marks_of(declared(holder) or {})) or ()
+
+        try:
+            return self._student_calls.call(type(holder), name, read)
+        except Unresponsive:
+            return ()
+
+    def _own(self, holder: Any) -> tuple[Mapping[str, str], tuple[Mark, ...]]:
+        def read() -> tuple[Mapping[str, str], tuple[Mark, ...]]:
+            said = holder.appearance()
+            marks = marks_of(said)
+            return {key: legible(safe_str(said[key])) for key in LOOKS if said.get(key)}, marks
+
+        try:
+            return self._student_calls.call(type(holder), "appearance", read)
+        except (Exception, Unresponsive) as error:
+            return {"text": legible(f"appearance(): {safe_str(error)}")}, ()
+
+    def _tree(self, device: Any, frames: Sequence[FrameType]) -> state.Tree:
+        try:
+            return self._student_calls.call(
+                type(device), "state", lambda: state.tree_of(device, frames)
+            )
+        except (Exception, Unresponsive) as error:
+            return {("state",): f"cannot be shown: {safe_str(error)}"}
+
+
+def view_of(index: int, look: Look, before: Look, flags: Collection[str], role: str) -> DeviceView:
+    """Return a device as it is shown, with what has changed since the look `before`."""
+    own = look.own
+    text = " ".join(own.get("text", "").split())
+    name = own.get("name") or (role if role[-1:].isdecimal() else role and f"{role} {index}")
+    number = name.rpartition(" ")[2]
+    marks = look.marks if before.marks == look.marks else compared(before.marks, look.marks)
+    is_same = before.tree is look.tree or not before.tree
+    paths = [] if is_same else state.changed_paths(before.tree, look.tree)
+    return DeviceView(
+        index,
+        label=number if number.isdecimal() else name[:1].upper() or str(index),
+        name=name,
+        flags=tuple(flag for flag in _CONDITIONS if flag in flags),
+        condition=_condition(flags, look.place),
+        marks=marks,
+        state=state.lines_of(look.tree),
+        place=look.place,
+        changed=state.changes_of(paths, before.tree, look.tree) if paths else (),
+        changes=state.in_short(paths, before.tree, look.tree) if paths and not marks else (),
+        related=look.related,
+        text=(role if not role[-1:].isdecimal() else "") if text in ("", str(index)) else text,
+        color=own.get("color", ""),
+        shape=own.get("shape", ""),
+        legend=look.legend,
+    )
+
+
+def _condition(flags: Iterable[str], place: Place | None) -> str:
+    if "failed" in flags and place is not None:
+        return f"failed at line {place.line}"
+    return next((words for flag, words in _CONDITIONS.items() if flag in flags), "")
+
+
+def _legend(kind: type) -> str:
+    """Return how an exercise explains the text beside its devices, or an empty text."""
+    own = getattr(kind, "appearance", None)
+    if getattr(own, "__module__", "emulators.").startswith(("emulators.", "lectures.")):
+        return ""
+    return " ".join((inspect.getdoc(own) or "").split())

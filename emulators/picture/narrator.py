@@ -1,0 +1,334 @@
+"""Narrator: the observer that describes the steps of a run while it goes on."""
+
+from __future__ import annotations
+
+import re
+import sys
+from collections.abc import Callable, Iterable
+from types import FrameType
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from emulators.course.declaration import Picture
+from emulators.course.layout import Layout
+from emulators.Device import WorkerDevice
+from emulators.kernel.scheduler import Resumable, Task
+from emulators.kernel.time_units import seconds
+from emulators.Medium import Medium
+from emulators.picture import sentences
+from emulators.picture.description import NOBODY, STEPS, Broadcast, EventRow, Part, Place, Step
+from emulators.picture.looks import Look, Looks
+from emulators.picture.reasons import Handling, forget_programs, reason_of
+from emulators.picture.rows import EventRows
+from emulators.picture.scene import Scene
+from emulators.picture.student_calls import StudentCalls, beside_run, of_program, stack
+from emulators.simulation.port import Port
+from emulators.simulation.simulation import Simulation
+from emulators.trace.events import Observer, RawEvent
+
+_MOST_HANDLED = 40
+"""Steps of one device in a row up to which it is traced."""
+_STATE = re.compile(r"\bits state is \w+")
+_WISHES = {"inside": "it is inside", "waiting": "it wants to enter itself"}
+"""What the state of a device that enters critical sections means, by its flags."""
+_AT_CHANNELS = frozenset({"lose", "duplicate", "delay", "corrupt", "pick"})
+_BEGINNING = (Part("Nothing has happened yet"),)
+
+
+class _Open(NamedTuple):
+    """A step whose device has not stopped yet: the row of its message, its line and its reason."""
+
+    event: EventRow
+    place: Place | None = None
+    reason: str = ""
+    batch: int = 0
+    look: Look | None = None
+
+
+class Narrator(Observer):
+    """Describes a run: `rows` has its events, and `steps` those of its steps that are `wanted`.
+
+    `watch` gets the run before it begins, and `end` is called after it. A step has neither lights
+    nor a failure yet; `noticed` says at which step each property was first seen violated.
+    Devices are looked at in the steps that are seen `closely`. Where it `explains`, the program is
+    traced there. The first `skipped` events are only counted, and so are all `left_out` after the `most`.
+    """
+
+    def __init__(
+        self,
+        student_calls: StudentCalls | None = None,
+        *,
+        explains: bool = True,
+        skipped: int = 0,
+        most: int = sys.maxsize,
+    ) -> None:
+        self.wanted: Callable[[int], bool] = lambda number: True
+        self.closely: Callable[[int], bool] = lambda number: True
+        self.steps: dict[int, Step] = {}
+        self.noticed: dict[str, int] = {}
+        self.count = 0
+        self.main_file = ""
+        self._calls, self._layout = student_calls or StudentCalls(), Layout(Picture())
+        self.looks = Looks(self._layout, self._calls)
+        self._rows = EventRows(self._layout, self.looks, self._calls)
+        self.rows = self._rows.rows
+        self._explains, self._skipped, self._most = explains, skipped, most
+        self.left_out = self._batch = 0
+        self._early: list[RawEvent] = []
+        self._run: Simulation | None = None
+        self._open: _Open | None = None
+        self._told = 0
+        self._sends: list[EventRow] = []
+        self._last: dict[int, EventRow] = {}
+        self._handling: Handling | None = None
+        self._handled = range(0)
+        self._rule = ""
+
+    def watch(self, run: Simulation, picture: Picture) -> None:
+        """Describe the beginning of a run whose devices are constructed."""
+        self._layout.picture = picture
+        self._run, self.scene = run, Scene(run, self._layout, self.looks, self._calls)
+        self.main_file, self._rule = _file_of(run.devices), sentences.rule_of(run.devices)
+        forget_programs()
+        run.scheduler.after_step.append(self._after_task)
+        if not self._skipped:
+            self._describe(0, None)
+        for event in self._early:
+            self.on_event(event)
+
+    @property
+    def settled(self) -> int:
+        """The number of steps that nothing later can add to."""
+        return min(self.count, self._handled.start if self._handling else self.count) - 1
+
+    def __enter__(self) -> None:
+        if self._handling is not None:
+            self._handling.start()
+
+    def __exit__(self, *error: object) -> None:
+        """Leave the thread untraced while the run stands still."""
+        if self._handling is not None:
+            self._handling.stop()
+
+    def end(self) -> Step:
+        """Describe the last step, and return the end of the run, without its verdict."""
+        self._close()
+        self._end_handling()
+        assert self._run is not None
+        self.scene.stirred.update(self._run.ports)
+        self.wanted = self.closely = lambda number: True
+        self._describe(self.count + 1, None)
+        end = self.steps[self.count + 1] = replace(self.steps[self.count + 1], is_end=True)
+        return end
+
+    # -- listening
+
+    def on_event(self, event: RawEvent) -> None:
+        """Add an event to the step at hand, or begin a new step."""
+        run, (kind, _, device, _) = self._run, event
+        if run is None:
+            self._early.append(event)
+            return
+        if kind in STEPS:
+            self._close(
+                kind == "send" and self._open is not None and self._open.event.device == device
+            )
+            self.count += 1
+        if type(device) is int and kind not in _AT_CHANNELS:
+            self.scene.note(kind, device)
+        if self._skipped:
+            self._skipped -= 1
+            return
+        if len(self.rows) >= self._most:
+            self.left_out += kind != "round"
+            return
+        number = self.count + (kind not in STEPS and self._open is None)
+        frames = of_program(stack(sys._getframe())) if self.wanted(number) else []
+        lines = (frame.f_lineno for frame in frames if frame.f_code.co_filename == self.main_file)
+        with beside_run(run.scheduler):
+            self._rows.add(event, number, next(lines, 0))
+            row = self.rows[-1]
+            if kind in STEPS:
+                self._open = self._opened(row, frames)
+        if row.device is not None and kind not in _AT_CHANNELS:
+            self._last[row.device] = row
+        if kind == "enter":
+            self._close()
+
+    def _after_task(self, item: Resumable | None) -> None:
+        """End the step at hand when its device waits."""
+        if item is None or self._run is None:
+            return
+        if isinstance(item, Task):
+            self.scene.stirred.add(item.owner.index)
+            scheduler = self._run.scheduler
+            if scheduler.interrupted and item in scheduler.ready:  # it is stepped
+                return
+            if self._open and item.coroutine and _takes_all(item.coroutine.frames()):
+                return
+        self._close()
+        self._end_handling()
+
+    def _opened(self, event: EventRow, frames: list[FrameType]) -> _Open:
+        """Begin the step of a message, and follow what its device does with received ones."""
+        number, device, run = self.count, event.device, self._run
+        before = self._last.get(NOBODY if device is None else device)
+        follows = before is not None and before.step == number - 1
+        self._note_broadcast(event)
+        if not follows or len(self._handled) >= _MOST_HANDLED:
+            self._end_handling()
+        if run is None or device is None or not (self.wanted(number) and self.closely(number)):
+            return _Open(event)
+        place, reason, batch = self.looks.place_of(frames), "", 0
+        self._handled = range(self._handled.start if self._handling else number, number + 1)
+        if event.kind == "receive":
+            calls = list(stack(sys._getframe()))
+            giving = next((call for call in calls if call.f_code is Port.deliver.__code__), None)
+            if _takes_all(calls):
+                batch = self._batch = 1 + (self._batch if follows and self._batch else 0)
+            if self._explains and giving is not None and frames:
+                self._handling = self._handling or Handling(run.ports[device].device)
+                self._handling.receives(number, giving, frames)
+        elif self._explains and before is not None:
+            if self._handling is not None:
+                self._handling.sends(frames, event.destination, event.time > before.time)
+            reason = self._in_words(reason_of(frames), device) if before.kind == "receive" else ""
+        self._batch = batch
+        look = self.scene.look(device, frames) if event.kind == "send" else None
+        return _Open(event, place, reason, batch, look)
+
+    def _note_broadcast(self, event: EventRow) -> None:
+        if not self._sends or not _goes_on(self._sends, event):
+            self._sends = []
+        elif inner := self.steps.get(event.step - 1):
+            self.steps[inner.number] = replace(inner, is_inner=True)
+        if event.kind == "send":
+            self._sends.append(event)
+
+    # -- describing
+
+    def _close(self, sends_more: bool = False) -> None:
+        """Describe the step at hand. What changes between two sends belongs to the second."""
+        step, self._open = self._open, None
+        if step is None or self._run is None:
+            return
+        self._describe(step.event.step, step if sends_more else step._replace(look=None))
+        for guard in self._run.properties:
+            if guard.violation is not None:
+                self.noticed.setdefault(guard.name, step.event.step)
+
+    def _describe(self, number: int, step: _Open | None) -> None:
+        run, scene, first = self._run, self.scene, self._told
+        assert run is not None
+        self._told = len(self.rows)
+        if not self.wanted(number):
+            return
+        event = step.event if step else None
+        actor = NOBODY if event is None or event.device is None else event.device
+        is_close = self.closely(number)
+        if is_close:
+            self._look(actor, step)
+        names = scene.names
+        sentence, above = sentences.told(self.rows[first:], names, "waiting" in scene.flags[actor])
+        if event is not None and step is not None and is_close and actor != NOBODY:
+            view = scene.devices[actor]
+            is_plain = sentence == sentences.sentence_of(event, names)
+            templates = self._layout.picture.sentences if scene.changes_mark else {}
+            if is_plain and (gain := sentences.of_marks(view, templates, names)):
+                sentence, above = gain, sentences.in_a_row(filter(None, (above, sentence)))
+            elif step.reason and not above:
+                above = sentences.with_devices(f"because {step.reason}:", names)
+            elif step.batch > 1 and scene.changes_mark and not above:
+                above = sentences.with_devices(_BATCH.format(step.batch), names)
+        together = None
+        if step is not None and self._sends[1:]:
+            told = sentences.broadcast(self._sends, len(run.ports), names)
+            together = Broadcast(told, tuple(send.row for send in self._sends))
+        self.steps[number] = Step(
+            number,
+            len(self.rows),
+            -1 if event is None else event.row,
+            actor,
+            sentence or (_BEGINNING if number == 0 else ()),
+            self._when(event),
+            above or ((Part(self._rule),) if self._rule else ()),
+            scene.devices if is_close else scene.outlines(),
+            scene.network,
+            is_rule=not above,
+            changes_mark=is_close and scene.changes_mark,
+            broadcast=together,
+            blocks=scene.blocks if is_close else (),
+        )
+
+    def _look(self, actor: int, step: _Open | None) -> None:
+        """Bring the scene up to date; the acting device stands at the line of its message."""
+        assert self._run is not None
+        scene, task, seen = self.scene, self._run.scheduler.task(), {}
+        running = None if task is None else task.owner.index
+        with beside_run(self._run.scheduler):
+            if step is not None and step.look is not None:
+                seen[actor] = step.look
+            elif running == actor:
+                seen[actor] = scene.look(actor, of_program(stack(sys._getframe())))
+            if step is not None and actor != NOBODY:
+                seen[actor] = (seen.get(actor) or scene.look(actor))._replace(place=step.place)
+            scene.update(
+                seen, running, self._rows.miners, step is not None and len(self._sends) > 1
+            )
+
+    def _when(self, event: EventRow | None) -> str:
+        if event is None or self._run is None:
+            return ""
+        rounds = self._run.number_of_rounds
+        return f"round {rounds}" if self._run.in_rounds else f"{seconds(event.time):.3f} s"
+
+    def _end_handling(self) -> None:
+        """Let the steps of messages that a device has not answered say why."""
+        handling, self._handling, self._handled = self._handling, None, range(0)
+        if handling is None:
+            return
+        handling.stop()
+        names = self.scene.names
+        for number, silence in handling.silences().items():
+            step = self.steps.get(number)
+            if step and step.sentence == sentences.sentence_of(self.rows[step.event], names):
+                words = f"device {step.actor} {self._in_words(silence, step.actor)}"
+                earlier = () if step.is_rule or step.above[0].text.startswith("It") else step.above
+                self.steps[number] = replace(
+                    step,
+                    sentence=sentences.with_devices(words, names),
+                    above=sentences.in_a_row(filter(None, (earlier, step.sentence))),
+                    is_rule=False,
+                )
+
+    def _in_words(self, reason: str, index: int) -> str:
+        """Say what the state of a device that enters critical sections means."""
+        if self._run is None or not isinstance(self._run.ports[index].device, WorkerDevice):
+            return reason
+        wish = next((_WISHES[flag] for flag in _WISHES if flag in self.scene.flags[index]), "")
+        reason = _STATE.sub(wish or "it does not want to enter", reason)
+        return reason.replace("it has requested already", wish or "its own request is still open")
+
+
+_BATCH = "it takes {} messages at once, so a change may come from any of them"
+
+
+def _takes_all(frames: Iterable[FrameType]) -> bool:
+    """Return whether a device is in the middle of taking all its messages."""
+    return any(frame.f_code is Medium.receive_all.__code__ for frame in frames)
+
+
+def _goes_on(sends: list[EventRow], event: EventRow) -> bool:
+    """Return whether a message belongs to the broadcast that was sent just before it."""
+    last = sends[-1]
+    is_alike = (event.kind, event.device, event.type) == (last.kind, last.device, last.type)
+    is_same = event.text.split()[:1] == last.text.split()[:1] and event.time == last.time
+    return is_alike and is_same and all(send.destination != event.destination for send in sends)
+
+
+def _file_of(devices: Iterable[object]) -> str:
+    """Return the file in which the class of the devices is written."""
+    kinds = (kind for device in devices for kind in type(device).__mro__)
+    codes = (getattr(part, "__code__", None) for kind in kinds for part in vars(kind).values())
+    return next((code.co_filename for code in codes if code is not None), "")

@@ -1,0 +1,99 @@
+"""Rows of events: turns each event of a run into the value that painters show."""
+
+from __future__ import annotations
+
+import contextlib
+from bisect import bisect_right
+from collections.abc import Sequence
+from types import SimpleNamespace
+
+from msgspec.structs import replace
+
+from emulators.course.layout import Layout
+from emulators.errors import Unresponsive
+from emulators.picture.description import EventRow, Mark
+from emulators.picture.looks import Looks
+from emulators.picture.sentences import event_text, message_label, shown
+from emulators.picture.student_calls import StudentCalls
+from emulators.trace.events import MESSAGE_KINDS, RawEnvelope, RawEvent, open_envelope
+
+
+class EventRows:
+    """The events of a run so far. Rounds in which nothing happens share a row.
+
+    `miners` says who was first to send each block of a chain.
+    """
+
+    def __init__(self, layout: Layout, looks: Looks, student_calls: StudentCalls) -> None:
+        self.rows: list[EventRow] = []
+        self.miners: dict[str, int] = {}
+        self._layout, self._looks, self._student_calls = layout, looks, student_calls
+        self._sent: dict[int, EventRow] = {}
+        self._first_round = 0
+
+    def add(self, event: RawEvent, step: int, line: int) -> None:
+        """Add an event of a step, which has happened at a line of the program."""
+        kind, time, device, subject = event
+        rows, device = self.rows, device if type(device) is int else None
+        if kind in MESSAGE_KINDS:
+            rows.append(self._of_message(event, device, step, line))
+        elif kind != "round":
+            text = shown(event_text(kind, subject))
+            rows.append(EventRow(len(rows), kind, time, device, step, text, line))
+        elif rows and rows[-1].kind == kind and rows[-1].step == step:
+            rows[-1] = replace(rows[-1], time=time, text=f"Rounds {self._first_round} to {subject}")
+        else:
+            self._first_round = subject
+            rows.append(EventRow(len(rows), kind, time, None, step, f"Round {subject}"))
+
+    def _of_message(self, event: RawEvent, device: int | None, step: int, line: int) -> EventRow:
+        kind, time, _, envelope = event
+        _, serial, sender, to, cls, *_ = envelope
+        before = None if kind == "corrupt" else self._sent.get(serial)
+        text, marks = self._content(envelope) if before is None else (before.text, before.marks)
+        to = int(to) if isinstance(to, int) or (isinstance(to, float) and to.is_integer()) else None
+        where = len(self.rows), kind, time, device, step
+        row = EventRow(*where, text, line, serial, sender, to, cls.__name__, marks)
+        if before is None:
+            self._sent[serial] = row
+            if self._layout.picture.chain is not None:
+                self._note_miners(envelope)
+        return row
+
+    def _content(self, envelope: RawEnvelope) -> tuple[str, tuple[Mark, ...]]:
+        """Return a message as one line of text, and its marks."""
+        kind = envelope[4]
+        try:
+            text = self._student_calls.call(kind, "text", lambda: message_label(envelope))
+            has_marks = self._layout.picture.message_marks or hasattr(kind, "appearance")
+            marks = self._looks.marks_of_message(open_envelope(envelope)) if has_marks else ()
+        except (Exception, Unresponsive) as error:
+            return f"<{kind.__name__}: {error}>", ()
+        return shown(text), marks
+
+    def _note_miners(self, envelope: RawEnvelope) -> None:
+        """Note who has mined the blocks of a chain: whoever is the first to send them."""
+
+        def note() -> None:
+            for name, _ in self._layout.chain(SimpleNamespace(**envelope[5])):
+                self.miners.setdefault(name, envelope[2])
+
+        with contextlib.suppress(Exception, Unresponsive):
+            self._student_calls.call(envelope[4], "chain", note)
+
+
+def row_of(rows: Sequence[EventRow], event: RawEvent) -> EventRow | None:
+    """Return the row of an event, or of a copy of it; None if it has none."""
+    kind, time, device, subject = event
+    serial = subject[1] if kind in MESSAGE_KINDS else 0
+    text = "" if serial else shown(event_text(kind, subject))
+    found = None
+    for at in range(bisect_right(rows, time, key=lambda row: row.time) - 1, -1, -1):
+        row = rows[at]
+        if row.time < time:
+            break
+        if (row.kind, row.device, row.message) == (kind, device, serial):
+            if serial or row.text == text:
+                return row
+            found = found or row
+    return found

@@ -1,0 +1,184 @@
+"""Scene of a run: its devices and its network as they were last seen, kept up step by step."""
+
+from __future__ import annotations
+
+import contextlib
+from collections import defaultdict
+from collections.abc import Mapping, Sequence
+from types import FrameType
+
+from msgspec.structs import replace
+
+from emulators.course.layout import MOST_DEVICES, Layout
+from emulators.errors import Unresponsive
+from emulators.network.topology import circle
+from emulators.picture.block_tree import Block, blocks
+from emulators.picture.description import NOBODY, DeviceView, Network
+from emulators.picture.looks import FLAGS, UNSEEN, Look, Looks, view_of
+from emulators.picture.sentences import names_of
+from emulators.picture.student_calls import StudentCalls, of_program
+from emulators.simulation.simulation import Simulation
+
+MOST_INSPECTED = 64
+"""Up to so many devices the state of all is shown, beyond that of the acting and selected one."""
+
+
+class Scene:
+    """The devices and the network of a run. Only those that have `stirred` are looked at again.
+
+    `changes_mark` tells whether the last update has changed what the picture shows of a device.
+    """
+
+    def __init__(self, run: Simulation, layout: Layout, looks: Looks, calls: StudentCalls) -> None:
+        self.stirred = set(run.ports)
+        self.flags: defaultdict[int, set[str]] = defaultdict(set)
+        self.selected = NOBODY
+        self.devices: tuple[DeviceView, ...] = ()
+        self.names: Mapping[int, str] = {}
+        self.network = Network()
+        self.blocks: tuple[Block, ...] = ()
+        self.changes_mark = False
+        self._run, self._layout, self._looks, self._student_calls = run, layout, looks, calls
+        self._seen: dict[int, Look] = {}
+        self._before: dict[int, Look] = {}
+        self._roles: dict[int, str] = {}
+        self._outlines: tuple[DeviceView, ...] = ()
+
+    def note(self, kind: str, device: int) -> None:
+        """Take note of an event of a device."""
+        self.stirred.add(device)
+        for flag, is_set in FLAGS.get(kind, ()):
+            (self.flags[device].add if is_set else self.flags[device].discard)(flag)
+            self._outlines = ()
+
+    def update(
+        self,
+        seen: Mapping[int, Look],
+        running: int | None,
+        miners: Mapping[str, int],
+        goes_on: bool,
+    ) -> None:
+        """Look at the devices that have stirred, and mark what has changed in them.
+
+        Some are `seen` already. One that is `running` has a step of its own to come. If a broadcast
+        `goes_on`, earlier changes stay marked.
+        """
+        run, former = self._run, self.devices
+        calm = set() if goes_on else set(self._before)
+        self._before = self._before if goes_on else {}
+        later = self.stirred & {running} if former else set()
+        self.stirred = (self.stirred - later | seen.keys()) & run.ports.keys()
+        for index in self.stirred:
+            look = self._at_failure(index, seen.get(index) or self.look(index, is_acting=False))
+            self._before.setdefault(index, self._seen.get(index, look))
+            self._seen[index] = look
+        roles = self._layout.roles(run.devices) if self.stirred else self._roles
+        renamed = run.ports if roles != self._roles or not former else ()
+        self._roles = roles
+        views = list(former or [DeviceView(index, str(index)) for index in run.ports])
+        for index in {*self.stirred, *renamed} & run.ports.keys():
+            views[index] = self._view(index)
+        for index in calm - self.stirred:
+            views[index] = _without_changes(views[index])
+        self.devices = tuple(views)
+        self.changes_mark = bool(former) and self._has_changed(former)
+        self.names = names_of(views)
+        self.network = self._network()
+        self.blocks = self._blocks(miners)
+        self.stirred = later
+
+    def outlines(self) -> tuple[DeviceView, ...]:
+        """Return the devices with their names and flags only, without a look at them."""
+        views = self._outlines = self._outlines or tuple(
+            self._outline(view.index) for view in self.devices
+        )
+        return views
+
+    def _outline(self, index: int) -> DeviceView:
+        own = self._seen.get(index, UNSEEN).own
+        look = UNSEEN._replace(own={"name": own.get("name", "")})
+        return view_of(index, look, look, self._flags(index), self._roles.get(index, ""))
+
+    def look(
+        self, index: int, frames: Sequence[FrameType] | None = None, is_acting: bool = True
+    ) -> Look:
+        """Return what is seen of a device now: a running one with its `frames`."""
+        port = self._run.ports[index]
+        if frames is None:
+            coroutine = port.main.coroutine if port.main else None
+            frames = of_program(coroutine.frames()) if coroutine else []
+        closely = is_acting or index == self.selected or len(self._run.ports) <= MOST_INSPECTED
+        look = self._looks.at(port.device, frames, closely)
+        if frames or self.flags[index] & {"ended", "crashed"}:
+            return look
+        return look._replace(place=self._seen.get(index, UNSEEN).place)  # the run has ended it
+
+    def _at_failure(self, index: int, look: Look) -> Look:
+        """Let a device that has failed stand at the line of its failure."""
+        failures = self._run.failures if "failed" in self.flags[index] else ()
+        place = next((found.place for found in failures if found.device == index), None)
+        return look._replace(place=self._looks.place(place.file, place.line)) if place else look
+
+    def _flags(self, index: int) -> set[str]:
+        flags = self.flags[index] | ({"liar"} if index in self._run.liars else set())
+        return flags if self._run.ports[index].ended else flags - {"failed"}  # a thread of it has
+
+    def _view(self, index: int) -> DeviceView:
+        flags = self._flags(index)
+        look = self._seen.get(index, UNSEEN)
+        return view_of(
+            index, look, self._before.get(index, look), flags, self._roles.get(index, "")
+        )
+
+    def _has_changed(self, former: Sequence[DeviceView]) -> bool:
+        """Return whether a mark is different; without any marks, whether an attribute is."""
+        has_marks = any(view.marks for view in self.devices)
+        return any(
+            _shown(self.devices[index], has_marks) != _shown(former[index], has_marks)
+            for index in self.stirred & self._run.ports.keys()
+        )
+
+    def _network(self) -> Network:
+        run, layout = self._run, self._layout
+        graph, injector = run.graph, run.fault_injector
+        places = layout.places(run.devices) if graph is None else graph.places
+        if not places and len(run.ports) > MOST_DEVICES and self.network.places:
+            places = self.network.places
+        else:
+            places = tuple((round(x, 4), round(y, 4)) for x, y in places or circle(len(run.ports)))
+        splits = [] if injector is None else injector.splits
+        network = Network(
+            places,
+            layout.channels(run.devices) if graph is None else graph.edges,
+            tuple(tuple(map(tuple, groups)) for groups in splits),
+        )
+        return self.network if network == self.network else network
+
+    def _blocks(self, miners: Mapping[str, int]) -> tuple[Block, ...]:
+        """Return the tree of all blocks, if the lecture's picture has chains."""
+        devices = self._run.devices[:MOST_DEVICES]
+        if self._layout.picture.chain is not None:
+            with contextlib.suppress(Exception, Unresponsive):  # of student code
+                chains = map(self._layout.chain, devices)
+                return self._student_calls.call(
+                    type(devices[0]), "hash", lambda: blocks([*chains], miners)
+                )
+        return ()
+
+
+def _without_changes(view: DeviceView) -> DeviceView:
+    marks = view.marks
+    if any(mark.changed for mark in marks):
+        marks = tuple(replace(mark, changed=False, new=()) for mark in marks)
+    elif not view.changed:
+        return view
+    return replace(view, marks=marks, changed=(), changes=())
+
+
+def _shown(view: DeviceView, has_marks: bool) -> tuple[object, ...]:
+    """Return what the network shows of a device; its attributes stand in for missing marks."""
+    looks = view.flags, view.text, view.color, view.shape, _without_changes(view).marks
+    if has_marks:
+        return looks
+    functions = (at for at, line in enumerate(view.state) if line.is_function)
+    return (*looks, view.state[: next(functions, None)])

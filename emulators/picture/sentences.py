@@ -1,0 +1,243 @@
+"""Sentences about a run: an event, a step with its reason, a broadcast, the change of a mark."""
+
+from __future__ import annotations
+
+import inspect
+import re
+from collections.abc import Iterable, Mapping, Sequence
+from fnmatch import fnmatchcase
+from string import Formatter
+from typing import Any
+
+from emulators.errors import Failure, legible, listed, safe_str
+from emulators.picture.description import NOBODY, STEPS, DeviceView, EventRow, Mark, Part, Sentence
+from emulators.picture.marks import NO_VALUE
+from emulators.trace.console_and_log_files import LIAR, groups_as_text
+from emulators.trace.events import open_envelope
+
+Names = Mapping[int, str]
+"""What devices are called that have a name of their own, or lie."""
+
+SENTENCES = {
+    "send": "{device} sends {message} to {to}",
+    "receive": "{device} gets {message} from {from}",
+    "undeliverable": "{message} of {from} is addressed to nobody",
+    "lose": "{message} from {from} to {to} is lost",
+    "duplicate": "{message} from {from} to {to} is on its way twice",
+    "delay": "{message} from {from} to {to} is delayed",
+    "corrupt": "{message} from {from} to {to} is changed on its way",
+    "ask": "{device} wants to enter the critical section",
+    "enter": "{device} enters the critical section",
+    "leave": "{device} leaves the critical section",
+    "cut": "{device} records its state for snapshot {text}",
+    "log": "{device}: {text}",
+    "invoke": "{device} asks: {text}",
+    "respond": "{device} is answered: {text}",
+    "todo": "not implemented yet: {text}",
+    "end": "{device} has finished",
+    "fail": "{device} fails: {text}",
+    "failure": "{text}",
+    "crash": "{device} crashes",
+    "restart": "{device} starts again",
+    "pause": "{device} stands still",
+    "resume": "{device} goes on",
+    "partition": "the network is cut: {text}",
+    "heal": "the network is mended: {text}",
+    "round": "{text}",
+    "pick": "{message} from {from} to {to} comes next",
+    "swap": "the network is {text} from here on",
+}
+"""By kind of event. A `{device}` is the one at which it happens; a failure is that of all."""
+
+_MOST = 300
+_ROUTE = re.compile(
+    r"^(?P<type>[^:]*?)\W*\b\d+\s*(?:->|→|to)\s*\d+\b[\s:,;]*(?P<content>.*)$", re.DOTALL
+)
+
+_ONE_FIELD = re.compile(r"^\w+=([^\s,]*)$")
+
+
+def message_label(envelope: Any) -> str:
+    """Return a short label for a message: its text without sender and destination."""
+    text = safe_str(open_envelope(envelope))
+    route = _ROUTE.match(text)
+    if route is not None:
+        content, name = route["content"].strip(), route["type"].strip()
+        content = _ONE_FIELD.sub(r"\1", content)
+        if not content:
+            text = name.removesuffix("Message")
+        else:
+            says = name.endswith("Message") and not content.startswith("(")
+            text = content if says else f"{name.removesuffix('Message')} {content}"
+    text = text.strip() or envelope[4].__name__
+    return text if len(text) <= _MOST else f"{text[: _MOST - 1]}…"
+
+
+def event_text(kind: str, subject: Any) -> str:
+    """Return the detail of an event as text, such as an error or the groups of a partition.
+
+    It fills the placeholder `{text}` in `SENTENCES`.
+    """
+    if subject is None:
+        return ""
+    if isinstance(subject, Failure):
+        return safe_str(subject.problem)
+    if kind in ("partition", "heal"):
+        return groups_as_text(subject)
+    if kind == "todo":
+        return safe_str(subject[0])
+    if kind == "invoke":
+        name, argument, key = subject
+        return safe_str(" ".join(str(part) for part in (name, key, argument) if part is not None))
+    return safe_str(subject)
+
+
+def shown(text: str) -> str:
+    """Return a text as a picture has it: not too long, and without what cannot be seen."""
+    return legible(text if len(text) <= _MOST else f"{text[: _MOST - 1]}…")
+
+
+def names_of(devices: Iterable[DeviceView]) -> dict[int, str]:
+    """Return what devices are called in a sentence, where that is not just their number."""
+    return {
+        view.index: f"{view.name or f'device {view.index}'}{f' {LIAR}' * ('liar' in view.flags)}"
+        for view in devices
+        if view.name or "liar" in view.flags
+    }
+
+
+def named(device: int | None, names: Names) -> Part:
+    """Return a device as a part of a sentence."""
+    return Part("nobody") if device is None else Part(names.get(device, f"device {device}"), device)
+
+
+def plain(sentence: Iterable[Part]) -> str:
+    """Return a sentence as plain text."""
+    return "".join(part.text for part in sentence)
+
+
+def _filled(template: str, parts: Mapping[str, Part | Sentence]) -> Sentence:
+    found: list[Part] = []
+    for before, name, _, _ in Formatter().parse(template):
+        part = parts[name] if name else ()
+        found += [Part(before), *(part if isinstance(part, tuple) else [part])]
+    return _capitalized(found)
+
+
+def _capitalized(parts: Iterable[Part]) -> Sentence:
+    first, *rest = [part for part in parts if part.text] or [Part("")]
+    if not first.is_message:
+        first = Part(first.text[:1].upper() + first.text[1:], first.device)
+    return first, *rest
+
+
+def with_devices(text: str, names: Names) -> Sentence:
+    """Return a text as a sentence, the devices in it with their names and colors."""
+    pieces = enumerate(re.split(r"\b[Dd]evice (\d+)\b(?: \(byzantine\))?", text))
+    return _capitalized(named(int(piece), names) if at % 2 else Part(piece) for at, piece in pieces)
+
+
+def sentence_of(event: EventRow, names: Names, template: str = "") -> Sentence:
+    """Return an event as a sentence."""
+    kind = "failure" if event.kind == "fail" and event.device is None else event.kind
+    source = NOBODY if event.source is None else event.source
+    parts = {"device": named(event.device, names), "text": Part(event.text)}
+    if event.message:
+        parts["message"] = Part(event.text, source, True)
+        for name, end in (("from", event.source), ("to", event.destination)):
+            again = kind in ("send", "receive") and end == event.device
+            parts[name] = Part("itself", source) if again else named(end, names)
+    return _filled(template or SENTENCES.get(kind, "{device}: {text}"), parts)
+
+
+def words_of(event: EventRow, names: Names | None = None) -> str:
+    """Return an event as plain text."""
+    return plain(sentence_of(event, names or {}))
+
+
+# -- a step
+
+_MOST_TOLD = 3
+_BETWEEN = Part("   ·   ")
+_ASKS = "{device} asks {to} to let it enter: {message}"
+
+
+def in_a_row(sentences: Iterable[Sentence]) -> Sentence:
+    """Return some sentences as one line."""
+    return tuple(part for sentence in sentences for part in (_BETWEEN, *sentence))[1:]
+
+
+def told(events: Sequence[EventRow], names: Names, is_asking: bool) -> tuple[Sentence, Sentence]:
+    """Return the headline for the events of a step, and the line above it with the others.
+
+    The headline tells its message, or what that has led to. `is_asking`: the sender waits to enter.
+    """
+    events = [event for event in events if event.kind not in ("round", "pick")]
+    main = max(
+        range(len(events)), key=lambda at: (events[at].kind in (*STEPS, *_OUTCOMES), at), default=-1
+    )
+    if main < 0:
+        return (), ()
+    event, others = events[main], events[:main] + events[main + 1 :]
+    asks = is_asking and event.kind == "send" and event.text.lower().startswith("request")
+    others = sorted(others, key=lambda other: other.kind in (*STEPS, *_FAULTS))[-_MOST_TOLD:]
+    above = (sentence_of(other, names) for other in sorted(others, key=lambda other: other.row))
+    return sentence_of(event, names, _ASKS if asks else ""), in_a_row(above)
+
+
+_FAULTS = ("crash", "restart", "fail", "partition", "heal", "lose", "duplicate", "delay", "corrupt")
+_OUTCOMES = (*_FAULTS, "enter", "respond", "cut", "todo", "swap")
+"""Events that make the headline of a step, if they follow its message."""
+
+
+def broadcast(sends: Sequence[EventRow], devices: int, names: Names) -> Sentence:
+    """Return messages of one class that a device has sent in a row as one sentence."""
+    first, receivers = sends[0], {send.destination for send in sends}
+    is_same = all(send.text == first.text for send in sends)
+    text = first.text if is_same else first.type.removesuffix("Message") or first.type
+    if len(receivers) == devices:
+        to = "all"
+    elif len(receivers - {first.device}) == devices - 1:
+        to = "all others"
+    elif names:
+        to = listed(named(send.destination, names).text for send in sends)
+    else:
+        to = f"devices {listed(send.destination for send in sends)}"
+    sender = named(first.device, names)
+    parts = {"device": sender, "message": Part(text, sender.device, True), "to": Part(to)}
+    return _filled(SENTENCES["send"], parts)
+
+
+def of_marks(view: DeviceView, templates: Mapping[str, str], names: Names) -> Sentence:
+    """Return the sentence that a lecture has for a mark that has changed; the first one that fits."""
+    for pattern, template in templates.items():
+        for mark in view.marks:
+            if mark.changed and _is_meant(mark, pattern) and (value := _gained(mark, names)):
+                parts = {"device": named(view.index, names), "name": Part(mark.name)}
+                return _filled(template, {**parts, "value": value})
+    return ()
+
+
+def _is_meant(mark: Mark, pattern: str) -> bool:
+    """Return whether a pattern names a mark; a role is named by its text, too."""
+    return fnmatchcase(mark.name, pattern) or (mark.kind == "role" and mark.text == pattern)
+
+
+def _gained(mark: Mark, names: Names) -> Sentence:
+    """Return in words what is new in a mark; nothing if it has only lost something."""
+    if mark.kind == "points":
+        return tuple(named(index, names) for index in mark.new[:1])
+    if mark.kind == "pips":
+        text = "{} of {}".format(*mark.numbers) if mark.numbers[0] else ""
+    elif mark.kind in ("dots", "cells"):
+        text = listed(mark.cells[place].text if mark.cells else place for place in mark.new)
+    else:
+        text = mark.name if mark.kind == "holds" else mark.text
+    return (Part(text),) if text not in ("", NO_VALUE) else ()
+
+
+def rule_of(devices: Iterable[object]) -> str:
+    """Return the first sentence of the class of all devices, if there is only one."""
+    kinds = {type(device) for device in devices}
+    text = inspect.getdoc(kinds.pop()) or "" if len(kinds) == 1 else ""
+    return " ".join(text.partition("\n\n")[0].split()).partition(". ")[0].removesuffix(".")

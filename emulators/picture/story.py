@@ -1,0 +1,89 @@
+"""Story of a run: the description of all its steps, which plays without the program."""
+
+from __future__ import annotations
+
+import linecache
+import os
+from collections.abc import Iterable, Mapping
+
+from msgspec import Struct
+
+from emulators.picture.causes import pasts
+from emulators.picture.description import EventRow, Step
+from emulators.picture.findings import Findings, judged
+from emulators.picture.history import Arrow, EventIndex
+from emulators.picture.narrator import Narrator
+from emulators.picture.sentences import shown, words_of
+
+_AROUND = 12
+_MOST_PASTS = 1_000_000
+"""Events times devices up to which a story knows the causal past of each event."""
+
+
+class Excerpt(Struct, frozen=True):
+    """Lines of a file of the program, from the number `first` on."""
+
+    file: str
+    first: int
+    lines: tuple[str, ...]
+
+
+class Caption(Struct, frozen=True):
+    """What a teacher says at a step. With an `answer` it is a question: guess first."""
+
+    step: int
+    text: str
+    answer: str = ""
+
+
+class Story(Struct, frozen=True):
+    """A whole run, or a part of it. It opens at the step `start`.
+
+    `words` has each of the `rows` as a sentence, and `pasts` its causal past, if the run is small
+    enough for that.
+    """
+
+    title: str
+    about: str
+    steps: tuple[Step, ...]
+    rows: tuple[EventRow, ...]
+    start: int = 0
+    arrows: tuple[Arrow, ...] = ()
+    words: tuple[str, ...] = ()
+    pasts: tuple[tuple[int, ...], ...] = ()
+    sources: tuple[Excerpt, ...] = ()
+    captions: tuple[Caption, ...] = ()
+
+
+def story_of(title: str, about: str, narrator: Narrator, findings: Findings) -> Story:
+    """Return the story of a run whose narrator has come to its end."""
+    steps = tuple(judged(step, findings) for step in narrator.steps.values())
+    history = EventIndex(len(steps[-1].devices))
+    history.extend(narrator.rows)
+    is_small = len(history) * len(history.lanes) <= _MOST_PASTS
+    start = steps[0].number if findings.failure is None else findings.failure.step
+    return Story(
+        title,
+        about,
+        steps,
+        tuple(history.rows),
+        min(max(start, steps[0].number), steps[-1].number),
+        tuple(history.arrows),
+        tuple(words_of(row, narrator.scene.names) for row in history.rows),
+        tuple(pasts(history)) if is_small else (),
+        _excerpts(steps, narrator.looks.files, narrator.main_file),
+    )
+
+
+def _excerpts(steps: Iterable[Step], files: Mapping[str, str], main: str) -> tuple[Excerpt, ...]:
+    """Return the lines at which devices stand, of the files beside the program's main file."""
+    lines: dict[str, set[int]] = {}
+    for place in {view.place for step in steps for view in step.devices}:
+        if place is not None and os.path.dirname(files[place.file]) == os.path.dirname(main):
+            lines.setdefault(place.file, set()).add(place.line)
+    found = []
+    for name, seen in sorted(lines.items()):
+        first = max(1, min(seen) - _AROUND)
+        text = linecache.getlines(files[name])[first - 1 : max(seen) + _AROUND]
+        found.append(Excerpt(name, first, tuple(shown(line.rstrip("\n")) for line in text)))
+    return tuple(found)
