@@ -155,6 +155,8 @@ class Focus(Struct, frozen=True):
     """What the diagram of a failure shows: some `rows` in some `lanes`.
 
     `guilty` rows show the failure, and the `decisive` one completes it. `folded` counts the rest.
+    The decisive row is the receipt of a message, or the answer to an operation. `notes` are
+    call-outs: each a row, and what happens there in a few words, such as ``fits no order``.
     """
 
     rows: tuple[int, ...]
@@ -162,6 +164,7 @@ class Focus(Struct, frozen=True):
     guilty: tuple[int, ...] = ()
     decisive: int = -1
     folded: str = ""
+    notes: tuple[tuple[int, str], ...] = ()
 
 
 class Failure(Struct, frozen=True):

@@ -33,7 +33,9 @@ export interface Arrow {
 
 export interface Light { name: string; title: string; holds: boolean | null; text: string; step: number }
 
-export interface Focus { rows: number[]; lanes: number[]; guilty: number[]; decisive: number; folded: string }
+export interface Focus {
+  rows: number[]; lanes: number[]; guilty: number[]; decisive: number; folded: string; notes: [number, string][];
+}
 
 export interface Failure {
   title: string; sentence: Sentence; step: number; devices: number[]; focus: Focus | null; waits: [number, number][];
