@@ -101,7 +101,7 @@ class Picture(NamedTuple):
     """The picture of a lecture's network: places and marks. Without one, devices stand in a circle."""
 
     places: Callable[[Sequence[Device]], Sequence[tuple[float, float]]] | None = None
-    """Returns where the devices stand, in a unit square."""
+    """Returns where the devices stand, in a unit square; `layout.row` and `column` make a table."""
     partners: Callable[[Device], Iterable[int] | None] | None = None
     """Returns the devices that a device deals with, or None. Lines are drawn to them."""
     address: Callable[[Device], int | None] | None = None
@@ -115,6 +115,8 @@ class Picture(NamedTuple):
     sentences: Mapping[str, str] = _NOTHING
     """By the name of a mark, in which * is any text: the headline of a step that changes it, with
     ``{device}``, ``{name}`` and the new ``{value}``. The first one that fits is taken."""
+    addresses: Callable[[Device], int] | None = None
+    """Returns how many addresses the ring of a device has. Devices then stand at their true places."""
 
 
 class Command(NamedTuple):

@@ -5,7 +5,8 @@ from __future__ import annotations
 import contextlib
 import math
 import re
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence, Sized
+from statistics import fmean
 from typing import TYPE_CHECKING, TypeVar
 
 from emulators.course.declaration import Picture
@@ -21,6 +22,8 @@ Places = tuple[tuple[float, float], ...]
 """Where devices stand in a unit square."""
 MOST_DEVICES = 64
 """With more devices than this the picture shows no roles and no partners."""
+_LEAST_TURN = 1 / 14
+"""The share of a ring that lies between two devices at least."""
 _Answer = TypeVar("_Answer")
 
 
@@ -67,15 +70,29 @@ class Layout:
 
     def places(self, devices: Sequence[Device]) -> Places:
         """Return positions for the devices: as declared, on a ring, or by role; or none."""
-        ring = self._ring(devices)
-        if (declared := self.declared_places(devices)) or not ring:
-            return declared or self._by_roles(devices)
+        if declared := self.declared_places(devices):
+            return declared
+        if turns := self.turns(devices):
+            return _on_ring(turns, len(devices))
+        if not (ring := self._ring(devices)):
+            return self._by_roles(devices)
         found = dict(zip(ring, circle(len(ring)), strict=True))
         inside = [index for index in range(len(devices)) if index not in found]
         share = 0.36 if len(inside) > 1 else 0.0
         for index, (x, y) in zip(inside, circle(len(inside)), strict=True):
             found[index] = (0.5 + share * (x - 0.5), 0.5 + share * (y - 0.5))
         return tuple(found[index] for index in range(len(devices)))
+
+    def turns(self, devices: Sequence[Device]) -> dict[int, float]:
+        """Return how far round the ring each of its devices is, from 0 to 1, if it has a size."""
+        addresses, size_of = self._addresses(devices), self.picture.addresses
+        if size_of is None or len(devices) > MOST_DEVICES:
+            return {}
+
+        def checked() -> dict[int, float]:
+            return {at: place / size_of(devices[at]) % 1 for at, place in addresses.items()}
+
+        return self.asked("addresses", checked) or {}
 
     def declared_places(self, devices: Sequence[Device]) -> Places:
         """Return the positions that the lecture gives to the devices, or none."""
@@ -136,6 +153,46 @@ class Layout:
                 mistake = mistake_in_course(error) or f"your declaration: {describe(error)}"
                 warn(f"the picture is drawn without its {name}: {mistake}")
             return None
+
+
+def row(devices: Sized) -> Places:
+    """Return places side by side. The marks of the devices then form a table below them."""
+    return tuple(((index + 0.5) / len(devices), 0.5) for index in range(len(devices)))
+
+
+def column(devices: Sized) -> Places:
+    """Return places below each other. The marks of the devices then form a table beside them."""
+    return tuple((y, x) for x, y in row(devices))
+
+
+def _on_ring(turns: Mapping[int, float], count: int) -> Places:
+    """Return places on a circle, clockwise from its top; other devices stand at the left edge."""
+    order = sorted(turns, key=turns.__getitem__)
+    apart = _apart([turns[index] for index in order], min(_LEAST_TURN, 1 / len(order)))
+    found = {
+        index: (0.5 + math.sin(math.tau * turn) / 2, 0.5 - math.cos(math.tau * turn) / 2)
+        for index, turn in zip(order, apart, strict=True)
+    }
+    others = [index for index in range(count) if index not in found]
+    found.update((index, (0.0, y)) for index, (_, y) in zip(others, column(others), strict=True))
+    return tuple(found[index] for index in range(count))
+
+
+def _apart(turns: Sequence[float], gap: float) -> list[float]:
+    """Return sorted places on a ring, moved as little as leaves a gap between neighbors."""
+    groups = [[turn] for turn in turns]  # each has, by member, where that wants the first to be
+    at = 0
+    while 1 < len(groups) > at:
+        following = (at + 1) % len(groups)
+        group, shift = groups[at], (following == 0) - gap * len(groups[at])
+        if fmean(groups[following]) + shift < fmean(group):
+            group += [turn + shift for turn in groups.pop(following)]
+            at = 0
+        else:
+            at += 1
+    found = [fmean(group) + gap * number for group in groups for number in range(len(group))]
+    wrapped = len(turns) - turns.index(groups[0][0])
+    return found[wrapped:] + found[:wrapped]
 
 
 def matrix(devices: Sequence[Device], partners: Callable[[Device], Iterable[int] | None]) -> Places:

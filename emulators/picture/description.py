@@ -109,12 +109,14 @@ class DeviceView(Struct, frozen=True):
 class Network(Struct, frozen=True):
     """Where the devices stand in a unit square, and their channels: None if all reach all.
 
-    `splits` are the groups of each partition that holds.
+    `splits` are the groups of each partition that holds. The devices of a `ring` stand on a circle,
+    at the true places of their addresses.
     """
 
     places: tuple[tuple[float, float], ...] = ()
     edges: tuple[tuple[int, int], ...] | None = None
     splits: tuple[tuple[tuple[int, ...], ...], ...] = ()
+    ring: tuple[int, ...] = ()
 
 
 class EventRow(Struct, frozen=True):

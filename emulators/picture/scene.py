@@ -151,6 +151,7 @@ class Scene:
             places,
             layout.channels(run.devices) if graph is None else graph.edges,
             tuple(tuple(map(tuple, groups)) for groups in splits),
+            tuple(layout.turns(run.devices)) if graph is None else (),
         )
         return self.network if network == self.network else network
 

@@ -30,8 +30,9 @@ from emulators.picture.network_layout import LAYOUTS
 from emulators.runs.run import RunConfig
 from emulators.window import theme as themes
 from emulators.window.actions import ActionEntry, Actions
+from emulators.window.block_tree_view import BlockTreeView
 from emulators.window.headline import Header, Headline
-from emulators.window.inspector import BlockTreeView, Inspector
+from emulators.window.inspector import Inspector
 from emulators.window.network_view import NetworkView
 from emulators.window.panels import Footer, Panels
 from emulators.window.session import NONE, Session

@@ -19,7 +19,7 @@ export interface DeviceView {
   text: string; color: string; shape: string; legend: string;
 }
 
-export interface Network { places: [number, number][]; edges: [number, number][] | null; splits: number[][][] }
+export interface Network { places: [number, number][]; edges: [number, number][] | null; splits: number[][][]; ring: number[] }
 
 export interface EventRow {
   row: number; kind: string; time: number; device: number | null; step: number; text: string; line: number;
