@@ -104,7 +104,7 @@ class Narrator(Observer):
 
     def __enter__(self) -> None:
         if self._handling is not None:
-            self._handling.start()
+            self._handling.start(is_suspended=True)
 
     def __exit__(self, *error: object) -> None:
         """Leave the thread untraced while the run stands still."""
@@ -126,10 +126,17 @@ class Narrator(Observer):
 
     def on_event(self, event: RawEvent) -> None:
         """Add an event to the step at hand, or begin a new step."""
-        run, (kind, _, device, _) = self._run, event
-        if run is None:
+        if self._handling is not None:
+            self._handling.stop()
+        if self._run is None:
             self._early.append(event)
-            return
+        else:
+            self._hear(self._run, event)
+        if self._handling is not None:
+            self._handling.start()
+
+    def _hear(self, run: Simulation, event: RawEvent) -> None:
+        kind, _, device, _ = event
         if kind in STEPS:
             self._close(
                 kind == "send" and self._open is not None and self._open.event.device == device
@@ -167,6 +174,8 @@ class Narrator(Observer):
                 return
             if self._open and item.coroutine and _takes_all(item.coroutine.frames()):
                 return
+        if self._handling is not None:
+            self._handling.stop()
         self._close()
         self._end_handling()
 

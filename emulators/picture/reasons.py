@@ -87,15 +87,12 @@ class Handling:
 
     def receives(self, step: int, giving: FrameType, frames: Iterable[FrameType]) -> None:
         """Note that the frame `giving` is about to return a message to the program's `frames`."""
-        self._note_queues()
         self._awaited, self._frames = step, [giving, *frames]
-        self.start()
 
     def sends(self, frames: Iterable[FrameType], to: object, later: bool) -> None:
         """Note that the device sends something, because of the message that it handles; or just
         after the last one, unless that is `later`.
         """
-        self._note_queues()
         self._frames = list(frames)
         last = next(reversed(self._messages.values()), None)
         if last is not None and not later:
@@ -105,23 +102,25 @@ class Handling:
     def _held(self, frame: FrameType) -> set[int]:
         return {id(value) for value in frame.f_locals.values()} & self._messages.keys()
 
-    def start(self) -> None:
+    def start(self, is_suspended: bool = False) -> None:
         """Trace the program, unless a debugger does."""
-        if self._is_tracing or sys.gettrace() is None:
+        if sys.gettrace() is None:
             self._is_tracing = True
-            sys.settrace(self._on_call)
             for frame in self._frames:
                 frame.f_trace = self._on_line if _is_program(frame) else self._on_return
+            sys.settrace(self._on_call)
+            for frame in self._frames if is_suspended else ():
                 _report_lines(frame)
 
     def stop(self) -> None:
         """Stop tracing."""
         if self._is_tracing:
-            self._is_tracing = False
             sys.settrace(None)
+            self._is_tracing = False
             for frame in self._frames:
                 frame.f_trace = None
-        self._note_queues()
+        if self._queued:
+            self._note_queues()
 
     def _note_queues(self) -> None:
         lists = [value for value in vars(self._device).values() if isinstance(value, list)]
@@ -136,7 +135,8 @@ class Handling:
         return self._on_return
 
     def _on_call(self, frame: FrameType, event: str, value: Any) -> Any:
-        return self._on_line if self._noted < _MOST_NOTED and _is_program(frame) else None
+        is_wanted = is_of_program(frame.f_code.co_filename) and self._noted < _MOST_NOTED
+        return self._on_line if is_wanted else None
 
     def _on_line(self, frame: FrameType, event: str, value: Any) -> Any:
         """Trace a line of student code: note if it queues a message or decides against a reply."""
@@ -209,7 +209,7 @@ def _refusal(test: _Test, frame: FrameType, senders: frozenset[str]) -> str | No
 
     None where that does not depend on the condition, an empty text if it cannot be told.
     """
-    if_true, if_false = (bool(_called(*part) & senders) for part in (test.if_true, test.if_false))
+    if_true, if_false = (not names.isdisjoint(senders) for names in (test.if_true, test.if_false))
     if _is_routing(test.test):
         return None
     try:
@@ -219,15 +219,15 @@ def _refusal(test: _Test, frame: FrameType, senders: frozenset[str]) -> str | No
     said = _reason(test.test, holds, frame)
     if not (if_false if holds else if_true):
         return said if not holds and said.startswith("it has only") else None
-    return said if "self." in ast.unparse(test.test) else ""
+    return said if "self." in _source(test.test) else ""
 
 
 class _Test(NamedTuple):
-    """A condition, and what the program does if it is true, or false."""
+    """A condition, and the functions that the program calls if it is true, or false."""
 
     test: ast.expr
-    if_true: list[ast.stmt]
-    if_false: list[ast.stmt]
+    if_true: set[str]
+    if_false: set[str]
 
 
 class _Program:
@@ -250,7 +250,7 @@ class _Program:
             if isinstance(one, ast.If):
                 leaves = isinstance(one.body[-1], (ast.Return, ast.Continue, ast.Break))
                 rest = block[number + 1 :] if leaves else []
-                self.tests[one.lineno] = _Test(one.test, one.body, [*one.orelse, *rest])
+                self.tests[one.lineno] = _Test(one.test, _called(*one.body), _called(*one.orelse, *rest))
             elif isinstance(one, ast.Expr) and _called(one) & {"append", "add"}:
                 self.queues.add(one.lineno)
 
@@ -451,6 +451,7 @@ def _order(one: tuple[Any, ...], other: tuple[Any, ...], frame: FrameType) -> st
     return f"the request of device {first} is older"
 
 
+@lru_cache(maxsize=1024)
 def _is_fixed(node: ast.expr) -> bool:
     """Return whether an expression is a constant, or a member of an enumeration."""
     return isinstance(node, ast.Constant) or ast.unparse(node)[:1].isupper()
@@ -458,7 +459,7 @@ def _is_fixed(node: ast.expr) -> bool:
 
 def _value(node: ast.expr, frame: FrameType) -> Any:
     """Evaluate an expression in a frame; raise `_UnknownReason` if it may have side effects."""
-    for part in ast.walk(node):
+    for part in _with_effects(node):
         if isinstance(part, (ast.NamedExpr, ast.Await, ast.Yield)):
             raise _UnknownReason
         if isinstance(part, ast.Call):
@@ -477,10 +478,23 @@ def _value(node: ast.expr, frame: FrameType) -> Any:
 
 
 @lru_cache(maxsize=1024)
+def _with_effects(node: ast.expr) -> list[ast.AST]:
+    """Return the parts of an expression that may change something."""
+    kinds = ast.NamedExpr, ast.Await, ast.Yield, ast.Call
+    return [part for part in ast.walk(node) if isinstance(part, kinds)]
+
+
+@lru_cache(maxsize=1024)
 def _compiled(node: ast.expr) -> CodeType:
     return compile(ast.Expression(node), "<condition>", "eval")
 
 
+@lru_cache(maxsize=1024)
+def _source(node: ast.expr) -> str:
+    return ast.unparse(node)
+
+
+@lru_cache(maxsize=1024)
 def _name(node: ast.expr) -> str:
     """Return the name of an attribute in words, with its owner; nothing for other expressions."""
     while isinstance(node, ast.Call):
