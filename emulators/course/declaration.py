@@ -98,7 +98,7 @@ class Algorithm(NamedTuple):
 
 
 class Picture(NamedTuple):
-    """The picture of a lecture's network: places and marks. Without one, devices stand in a circle."""
+    """The picture of a lecture: places and marks. Without places, devices stand in a circle."""
 
     places: Callable[[Sequence[Device]], Sequence[tuple[float, float]]] | None = None
     """Returns where the devices stand, in a unit square; `layout.row` and `column` make a table."""

@@ -22,7 +22,7 @@ from emulators.trace.events import Observer, RawEvent
 
 MOST_EVENTS = 200_000
 """Later events are left out: a page of 100,000 opens within three seconds."""
-MOST_SEEN = 5_000
+MOST_SEEN = 3_000
 """Steps of a page that show marks and states; later ones have only sentences and messages."""
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import sys
 from collections.abc import Callable, Iterable
 from types import FrameType
@@ -17,7 +16,17 @@ from emulators.kernel.scheduler import Resumable, Task
 from emulators.kernel.time_units import seconds
 from emulators.Medium import Medium
 from emulators.picture import sentences
-from emulators.picture.description import NOBODY, STEPS, Broadcast, EventRow, Part, Place, Step
+from emulators.picture.description import (
+    NOBODY,
+    STEPS,
+    Broadcast,
+    EventRow,
+    Part,
+    Place,
+    Sentence,
+    Step,
+)
+from emulators.picture.headline import Draft, headline
 from emulators.picture.looks import Look, Looks
 from emulators.picture.reasons import Handling, forget_programs, reason_of
 from emulators.picture.rows import EventRows
@@ -29,9 +38,6 @@ from emulators.trace.events import Observer, RawEvent
 
 _MOST_HANDLED = 40
 """Steps of one device in a row up to which it is traced."""
-_STATE = re.compile(r"\bits state is \w+")
-_WISHES = {"inside": "it is inside", "waiting": "it wants to enter itself"}
-"""What the state of a device that enters critical sections means, by its flags."""
 _AT_CHANNELS = frozenset({"lose", "duplicate", "delay", "corrupt", "pick"})
 _BEGINNING = (Part("Nothing has happened yet"),)
 
@@ -42,7 +48,6 @@ class _Open(NamedTuple):
     event: EventRow
     place: Place | None = None
     reason: str = ""
-    batch: int = 0
     look: Look | None = None
 
 
@@ -51,8 +56,9 @@ class Narrator(Observer):
 
     `watch` gets the run before it begins, and `end` is called after it. A step has neither lights
     nor a failure yet; `noticed` says at which step each property was first seen violated.
-    Devices are looked at in the steps that are seen `closely`. Where it `explains`, the program is
-    traced there. The first `skipped` events are only counted, and so are all `left_out` after the `most`.
+    Devices are looked at in the steps that are seen `closely`, and where a property is violated.
+    If it `explains`, the program is traced there. The first `skipped` events are only counted, and
+    so are all `left_out` after the `most`.
     """
 
     def __init__(
@@ -74,7 +80,9 @@ class Narrator(Observer):
         self._rows = EventRows(self._layout, self.looks, self._calls)
         self.rows = self._rows.rows
         self._explains, self._skipped, self._most = explains, skipped, most
-        self.left_out = self._batch = 0
+        self.left_out = 0
+        self._batch: list[EventRow] = []
+        self._drafts: dict[int, Draft] = {}
         self._early: list[RawEvent] = []
         self._run: Simulation | None = None
         self._open: _Open | None = None
@@ -82,14 +90,15 @@ class Narrator(Observer):
         self._sends: list[EventRow] = []
         self._last: dict[int, EventRow] = {}
         self._handling: Handling | None = None
-        self._handled = range(0)
-        self._rule = ""
+        self._seen = -1
+        self._rule: Sentence = ()
 
     def watch(self, run: Simulation, picture: Picture) -> None:
         """Describe the beginning of a run whose devices are constructed."""
         self._layout.picture = picture
         self._run, self.scene = run, Scene(run, self._layout, self.looks, self._calls)
-        self.main_file, self._rule = _file_of(run.devices), sentences.rule_of(run.devices)
+        self.main_file, rule = _file_of(run.devices), sentences.rule_of(run.devices)
+        self._rule = (Part(rule),) if rule else ()
         forget_programs()
         run.scheduler.after_step.append(self._after_task)
         if not self._skipped:
@@ -100,7 +109,7 @@ class Narrator(Observer):
     @property
     def settled(self) -> int:
         """The number of steps that nothing later can add to."""
-        return min(self.count, self._handled.start if self._handling else self.count) - 1
+        return min(self._drafts, default=self.count) - 1
 
     def __enter__(self) -> None:
         if self._handling is not None:
@@ -108,11 +117,15 @@ class Narrator(Observer):
 
     def __exit__(self, *error: object) -> None:
         """Leave the thread untraced while the run stands still."""
+        self._untrace()
+
+    def _untrace(self) -> None:
         if self._handling is not None:
             self._handling.stop()
 
     def end(self) -> Step:
         """Describe the last step, and return the end of the run, without its verdict."""
+        self._untrace()
         self._close()
         self._end_handling()
         assert self._run is not None
@@ -126,8 +139,7 @@ class Narrator(Observer):
 
     def on_event(self, event: RawEvent) -> None:
         """Add an event to the step at hand, or begin a new step."""
-        if self._handling is not None:
-            self._handling.stop()
+        self._untrace()
         if self._run is None:
             self._early.append(event)
         else:
@@ -174,8 +186,7 @@ class Narrator(Observer):
                 return
             if self._open and item.coroutine and _takes_all(item.coroutine.frames()):
                 return
-        if self._handling is not None:
-            self._handling.stop()
+        self._untrace()
         self._close()
         self._end_handling()
 
@@ -185,27 +196,25 @@ class Narrator(Observer):
         before = self._last.get(NOBODY if device is None else device)
         follows = before is not None and before.step == number - 1
         self._note_broadcast(event)
-        if not follows or len(self._handled) >= _MOST_HANDLED:
+        if not follows or len(self._drafts) >= _MOST_HANDLED:
             self._end_handling()
+        batch, self._batch = self._batch if follows else [], []
         if run is None or device is None or not (self.wanted(number) and self.closely(number)):
             return _Open(event)
-        place, reason, batch = self.looks.place_of(frames), "", 0
-        self._handled = range(self._handled.start if self._handling else number, number + 1)
+        place, reason = self.looks.place_of(frames), ""
         if event.kind == "receive":
             calls = list(stack(sys._getframe()))
+            self._batch = [*batch, event] if _takes_all(calls) else []
             giving = next((call for call in calls if call.f_code is Port.deliver.__code__), None)
-            if _takes_all(calls):
-                batch = self._batch = 1 + (self._batch if follows and self._batch else 0)
             if self._explains and giving is not None and frames:
                 self._handling = self._handling or Handling(run.ports[device].device)
                 self._handling.receives(number, giving, frames)
-        elif self._explains and before is not None:
+            return _Open(event, place)
+        if self._explains and before is not None:
             if self._handling is not None:
                 self._handling.sends(frames, event.destination, event.time > before.time)
-            reason = self._in_words(reason_of(frames), device) if before.kind == "receive" else ""
-        self._batch = batch
-        look = self.scene.look(device, frames) if event.kind == "send" else None
-        return _Open(event, place, reason, batch, look)
+            reason = reason_of(frames) if before.kind == "receive" else ""
+        return _Open(event, place, reason, self.scene.look(device, frames))
 
     def _note_broadcast(self, event: EventRow) -> None:
         if not self._sends or not _goes_on(self._sends, event):
@@ -222,10 +231,11 @@ class Narrator(Observer):
         step, self._open = self._open, None
         if step is None or self._run is None:
             return
-        self._describe(step.event.step, step if sends_more else step._replace(look=None))
+        number = step.event.step
         for guard in self._run.properties:
             if guard.violation is not None:
-                self.noticed.setdefault(guard.name, step.event.step)
+                self.noticed.setdefault(guard.name, number)
+        self._describe(number, step if sends_more else step._replace(look=None))
 
     def _describe(self, number: int, step: _Open | None) -> None:
         run, scene, first = self._run, self.scene, self._told
@@ -235,25 +245,17 @@ class Narrator(Observer):
             return
         event = step.event if step else None
         actor = NOBODY if event is None or event.device is None else event.device
-        is_close = self.closely(number)
+        is_close = self.closely(number) or number in self.noticed.values()
+        draft = Draft(self.rows[first:], scene.names)
         if is_close:
+            if self._seen != number - 1:
+                scene.forget()
+            self._seen = number
             self._look(actor, step)
-        names = scene.names
-        sentence, above = sentences.told(self.rows[first:], names, "waiting" in scene.flags[actor])
-        if event is not None and step is not None and is_close and actor != NOBODY:
-            view = scene.devices[actor]
-            is_plain = sentence == sentences.sentence_of(event, names)
-            templates = self._layout.picture.sentences if scene.changes_mark else {}
-            if is_plain and (gain := sentences.of_marks(view, templates, names)):
-                sentence, above = gain, sentences.in_a_row(filter(None, (above, sentence)))
-            elif step.reason and not above:
-                above = sentences.with_devices(f"because {step.reason}:", names)
-            elif step.batch > 1 and scene.changes_mark and not above:
-                above = sentences.with_devices(_BATCH.format(step.batch), names)
-        together = None
-        if step is not None and self._sends[1:]:
-            told = sentences.broadcast(self._sends, len(run.ports), names)
-            together = Broadcast(told, tuple(send.row for send in self._sends))
+            draft = self._with_actor(draft._replace(names=scene.names), actor, step)
+        if self._handling is not None:
+            self._drafts[number] = draft
+        sentence, above = headline(draft)
         self.steps[number] = Step(
             number,
             len(self.rows),
@@ -261,14 +263,31 @@ class Narrator(Observer):
             actor,
             sentence or (_BEGINNING if number == 0 else ()),
             self._when(event),
-            above or ((Part(self._rule),) if self._rule else ()),
+            above or self._rule,
             scene.devices if is_close else scene.outlines(),
             scene.network,
             is_rule=not above,
             changes_mark=is_close and scene.changes_mark,
-            broadcast=together,
+            broadcast=None if step is None else self._broadcast(),
             blocks=scene.blocks if is_close else (),
         )
+
+    def _with_actor(self, draft: Draft, actor: int, step: _Open | None) -> Draft:
+        if step is None or actor == NOBODY or self._run is None:
+            return draft
+        return draft._replace(
+            actor=self.scene.devices[actor],
+            templates=self._layout.picture.sentences if self.scene.changes_mark else None,
+            is_worker=isinstance(self._run.ports[actor].device, WorkerDevice),
+            reason=step.reason,
+            batch=self._batch,
+        )
+
+    def _broadcast(self) -> Broadcast | None:
+        if len(self._sends) < 2:
+            return None
+        sentence = sentences.broadcast(self._sends, len(self.scene.devices), self.scene.names)
+        return Broadcast(sentence, tuple(send.row for send in self._sends))
 
     def _look(self, actor: int, step: _Open | None) -> None:
         """Bring the scene up to date; the acting device stands at the line of its message."""
@@ -294,33 +313,16 @@ class Narrator(Observer):
 
     def _end_handling(self) -> None:
         """Let the steps of messages that a device has not answered say why."""
-        handling, self._handling, self._handled = self._handling, None, range(0)
+        handling, drafts = self._handling, self._drafts
+        self._handling, self._drafts = None, {}
         if handling is None:
             return
         handling.stop()
-        names = self.scene.names
         for number, silence in handling.silences().items():
-            step = self.steps.get(number)
-            if step and step.sentence == sentences.sentence_of(self.rows[step.event], names):
-                words = f"device {step.actor} {self._in_words(silence, step.actor)}"
-                earlier = () if step.is_rule or step.above[0].text.startswith("It") else step.above
-                self.steps[number] = replace(
-                    step,
-                    sentence=sentences.with_devices(words, names),
-                    above=sentences.in_a_row(filter(None, (earlier, step.sentence))),
-                    is_rule=False,
-                )
-
-    def _in_words(self, reason: str, index: int) -> str:
-        """Say what the state of a device that enters critical sections means."""
-        if self._run is None or not isinstance(self._run.ports[index].device, WorkerDevice):
-            return reason
-        wish = next((_WISHES[flag] for flag in _WISHES if flag in self.scene.flags[index]), "")
-        reason = _STATE.sub(wish or "it does not want to enter", reason)
-        return reason.replace("it has requested already", wish or "its own request is still open")
-
-
-_BATCH = "it takes {} messages at once, so a change may come from any of them"
+            if number in drafts and number in self.steps:
+                sentence, above = headline(drafts[number]._replace(silence=silence))
+                step = self.steps[number]
+                self.steps[number] = replace(step, sentence=sentence, above=above, is_rule=False)
 
 
 def _takes_all(frames: Iterable[FrameType]) -> bool:

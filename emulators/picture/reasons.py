@@ -250,7 +250,9 @@ class _Program:
             if isinstance(one, ast.If):
                 leaves = isinstance(one.body[-1], (ast.Return, ast.Continue, ast.Break))
                 rest = block[number + 1 :] if leaves else []
-                self.tests[one.lineno] = _Test(one.test, _called(*one.body), _called(*one.orelse, *rest))
+                self.tests[one.lineno] = _Test(
+                    one.test, _called(*one.body), _called(*one.orelse, *rest)
+                )
             elif isinstance(one, ast.Expr) and _called(one) & {"append", "add"}:
                 self.queues.add(one.lineno)
 

@@ -43,6 +43,7 @@ class Scene:
         self._before: dict[int, Look] = {}
         self._roles: dict[int, str] = {}
         self._outlines: tuple[DeviceView, ...] = ()
+        self._is_stale = False
 
     def note(self, kind: str, device: int) -> None:
         """Take note of an event of a device."""
@@ -70,7 +71,7 @@ class Scene:
         self.stirred = (self.stirred - later | seen.keys()) & run.ports.keys()
         for index in self.stirred:
             look = self._at_failure(index, seen.get(index) or self.look(index, is_acting=False))
-            self._before.setdefault(index, self._seen.get(index, look))
+            self._before.setdefault(index, look if self._is_stale else self._seen.get(index, look))
             self._seen[index] = look
         roles = self._layout.roles(run.devices) if self.stirred else self._roles
         renamed = run.ports if roles != self._roles or not former else ()
@@ -81,11 +82,16 @@ class Scene:
         for index in calm - self.stirred:
             views[index] = _without_changes(views[index])
         self.devices = tuple(views)
-        self.changes_mark = bool(former) and self._has_changed(former)
+        self.changes_mark = bool(former) and not self._is_stale and self._has_changed(former)
+        self._is_stale = False
         self.names = names_of(views)
         self.network = self._network()
         self.blocks = self._blocks(miners)
         self.stirred = later
+
+    def forget(self) -> None:
+        """Mark nothing as changed at the next update: the steps before it were not seen."""
+        self._is_stale = True
 
     def outlines(self) -> tuple[DeviceView, ...]:
         """Return the devices with their names and flags only, without a look at them."""

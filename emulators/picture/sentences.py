@@ -1,17 +1,16 @@
-"""Sentences about a run: an event, a step with its reason, a broadcast, the change of a mark."""
+"""Sentences about a run: an event, a message, a broadcast, and what devices are called in them."""
 
 from __future__ import annotations
 
 import inspect
 import re
 from collections.abc import Iterable, Mapping, Sequence
-from fnmatch import fnmatchcase
+from functools import lru_cache
 from string import Formatter
 from typing import Any
 
 from emulators.errors import Failure, legible, listed, safe_str
-from emulators.picture.description import NOBODY, STEPS, DeviceView, EventRow, Mark, Part, Sentence
-from emulators.picture.marks import NO_VALUE
+from emulators.picture.description import NOBODY, DeviceView, EventRow, Part, Sentence
 from emulators.trace.console_and_log_files import LIAR, groups_as_text
 from emulators.trace.events import open_envelope
 
@@ -116,9 +115,15 @@ def plain(sentence: Iterable[Part]) -> str:
     return "".join(part.text for part in sentence)
 
 
-def _filled(template: str, parts: Mapping[str, Part | Sentence]) -> Sentence:
+@lru_cache(maxsize=256)
+def _parsed(template: str) -> list[tuple[str, str | None, str | None, str | None]]:
+    return list(Formatter().parse(template))
+
+
+def filled(template: str, parts: Mapping[str, Part | Sentence]) -> Sentence:
+    """Return a template with its parts as a sentence."""
     found: list[Part] = []
-    for before, name, _, _ in Formatter().parse(template):
+    for before, name, _, _ in _parsed(template):
         part = parts[name] if name else ()
         found += [Part(before), *(part if isinstance(part, tuple) else [part])]
     return _capitalized(found)
@@ -147,47 +152,12 @@ def sentence_of(event: EventRow, names: Names, template: str = "") -> Sentence:
         for name, end in (("from", event.source), ("to", event.destination)):
             again = kind in ("send", "receive") and end == event.device
             parts[name] = Part("itself", source) if again else named(end, names)
-    return _filled(template or SENTENCES.get(kind, "{device}: {text}"), parts)
+    return filled(template or SENTENCES.get(kind, "{device}: {text}"), parts)
 
 
 def words_of(event: EventRow, names: Names | None = None) -> str:
     """Return an event as plain text."""
     return plain(sentence_of(event, names or {}))
-
-
-# -- a step
-
-_MOST_TOLD = 3
-_BETWEEN = Part("   ·   ")
-_ASKS = "{device} asks {to} to let it enter: {message}"
-
-
-def in_a_row(sentences: Iterable[Sentence]) -> Sentence:
-    """Return some sentences as one line."""
-    return tuple(part for sentence in sentences for part in (_BETWEEN, *sentence))[1:]
-
-
-def told(events: Sequence[EventRow], names: Names, is_asking: bool) -> tuple[Sentence, Sentence]:
-    """Return the headline for the events of a step, and the line above it with the others.
-
-    The headline tells its message, or what that has led to. `is_asking`: the sender waits to enter.
-    """
-    events = [event for event in events if event.kind not in ("round", "pick")]
-    main = max(
-        range(len(events)), key=lambda at: (events[at].kind in (*STEPS, *_OUTCOMES), at), default=-1
-    )
-    if main < 0:
-        return (), ()
-    event, others = events[main], events[:main] + events[main + 1 :]
-    asks = is_asking and event.kind == "send" and event.text.lower().startswith("request")
-    others = sorted(others, key=lambda other: other.kind in (*STEPS, *_FAULTS))[-_MOST_TOLD:]
-    above = (sentence_of(other, names) for other in sorted(others, key=lambda other: other.row))
-    return sentence_of(event, names, _ASKS if asks else ""), in_a_row(above)
-
-
-_FAULTS = ("crash", "restart", "fail", "partition", "heal", "lose", "duplicate", "delay", "corrupt")
-_OUTCOMES = (*_FAULTS, "enter", "respond", "cut", "todo", "swap")
-"""Events that make the headline of a step, if they follow its message."""
 
 
 def broadcast(sends: Sequence[EventRow], devices: int, names: Names) -> Sentence:
@@ -205,35 +175,7 @@ def broadcast(sends: Sequence[EventRow], devices: int, names: Names) -> Sentence
         to = f"devices {listed(send.destination for send in sends)}"
     sender = named(first.device, names)
     parts = {"device": sender, "message": Part(text, sender.device, True), "to": Part(to)}
-    return _filled(SENTENCES["send"], parts)
-
-
-def of_marks(view: DeviceView, templates: Mapping[str, str], names: Names) -> Sentence:
-    """Return the sentence that a lecture has for a mark that has changed; the first one that fits."""
-    for pattern, template in templates.items():
-        for mark in view.marks:
-            if mark.changed and _is_meant(mark, pattern) and (value := _gained(mark, names)):
-                parts = {"device": named(view.index, names), "name": Part(mark.name)}
-                return _filled(template, {**parts, "value": value})
-    return ()
-
-
-def _is_meant(mark: Mark, pattern: str) -> bool:
-    """Return whether a pattern names a mark; a role is named by its text, too."""
-    return fnmatchcase(mark.name, pattern) or (mark.kind == "role" and mark.text == pattern)
-
-
-def _gained(mark: Mark, names: Names) -> Sentence:
-    """Return in words what is new in a mark; nothing if it has only lost something."""
-    if mark.kind == "points":
-        return tuple(named(index, names) for index in mark.new[:1])
-    if mark.kind == "pips":
-        text = "{} of {}".format(*mark.numbers) if mark.numbers[0] else ""
-    elif mark.kind in ("dots", "cells"):
-        text = listed(mark.cells[place].text if mark.cells else place for place in mark.new)
-    else:
-        text = mark.name if mark.kind == "holds" else mark.text
-    return (Part(text),) if text not in ("", NO_VALUE) else ()
+    return filled(SENTENCES["send"], parts)
 
 
 def rule_of(devices: Iterable[object]) -> str:

@@ -1,0 +1,119 @@
+"""Headline of a step and the line above it: what happens, what it achieves, and why."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from fnmatch import fnmatchcase
+from typing import NamedTuple
+
+from emulators.errors import listed
+from emulators.picture.description import STEPS, DeviceView, EventRow, Mark, Part, Sentence
+from emulators.picture.marks import NO_VALUE
+from emulators.picture.sentences import Names, filled, named, sentence_of, with_devices
+
+_MOST_TOLD = 3
+_BETWEEN = Part("   ·   ")
+_ASKS = "{device} asks {to} to let it enter: {message}"
+_FAULTS = ("crash", "restart", "fail", "partition", "heal", "lose", "duplicate", "delay", "corrupt")
+_OUTCOMES = (*_FAULTS, "enter", "respond", "cut", "todo", "swap")
+"""Events that make the headline of a step, if they follow its message."""
+_STATE = re.compile(r"\bits state is \w+")
+_WISHES = {"inside": "it is inside", "waiting": "it wants to enter itself"}
+"""What the state of a device that enters critical sections means, by its flags."""
+
+
+class Draft(NamedTuple):
+    """What is known of a step: its events, its acting device, and what a lecture says of marks.
+
+    `reason` is why the device sends, `silence` what it does instead of answering. `batch` has the
+    messages that it has taken at once, up to this one. A worker enters critical sections.
+    """
+
+    events: Sequence[EventRow]
+    names: Names
+    actor: DeviceView | None = None
+    templates: Mapping[str, str] | None = None
+    is_worker: bool = False
+    reason: str = ""
+    silence: str = ""
+    batch: Sequence[EventRow] = ()
+
+
+def headline(draft: Draft) -> tuple[Sentence, Sentence]:
+    """Return the headline of a step and the line above it.
+
+    The headline tells its message, or else what that has led to; the message is then above it.
+    """
+    events = [event for event in draft.events if event.kind not in ("round", "pick")]
+    if not events:
+        return (), ()
+    main = max(events, key=lambda event: (event.kind in (*STEPS, *_OUTCOMES), event.row))
+    names, actor = draft.names, draft.actor
+    outcome = _outcome(draft, actor) if actor is not None and main.kind in STEPS else ()
+    others = [event for event in events if outcome or event is not main]
+    others = sorted(others, key=lambda event: event.kind in (*STEPS, *_FAULTS))[-_MOST_TOLD:]
+    above = [_told(event, draft) for event in sorted(others, key=lambda event: event.row)]
+    has_changed = actor is not None and (actor.changes or any(mark.changed for mark in actor.marks))
+    if len(draft.batch) > 1 and (has_changed or main.kind not in STEPS) and not draft.silence:
+        above = [_batch(draft.batch, names)]
+    elif draft.reason and not above:
+        above = [with_devices(f"because {_in_words(draft.reason, draft)}:", names)]
+    return outcome or _told(main, draft), tuple(
+        part for sentence in above for part in (_BETWEEN, *sentence)
+    )[1:]
+
+
+def _told(event: EventRow, draft: Draft) -> Sentence:
+    is_waiting = draft.actor is not None and "waiting" in draft.actor.flags
+    asks = is_waiting and event.kind == "send" and event.text.lower().startswith("request")
+    return sentence_of(event, draft.names, _ASKS if asks else "")
+
+
+def _batch(events: Sequence[EventRow], names: Names) -> Sentence:
+    """Return messages that a device has taken at once: a change may come from any of them."""
+    parts = [named(events[0].device, names), Part(f" gets {len(events)} messages at once: ")]
+    distinct = {event.text: event for event in events}
+    for event in [*distinct.values()][:_MOST_TOLD]:
+        parts += [Part(event.text, event.source or 0, True), Part(", ")]
+    rest = [Part(" …")] if len(distinct) > _MOST_TOLD else []
+    return filled("{all}", {"all": (*parts[:-1], *rest)})
+
+
+def _outcome(draft: Draft, actor: DeviceView) -> Sentence:
+    """Return what a message has led to: the sentence for a changed mark, or a device's silence."""
+    for pattern, template in (draft.templates or {}).items():
+        for mark in actor.marks:
+            if mark.changed and _is_meant(mark, pattern) and (value := _gained(mark, draft.names)):
+                device = named(actor.index, draft.names)
+                return filled(template, {"device": device, "name": Part(mark.name), "value": value})
+    if not draft.silence:
+        return ()
+    return with_devices(f"device {actor.index} {_in_words(draft.silence, draft)}", draft.names)
+
+
+def _is_meant(mark: Mark, pattern: str) -> bool:
+    """Return whether a pattern names a mark; a role is named by its text, too."""
+    return fnmatchcase(mark.name, pattern) or (mark.kind == "role" and mark.text == pattern)
+
+
+def _gained(mark: Mark, names: Names) -> Sentence:
+    """Return in words what is new in a mark; nothing if it has only lost something."""
+    if mark.kind == "points":
+        return tuple(named(index, names) for index in mark.new[:1])
+    if mark.kind == "pips":
+        text = "{} of {}".format(*mark.numbers) if mark.numbers[0] else ""
+    elif mark.kind in ("dots", "cells"):
+        text = listed(mark.cells[place].text if mark.cells else place for place in mark.new)
+    else:
+        text = mark.name if mark.kind == "holds" else mark.text
+    return (Part(text),) if text not in ("", NO_VALUE) else ()
+
+
+def _in_words(reason: str, draft: Draft) -> str:
+    """Say what the state of a device that enters critical sections means."""
+    if not draft.is_worker or draft.actor is None:
+        return reason
+    wish = next((words for flag, words in _WISHES.items() if flag in draft.actor.flags), "")
+    reason = _STATE.sub(wish or "it does not want to enter", reason)
+    return reason.replace("it has requested already", wish or "its own request is still open")
