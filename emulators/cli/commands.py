@@ -14,6 +14,11 @@ COMMANDS = {
             "{run} --check all --quiet",
         ),
     ),
+    "watch": Command(
+        "watch",
+        "see a right run with captions, before you write your own",
+        ("{lecture}", "{lecture} --html run.html"),
+    ),
     "grade": Command(
         "grade",
         "test a solution and give points; also for a whole class",

@@ -11,6 +11,17 @@ _TRY = "import sys; del sys.path[0]; from PyQt6.QtWidgets import QApplication; Q
 _PATIENCE = 20
 
 
+def has_window(is_wanted: bool, doing: str) -> bool:
+    """Return whether a window can be opened; else say why one is `doing` it in the terminal.
+
+    One that `is_wanted` is tried even where no display is known.
+    """
+    reason = ("" if is_wanted else no_display()) or no_window()
+    if reason:
+        print(f"No window, {doing} in the terminal: {reason}", file=sys.stderr)
+    return not reason
+
+
 def no_display(platform: str = sys.platform, environment: Mapping[str, str] = os.environ) -> str:
     """Return in words why this machine has no display, or an empty text."""
     if environment.get("QT_QPA_PLATFORM", "").partition(":")[0] in ("offscreen", "minimal"):

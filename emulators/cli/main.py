@@ -207,6 +207,7 @@ def _show_the_way() -> int:
     first, task = first_runs()
     ways = {
         "Run an algorithm": command(*first),
+        "See it before you write it": command("watch", *task[:2]),
         "Watch it step by step": command(*task, "--type", "stepping"),
         "Would my solution pass?": command("grade", *task[:2]),
         "Try all orders of messages": command("explore", *task),

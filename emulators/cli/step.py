@@ -8,7 +8,7 @@ import sys
 from dataclasses import replace
 
 from emulators.cli import run_summary
-from emulators.cli.display_check import no_display, no_window
+from emulators.cli.display_check import has_window
 from emulators.cli.options_to_config import config_from, prepare_data
 from emulators.cli.parser import warn_of_ignored
 from emulators.cli.step_in_terminal import run_in_terminal
@@ -51,11 +51,7 @@ def _in_window(options: argparse.Namespace) -> bool:
     """Return whether to open a window; print the reason if that is impossible."""
     if options.gui is False or options.json or options.json_file:
         return False
-    reason = "" if options.gui else no_display()
-    reason = reason or no_window()
-    if reason:
-        print(f"No window, stepping in the terminal: {reason}", file=sys.stderr)
-    return not reason
+    return has_window(bool(options.gui), "stepping")
 
 
 def _run_in_window(options: argparse.Namespace) -> int | None:

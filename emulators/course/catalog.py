@@ -119,6 +119,15 @@ class Course(Mapping[int, Lecture]):
         file = self._declaration(number)
         return _path(file.removesuffix(f"{os.sep}__init__.py")) if file else None
 
+    def captioned_run(self, number: int) -> tuple[Path, Path] | None:
+        """Return the paths of a lecture's watch.toml and of the run that is stored for it.
+
+        Beside a declaration that is one file they begin with its name. Without any there are none.
+        """
+        file = self._declaration(number)
+        begin = file.removesuffix("py").removesuffix("__init__.")
+        return (_path(f"{begin}watch.toml"), _path(f"{begin}watch.json")) if file else None
+
     def package(self, number: int) -> str:
         """Return the name of the package with the modules beside a lecture's declaration."""
         file = self._declaration(number)

@@ -15,6 +15,7 @@ USUAL_TITLE = "Distributed systems"
 MANUAL = {
     "device": "what can a device call?",
     "running": "which options are there? how do I repeat a run?",
+    "watching": "what does a right run look like?",
     "stepping": "what happened just before it went wrong?",
     "window": "the same with diagrams, branches and breakpoints",
     "pages": "how do I show a run to others?",
@@ -98,6 +99,10 @@ def _commands(course: Course, numbers: Sequence[int]) -> Iterator[tuple[str, str
         name = first_algorithm(course, number)
         if name and name not in course[number].networks:  # those need a number of devices
             yield f"{program} --lecture {number} --algorithm {name}", "run an algorithm"
+            break
+    for number in numbers:
+        if (files := course.captioned_run(number)) and files[0].is_file():
+            yield f"{program} watch --lecture {number}", "see it before you write it"
             break
     yield f"{program} --list", "all lectures and algorithms"
     for number in numbers:

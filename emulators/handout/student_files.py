@@ -118,7 +118,7 @@ class _Selection:
                 self._add(name, file)
 
     def _declaration(self, number: int) -> Iterator[tuple[str, Path]]:
-        """Return the declaration of a lecture, with commands, networks, controls and original."""
+        """Return the declaration of a lecture, with the files beside it that students need."""
         path = self.course.declaration(number)
         if path is None:
             return
@@ -129,7 +129,7 @@ class _Selection:
             files = [path / "__init__.py", path / "site.toml", *path.glob("networks/*.toml")]
             files += [path / "original.py", path / TRAITS]
             files += [path / f"{name}{end}" for name in modules for end in (".py", "/__init__.py")]
-        for file in files:
+        for file in (*files, *(self.course.captioned_run(number) or ())):
             if file.name == "__init__.py" or not self._is_secret(file):
                 yield f"{DECLARATIONS}/{file.relative_to(path.parent).as_posix()}", file
 

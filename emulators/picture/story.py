@@ -4,16 +4,17 @@ from __future__ import annotations
 
 import linecache
 import os
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from emulators.picture.causes import pasts
 from emulators.picture.description import EventRow, Step
 from emulators.picture.findings import Findings, judged
 from emulators.picture.history import Arrow, EventIndex
 from emulators.picture.narrator import Narrator
-from emulators.picture.sentences import shown, words_of
+from emulators.picture.sentences import names_of, shown, words_of
 
 _AROUND = 12
 _MOST_PASTS = 1_000_000
@@ -58,20 +59,29 @@ class Story(Struct, frozen=True):
 def story_of(title: str, about: str, narrator: Narrator, findings: Findings) -> Story:
     """Return the story of a run whose narrator has come to its end."""
     steps = tuple(judged(step, findings) for step in narrator.steps.values())
-    history = EventIndex(len(steps[-1].devices))
-    history.extend(narrator.rows)
-    is_small = len(history) * len(history.lanes) <= _MOST_PASTS
     start = steps[0].number if findings.failure is None else findings.failure.step
+    return replace(
+        story_from(title, about, steps, narrator.rows),
+        start=min(max(start, steps[0].number), steps[-1].number),
+        sources=_excerpts(steps, narrator.looks.files, narrator.main_file),
+    )
+
+
+def story_from(title: str, about: str, steps: tuple[Step, ...], rows: Sequence[EventRow]) -> Story:
+    """Return a story with all that follows from its steps and events, also from stored ones."""
+    history = EventIndex(len(steps[-1].devices))
+    history.extend(rows)
+    is_small = len(history) * len(history.lanes) <= _MOST_PASTS
+    names = names_of(steps[-1].devices)
     return Story(
         title,
         about,
         steps,
         tuple(history.rows),
-        min(max(start, steps[0].number), steps[-1].number),
+        steps[0].number,
         tuple(history.arrows),
-        tuple(words_of(row, narrator.scene.names) for row in history.rows),
+        tuple(words_of(row, names) for row in history.rows),
         tuple(pasts(history)) if is_small else (),
-        _excerpts(steps, narrator.looks.files, narrator.main_file),
     )
 
 

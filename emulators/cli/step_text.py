@@ -1,0 +1,97 @@
+"""The description of a step as lines of a terminal: its sentence, marks and state."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterator, Sequence
+
+from emulators.picture.description import NOBODY, DeviceView, Mark, Sentence, Step
+from emulators.picture.marks import NO_VALUE
+from emulators.picture.sentences import names_of
+from emulators.trace.console_and_log_files import colored, colored_device
+
+CHANGED = "*"
+"""Stands before what a step has changed."""
+_MOST_ITEMS = 12
+
+
+def in_colors(sentence: Sentence) -> str:
+    """Return a sentence with its devices in their colors, and its messages in brackets."""
+    texts = ((f"[{part.text}]" if part.is_message else part.text, part) for part in sentence)
+    return "".join(
+        text if part.device == NOBODY else colored_device(text, part.device, sys.stdout)
+        for text, part in texts
+    )
+
+
+def headline(step: Step, together: bool = False) -> str:
+    """Return the number and the sentence of a step; `together`, that of its whole broadcast."""
+    sentence = step.broadcast.sentence if together and step.broadcast else step.sentence
+    when = f", {step.detail}" if step.detail and not step.is_end else ""
+    return f"Step {step.number}{when}: {in_colors(sentence)}"
+
+
+def mark_in_words(mark: Mark) -> str:
+    """Return a mark in a few words, such as ``votes 2 of 5``."""
+    if mark.kind == "role":
+        return mark.text
+    if mark.kind == "holds":
+        return f"holds {mark.name}"
+    if mark.kind == "pips":
+        text = "{} of {}".format(*mark.numbers)
+    elif mark.kind == "dots":
+        text = f"{{{_some([*map(str, mark.numbers)])}}}"
+    elif mark.kind == "points":
+        text = f"→ {_some([*map(str, mark.numbers)])}" if mark.numbers else NO_VALUE
+    elif mark.kind == "cells":
+        cells = [
+            f"{cell.text} ({cell.caption})" if cell.caption else cell.text for cell in mark.cells
+        ]
+        final = f", {mark.numbers[0]} final" if mark.numbers else ""
+        text = f"[{_some(cells, mark.skipped)}]{final}"
+    else:
+        text = mark.text
+    return f"{mark.name} {text}"
+
+
+def _some(items: Sequence[str], skipped: int = 0) -> str:
+    """Return the last items; the others are counted."""
+    others = skipped + max(0, len(items) - _MOST_ITEMS)
+    return ", ".join([f"{others} more"] * bool(others) + [*items[-_MOST_ITEMS:]])
+
+
+def _changed(text: str) -> str:
+    return colored(f"{CHANGED}{text}", "yellow", sys.stdout)
+
+
+def marks_in_words(view: DeviceView) -> str:
+    """Return in one line all that the network shows of a device."""
+    marks = ((mark_in_words(mark), mark.changed) for mark in view.marks)
+    words = [view.condition, view.text, *(_changed(text) if new else text for text, new in marks)]
+    return "; ".join(filter(None, words))
+
+
+def device_lines(step: Step, views: Sequence[DeviceView]) -> Iterator[str]:
+    """Return a line for each of some devices that shows anything."""
+    names = names_of(step.devices)
+    shown = [
+        (view.index, names.get(view.index, f"device {view.index}"), words)
+        for view in views
+        if (words := marks_in_words(view) or "; ".join(map(_changed, view.changes)))
+    ]
+    width = max((len(name) for _, name, _ in shown), default=0)
+    for index, name, words in shown:
+        yield f"  {colored_device(name.ljust(width), index, sys.stdout)}  {words}"
+
+
+def state_lines(view: DeviceView) -> Iterator[str]:
+    """Return the tree of a device's state; a line that has changed says what it was."""
+    before = {change.line: change.before for change in view.changed}
+    for number, line in enumerate(view.state):
+        indent = "  " * line.depth
+        text = f"in {line.name}:" if line.is_function else f"{line.name} = {line.text}"
+        if number in before:
+            was = f"was {before[number]}" if before[number] else "new"
+            yield _changed(f" {indent}{text}   ({was})")
+        else:
+            yield f"  {indent}{text}"

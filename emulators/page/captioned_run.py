@@ -1,0 +1,149 @@
+"""Captioned run of a lecture: a right run that is stored without its program, and plays anywhere.
+
+The stored file has only what has happened. Captions come from watch.toml, and all that follows from
+events and marks is worked out when it is opened.
+"""
+
+from __future__ import annotations
+
+import json
+import zlib
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any, TypeVar
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from emulators.check.judgement import BAD
+from emulators.course.catalog import current_course
+from emulators.course.declaration import Lecture
+from emulators.errors import legible
+from emulators.input_limits import TEXT_BYTES, at_most, read_bytes
+from emulators.page.run_data import MOST_SEEN, RunRecorder
+from emulators.page.watch_file import WatchFile, read_watch_file
+from emulators.picture import description
+from emulators.picture.description import DeviceView, Step
+from emulators.picture.packing import packed, unpacked
+from emulators.picture.story import Caption, Story, story_from
+from emulators.runs.run import RunConfig, prepared
+from emulators.runs.stepper import without_output
+from emulators.runs.unasked import with_promises
+from emulators.runs.verdict import untouched_parts, verdict_of
+from emulators.start.file_locations import command
+from emulators.usage_error import UsageError
+
+FORMAT = 1
+_STORED = {
+    Step: (
+        *("number", "rows", "event", "actor", "sentence", "detail", "above", "devices", "network"),
+        *("lights", "changes_mark", "is_inner", "broadcast", "blocks", "tone", "is_end"),
+    ),
+    DeviceView: (
+        *("index", "label", "name", "flags", "condition", "marks", "related", "text", "color"),
+        "shape",
+    ),
+}
+"""The fields that are stored. The others tell of the program, or follow from these."""
+_Value = TypeVar("_Value", Step, DeviceView)
+
+
+def captioned_run(lecture: Lecture) -> Story | None:
+    """Return the captioned run of a lecture, or None if it has none. Raises `UsageError`."""
+    files = current_course().captioned_run(lecture.number)
+    if files is None or not files[0].is_file():
+        return None
+    path, stored = files
+    watched = read_watch_file(path)
+    again = command("watch", "--lecture", str(lecture.number), "--record")
+    if not stored.is_file():
+        raise UsageError(f"the run of {path} is not recorded yet: {again}")
+    run, story = _read(stored)
+    if run != _run_of(watched):
+        raise UsageError(f"{path} describes another run than the one that is recorded: {again}")
+    return replace(story, captions=_captions(watched, story.steps, path))
+
+
+def recording_of(config: RunConfig, watched: WatchFile, path: Path) -> bytes:
+    """Return the file to store for the run of the watch.toml at `path`.
+
+    Raises `UsageError` if the run is not right, or does not fit the captions.
+    """
+    story = _right_run(with_promises(config))
+    end = story.steps[-1].number
+    last = end if watched.last is None else watched.last
+    if last > end:
+        raise UsageError(f"{path}: last is {last}, but the run ends with step {end}")
+    if last > MOST_SEEN:
+        raise UsageError(f"{path}: {last:,} steps are too many to watch; cut the run with last")
+    steps = tuple(map(_without_program, story.steps[: last + 1]))
+    _captions(watched, steps, path)
+    rows = tuple(replace(row, line=0) for row in story.rows[: steps[-1].rows])
+    content = {"run": _run_of(watched), "story": packed((story.title, story.about, steps, rows))}
+    recording = _encoded({"format": FORMAT, "checksum": zlib.crc32(_encoded(content)), **content})
+    at_most(len(recording), TEXT_BYTES, f"bytes in the run of {path}")
+    return recording + b"\n"
+
+
+def _right_run(config: RunConfig) -> Story:
+    recorder = RunRecorder()
+    with without_output(), prepared(config, observers=[recorder], quiet=True) as run:
+        recorder.watch(run.emulator, config.declaration.picture)
+        result = run.go()
+        if result.ended == "interrupted":
+            raise KeyboardInterrupt
+        verdict = verdict_of(result)
+        if verdict.tone == BAD or result.todos or untouched_parts(config):
+            raise UsageError(f"only a right run is recorded, and this is none. {verdict.headline}")
+        return recorder.story(result, verdict)
+
+
+def _without_program(step: Step) -> Step:
+    devices = tuple(map(_stored, step.devices))
+    return _stored(replace(step, devices=devices, above=() if step.is_rule else step.above))
+
+
+def _stored(value: _Value) -> _Value:
+    return type(value)(**{name: getattr(value, name) for name in _STORED[type(value)]})
+
+
+def _run_of(watched: WatchFile) -> list[Any]:
+    return [watched.arguments, watched.last]
+
+
+def _encoded(content: dict[str, Any]) -> bytes:
+    return json.dumps(content, separators=(",", ":")).encode()
+
+
+def _read(stored: Path) -> tuple[list[Any], Story]:
+    """Return which run a stored file has, and its story."""
+    recording = read_bytes(stored, "captioned run")
+    kinds = [
+        kind
+        for kind in vars(description).values()
+        if isinstance(kind, type) and issubclass(kind, (Struct, tuple))
+    ]
+    try:
+        content = json.loads(recording)
+        if content.pop("format") > FORMAT:
+            raise UsageError(f"{stored} is of a newer release: update the framework to watch it")
+        if content.pop("checksum") == zlib.crc32(_encoded(content)):
+            return content["run"], story_from(*unpacked(content["story"], kinds))
+    except (ValueError, TypeError, LookupError, AttributeError, RecursionError):
+        pass
+    raise UsageError(f"{stored} is damaged: copy it again, or record it anew")
+
+
+def _captions(watched: WatchFile, steps: Sequence[Step], path: Path) -> tuple[Caption, ...]:
+    captions = sorted(watched.caption, key=lambda caption: caption.step)
+    if captions and captions[-1].step > (end := steps[-1].number):
+        step = captions[-1].step
+        raise UsageError(f"{path}: a caption is at step {step}, but the run ends with step {end}")
+    return tuple(
+        Caption(caption.step, _in_one_line(caption.text), _in_one_line(caption.answer))
+        for caption in captions
+    )
+
+
+def _in_one_line(text: str) -> str:
+    return legible(" ".join(text.split()))
