@@ -132,9 +132,10 @@ class Scene:
     def _view(self, index: int) -> DeviceView:
         flags = self._flags(index)
         look = self._seen.get(index, UNSEEN)
-        return view_of(
-            index, look, self._before.get(index, look), flags, self._roles.get(index, "")
-        )
+        before = self._before.get(index, look)
+        view = view_of(index, look, before, flags, self._roles.get(index, ""))
+        is_repeated = view.text and any(mark.text == view.text for mark in view.marks)
+        return replace(view, text="") if is_repeated else view
 
     def _has_changed(self, former: Sequence[DeviceView]) -> bool:
         """Return whether a mark is different; without any marks, whether an attribute is."""

@@ -6,7 +6,8 @@ from collections.abc import Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits, Picture
+from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from lectures.lecture10_blockchain.picture import PICTURE
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -22,13 +23,6 @@ def _requires(devices: int, module: ModuleType) -> str:
     if devices % 2 == 0:
         return ""
     return "needs an even number of devices: every client has a miner of its own"
-
-
-def _chain(holder: object) -> Sequence[tuple[str, str]]:
-    chain = getattr(vars(holder).get("blockchain", holder), "chain", None)
-    if not isinstance(chain, list) or not all(hasattr(block, "previous_hash") for block in chain):
-        return ()
-    return [(str(block.hash), str(block.previous_hash)) for block in chain]
 
 
 _FORKS = Assumptions(
@@ -69,5 +63,5 @@ LECTURE = Lecture(
         *("BlockchainMessage", "TransactionMessage"),
         *("BlockchainAttacker", "FRACTION_OF_ATTACKERS", "TRANSACTIONS_PER_CLIENT"),
     ),
-    picture=Picture(chain=_chain),
+    picture=PICTURE,
 )

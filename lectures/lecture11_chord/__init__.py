@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits, Picture
+from emulators.course import Algorithm, Assumptions, Lecture, Limits
 from emulators.usage_error import UsageError
+from lectures.lecture11_chord.picture import PICTURE
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
-    from emulators.Device import Device
 
 
 ADDRESS_BITS = 4096
@@ -36,19 +36,6 @@ def _requires(devices: int, module: ModuleType) -> str:
     return "needs at least 4 devices: a client, one that joins, two nodes of the ring"
 
 
-def _address(device: Device) -> int | None:
-    address = getattr(vars(device).get("routing_data"), "chord_id", None)
-    return address if isinstance(address, int) else None
-
-
-def _fingers(device: Device) -> Iterable[int] | None:
-    table = getattr(vars(device).get("routing_data"), "finger_table", None)
-    try:
-        return [node[0] for node in table] if table else None
-    except (TypeError, LookupError):  # a student keeps it in another way
-        return None
-
-
 LECTURE = Lecture(
     "Chord",
     algorithms={"ChordNetwork": Algorithm(roles=("ChordNode", "ChordClient"), requires=_requires)},
@@ -67,5 +54,5 @@ LECTURE = Lecture(
         *("address_size", "routing_data", "chord_id", "prev", "finger_table", "saved_data"),
         *("PutMessage", "GetReqMessage", "GetRspMessage", "StartJoinMessage", "JoinDoneMessage"),
     ),
-    picture=Picture(partners=_fingers, address=_address),
+    picture=PICTURE,
 )

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from lectures.lecture12_aodv.picture import PICTURE
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -44,4 +45,5 @@ LECTURE = Lecture(
         *("neighbors", "forward_path", "saved_data", "probability_arc"),
         *("AodvRreqMessage", "AodvRrepMessage", "DataMessage", "QuitMessage"),
     ),
+    picture=PICTURE,
 )

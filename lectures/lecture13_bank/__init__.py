@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.course import Algorithm, Assumptions, Command, Lecture, Limits
 from emulators.course.declaration import Constant
+from lectures.lecture13_bank.picture import PICTURE
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -57,6 +58,7 @@ LECTURE = Lecture(
     limits=Limits(rounds=20_000, time=2000.0, messages=1_000_000),
     properties=_properties,
     reads=("Transfer", "SNAPSHOTS", "SCRIPT", "FIFO"),
+    picture=PICTURE,
     network=_channels,
     data=("exercises/bank.txt",),
     script=_devices_of_script,

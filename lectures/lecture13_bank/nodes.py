@@ -257,13 +257,8 @@ class Node(Device):
         self.medium.send(Reply(self.index, self._master, "Done", [], []))
 
     def appearance(self) -> dict[str, str]:
-        """Return the balance as the node's label in the window; yellow during a snapshot."""
-        records = len([record for record in self.records.values() if record.open])
-        return {
-            "text": f"{self.number}: {self.balance}",
-            "color": "yellow" if records else "",
-            "name": f"node {self.number}" if self._is_created else "a new node",
-        }
+        """Return the name of the node, which has its number in the script."""
+        return {"name": f"node {self.number}" if self._is_created else "a new node"}
 
     def print_result(self) -> None:
         """Print the balance, if the node was created."""

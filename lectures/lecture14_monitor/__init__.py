@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from lectures.lecture14_monitor.picture import PICTURE
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -69,4 +70,5 @@ LECTURE = Lecture(
         *("MonitorRequest", "MonitorToken", "received"),
         *("ENTRIES", "ITEMS", "THINKING", "FINISH_ROUNDS"),
     ),
+    picture=PICTURE,
 )

@@ -7,6 +7,7 @@ from typing import Any
 
 from emulators.course import Algorithm, Assumptions, Command, Lecture, Limits
 from emulators.course.declaration import Constant
+from lectures.lecture15_game.picture import PICTURE
 
 
 def _requires(devices: int, module: ModuleType) -> str:
@@ -52,6 +53,7 @@ LECTURE = Lecture(
         *("ClientReadRequest", "ClientWriteRequest", "LeaderMessage"),
         *("level", "ROUTING", "NUMBER_OF_CLIENTS"),
     ),
+    picture=PICTURE,
     network=_of_the_level,
     data=("exercises/server.py",),
     commands={

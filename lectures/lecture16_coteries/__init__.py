@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits, Picture
+from emulators.course import Algorithm, Assumptions, Lecture, Limits
 from emulators.course.declaration import Constant
+from lectures.lecture16_coteries.picture import PICTURE
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
-    from emulators.Device import Device
 
 
 def _properties() -> Sequence[Declared]:
@@ -28,16 +28,6 @@ def _late_now_and_then(constant: Constant) -> dict[str, Any]:
         "otherwise": "1r",
     }
     return {"latency": late, "delay_self": False}
-
-
-def _coterie(device: Device) -> Iterable[int] | None:
-    return vars(device).get("coterie")
-
-
-def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
-    from emulators.course.layout import matrix
-
-    return matrix(devices, _coterie)
 
 
 _RELINQUISHES = {
@@ -75,6 +65,6 @@ LECTURE = Lecture(
     limits=Limits(rounds=200, time=20.0, messages=100_000),
     properties=_properties,
     reads=("Request", "Yes", "Release", "Received", "number"),
-    picture=Picture(places=_places, partners=_coterie),
+    picture=PICTURE,
     network=_late_now_and_then,
 )

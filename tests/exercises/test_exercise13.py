@@ -32,12 +32,10 @@ def test_no_money_is_lost_between_the_nodes(kind):
     assert sum(balances) == 6000
 
 
-def test_nodes_show_their_balance_and_others_what_they_are():
+def test_devices_say_what_they_are():
     result = run(13, "Bank", devices=4, settings={"TRANSFERS": 0})
-    assert [device.appearance()["text"] for device in result.devices] == [
-        *("0: 1000", "1: 1000"),
-        *("observer", "master"),
-    ]
+    names = [device.appearance()["name"] for device in result.devices]
+    assert names == ["node 0", "node 1", "observer", "master"]
 
 
 # -- the solution

@@ -1,0 +1,40 @@
+"""Picture of lecture 10: the chain and the pool of each miner, and what each client has seen."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from emulators.course import Picture
+
+_DIGITS = 4
+"""So much of its hash names a block."""
+
+
+def _chain(holder: object) -> Sequence[tuple[str, str]]:
+    chain = getattr(vars(holder).get("blockchain", holder), "chain", None)
+    if not isinstance(chain, list) or not all(hasattr(block, "previous_hash") for block in chain):
+        return ()
+    return [(str(block.hash), str(block.previous_hash)) for block in chain]
+
+
+def _marks(device: object) -> dict[str, Any]:
+    state = vars(device)
+    pool = getattr(state.get("blockchain"), "unconfirmed_transactions", None)
+    if isinstance(pool, (list, set)):
+        names = [name[:_DIGITS] for name, _ in _chain(device)]
+        return {"cells": {"chain": names} if names else None, "values": {"pool": len(pool)}}
+    confirmed, sent = state.get("confirmed"), state.get("sent")
+    if isinstance(confirmed, int) and isinstance(sent, list) and sent:
+        return {"pips": {"confirmed": (confirmed, len(sent))}}
+    return {}
+
+
+PICTURE = Picture(
+    chain=_chain,
+    marks=_marks,
+    sentences={
+        "chain": "{device} now has {value} in its chain",
+        "confirmed": "{device} has seen {value} transactions in the chain",
+    },
+)

@@ -1,0 +1,58 @@
+"""Picture of lecture 11: nodes at their places on the ring, with their keys and fingers."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from emulators.course import Picture
+
+
+def _address(device: object) -> int | None:
+    address = getattr(vars(device).get("routing_data"), "chord_id", None)
+    return address if isinstance(address, int) else None
+
+
+def _addresses(device: object) -> int:
+    """Return the size of the ring, by the `address_size` in the file of the routing data."""
+    constants = getattr(type(vars(device)["routing_data"]).__init__, "__globals__", {})
+    return int(2 ** constants.get("address_size", 6))
+
+
+def _fingers(device: object) -> list[int] | None:
+    table = getattr(vars(device).get("routing_data"), "finger_table", None)
+    try:
+        return [int(node[0]) for node in table] if table else None
+    except (TypeError, ValueError, LookupError):  # a student keeps it in another way
+        return None
+
+
+def _marks(device: Any) -> dict[str, Any]:
+    state = vars(device)
+    stored, found = state.get("stored"), state.get("found")
+    if isinstance(stored, dict) and isinstance(found, dict):
+        return {"pips": {"found": (len(found), len(stored))}} if found else {}
+    fingers = [finger for finger in _fingers(device) or () if finger != state.get("_id")]
+    return {**_keys(state.get("saved_data")), "points": {"fingers": fingers} if fingers else None}
+
+
+def _keys(saved: object) -> dict[str, Any]:
+    """Return the guids that a node stores; only their number where it keeps data without them."""
+    from lectures.lecture11_chord.properties import pairs_in
+
+    guids = [guid for guid, _ in pairs_in(saved)]
+    if not all(isinstance(guid, int) for guid in guids):
+        return {"values": {"stored": len(guids)}}
+    return {"cells": {"keys": sorted(guids)}} if guids else {}
+
+
+PICTURE = Picture(
+    partners=_fingers,
+    address=_address,
+    addresses=_addresses,
+    marks=_marks,
+    sentences={
+        "keys": "{device} stores key {value}",
+        "fingers": "{device} now has a finger to {value}",
+        "found": "{device} has found {value} keys",
+    },
+)

@@ -1,0 +1,55 @@
+"""Picture of lecture 16: the matrix of the coteries, the votes, and the queues of the voters."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence, Sized
+from typing import TYPE_CHECKING, Any
+
+from emulators.course import Picture
+
+if TYPE_CHECKING:
+    from emulators.Device import Device
+
+
+def _coterie(device: Device) -> Iterable[int] | None:
+    return vars(device).get("coterie")
+
+
+def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
+    from emulators.course.layout import matrix
+
+    return matrix(devices, _coterie)
+
+
+def _marks(device: Device) -> dict[str, Any]:
+    state = vars(device)
+    votes, coterie, queue = state.get("yes_votes"), _coterie(device), state.get("queue")
+    marks: dict[str, Any] = {}
+    is_asking = state.get("waiting") or state.get("inside")
+    if is_asking and isinstance(votes, int) and isinstance(coterie, Sized):
+        marks["pips"] = {"votes": (max(votes, 0), len(coterie))}  # an Inquire may overtake its Yes
+    if candidate := _askers([state.get("candidate")]):
+        marks["points"] = {"vote": candidate}
+    if isinstance(queue, list) and (deferred := _askers(queue)):
+        marks["cells"] = {"queue": deferred}
+    return marks
+
+
+def _askers(requests: Iterable[Any]) -> list[int]:
+    """Return whose requests (timestamp, index) these are, the oldest first."""
+    pairs = (request for request in requests if isinstance(request, tuple))
+    return [
+        index for _, index in sorted(pair for pair in pairs if [*map(type, pair)] == [int, int])
+    ]
+
+
+PICTURE = Picture(
+    places=_places,
+    partners=_coterie,
+    marks=_marks,
+    sentences={
+        "vote": "{device} votes for {value}",
+        "votes": "{device} has {value} votes",
+        "queue": "{device} keeps the request of {value} waiting",
+    },
+)
