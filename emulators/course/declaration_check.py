@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
@@ -48,6 +49,14 @@ def _are_values(value: object) -> bool:
     )
 
 
+def _are_sentences(value: object) -> bool:
+    if not isinstance(value, Mapping) or not _are_names((*value, *value.values())):
+        return False
+    return not any(
+        re.search("[{}]", re.sub("{(device|name|value)}", "", text)) for text in value.values()
+    )
+
+
 def _table_of(kind: type) -> Rule:
     def fits(value: object) -> bool:
         return isinstance(value, Mapping) and all(isinstance(row, kind) for row in value.values())
@@ -67,6 +76,7 @@ _RULES: dict[str, Rule] = {
     **dict.fromkeys(("title", "file"), _TEXT),
     **dict.fromkeys(("requires", "published", "network", "prepare", "script"), _FUNCTION),
     **dict.fromkeys(Picture._fields, _FUNCTION),
+    "sentences": (_are_sentences, 'a dictionary of texts, as {"vote": "{device} votes {value}"}'),
     "survives": (
         lambda value: _are_names(value) and set(value) <= set(FAULTS),
         f"a tuple of some of {', '.join(FAULTS)}",
