@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from emulators.course import Algorithm, Assumptions, Lecture
+from lectures.lecture01_gossip.picture import PICTURE
 
 if TYPE_CHECKING:
     from emulators.check.factories import Constants, Declared
@@ -49,4 +50,5 @@ LECTURE = Lecture(
     devices=(2, 13),
     properties=_properties,
     reads=("secrets",),
+    picture=PICTURE,
 )

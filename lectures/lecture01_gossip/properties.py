@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 def secrets_of(device: Any) -> Collection[Hashable] | None:
     """Return the secrets that a device knows: its attribute `_secrets`, or None without one."""
     found = attribute(device, "secrets")
-    return None if found is None else _secrets_in(found)
+    return None if found is None else secrets_in(found)
 
 
 def required_secrets(device: Any) -> set[Hashable]:
@@ -29,7 +29,7 @@ def required_secrets(device: Any) -> set[Hashable]:
         found = required(device, "secrets")
     except Missing:
         raise Missing(type(device).__name__, "_secrets") from None
-    return set() if found is None else _secrets_in(found)
+    return set() if found is None else secrets_in(found)
 
 
 class EveryoneKnowsAll(Property):
@@ -144,7 +144,7 @@ def _news(event: RawEvent, heard: set[Hashable]) -> set[Hashable]:
     if type(found) is not set:
         return told(event) - heard
     unheard = found - heard
-    return unheard and _secrets_in(unheard) - heard
+    return unheard and secrets_in(unheard) - heard
 
 
 def _tells_any(event: RawEvent, heard: set[Hashable]) -> bool:
@@ -161,19 +161,19 @@ def told(event: RawEvent) -> set[Hashable]:
     """
     found = field(event[3], "secrets")
     if found is not None:
-        return _secrets_in(found)
+        return secrets_in(found)
     values = [
         value for name, value in event[3][5].items() if name not in ("_source", "_destination")
     ]
     several = [value for value in values if isinstance(value, (set, frozenset, list, tuple, dict))]
     texts = [text for text in values if isinstance(text, str) and re.search(r"\d", text)]
     if several or texts:
-        return set().union(*map(_secrets_in, several or texts))
+        return set().union(*map(secrets_in, several or texts))
     numbers: set[Hashable] = {value for value in values if type(value) in (int, CallableInt)}
     return numbers if event[0] == "receive" else numbers & {event[2]}
 
 
-def _secrets_in(found: Any) -> set[Hashable]:
+def secrets_in(found: Any) -> set[Hashable]:
     """Return the secrets in a value: a collection, a text with numbers, or a single secret.
 
     A list or a dictionary may have a place for each device, with nothing in it until the secret is

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits, Picture
+from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from lectures.lecture04_mutual_exclusion.picture import PICTURE
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
-    from emulators.Device import Device
 
 
 def _properties() -> Sequence[Declared]:
@@ -23,16 +23,6 @@ def _of_ring() -> Sequence[Declared]:
     from lectures.lecture04_mutual_exclusion.properties import CarriesOn
 
     return (CarriesOn,)
-
-
-def _voting_set(device: Device) -> Iterable[int] | None:
-    return vars(device).get("_voting_set")
-
-
-def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
-    from emulators.course.layout import matrix
-
-    return [(x, y) for y, x in matrix(devices, _voting_set)]
 
 
 _ENTRY = ("mutual_exclusion", "deadlock", "everyone_enters", "fairness")
@@ -72,5 +62,5 @@ LECTURE = Lecture(
     limits=Limits(rounds=200, time=20.0, messages=100_000),
     properties=_properties,
     reads=("leader",),
-    picture=Picture(places=_places, partners=_voting_set),
+    picture=PICTURE,
 )

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from emulators.course import Algorithm, Assumptions, Lecture, Limits
 from emulators.course.declaration import Constant
+from lectures.lecture06_consensus.picture import PICTURE
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -114,4 +115,5 @@ LECTURE = Lecture(
         *("initial_value", "consensus_reached", "value", "NUMBER_OF_VALUES", "TRAITOR"),
         *("PrepareMessage", "PromiseMessage", "RequestAcceptMessage", "AcceptMessage"),
     ),
+    picture=PICTURE,
 )

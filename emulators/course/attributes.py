@@ -1,0 +1,36 @@
+"""Attributes of devices and messages as a picture reads them: no code of a student runs."""
+
+from __future__ import annotations
+
+from typing import Any
+
+SEVERAL = (list, tuple, set, frozenset, dict)
+"""The usual kinds of collections."""
+
+
+def kept(owner: object, name: str, kind: type | tuple[type, ...] = object) -> Any:
+    """Return the attribute `_name` or `name` of an object if it is of this kind; else None."""
+    own = getattr(owner, "__dict__", {})
+    found = own.get(f"_{name}", own.get(name))
+    return found if isinstance(found, kind) else None
+
+
+def keeps(owner: object, name: str) -> bool:
+    """Return whether an object has the attribute `_name` or `name`, even if it is None."""
+    own = getattr(owner, "__dict__", {})
+    return f"_{name}" in own or name in own
+
+
+def index_of(device: object) -> int | None:
+    """Return the index of a device; None before it has one."""
+    return whole(getattr(device, "_id", None))
+
+
+def size_of(device: object) -> int:
+    """Return the number of devices in the run of a device; 0 before it knows that."""
+    return whole(getattr(device, "_number_of_devices", None)) or 0
+
+
+def whole(value: object) -> int | None:
+    """Return a value if it is a whole number from 0 on, as an index or a count is; else None."""
+    return int(value) if isinstance(value, int) and type(value) is not bool and value >= 0 else None

@@ -1,0 +1,40 @@
+"""The picture of gossip: who knows which secret, and which ones a message carries."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from emulators.course import Picture
+from emulators.course.attributes import kept, size_of, whole
+
+
+def _secrets(holder: object) -> set[Any] | None:
+    from lectures.lecture01_gossip.properties import secrets_in
+
+    found = kept(holder, "secrets")
+    return None if found is None else secrets_in(found)
+
+
+def _marks(device: object) -> dict[str, Any]:
+    """Return the secrets of a device; only their number if they are no indices."""
+    secrets, size = _secrets(device), size_of(device)
+    if secrets is None:
+        return {}
+    if all(whole(secret) in range(size) for secret in secrets):
+        return {"dots": {"knows": secrets}}
+    return {"pips": {"secrets": (len(secrets), size)}}
+
+
+def _message_marks(message: object) -> dict[str, Any]:
+    secrets = _secrets(message)
+    return {"dots": {"secrets": secrets}} if secrets and None not in map(whole, secrets) else {}
+
+
+PICTURE = Picture(
+    marks=_marks,
+    message_marks=_message_marks,
+    sentences={
+        "knows": "{device} learns the secret of {value}",
+        "secrets": "{device} knows {value} secrets",
+    },
+)
