@@ -34,3 +34,8 @@ def size_of(device: object) -> int:
 def whole(value: object) -> int | None:
     """Return a value if it is a whole number from 0 on, as an index or a count is; else None."""
     return int(value) if isinstance(value, int) and type(value) is not bool and value >= 0 else None
+
+
+def constant_of(device: object, method: str, name: str) -> int | None:
+    """Return a whole constant of the file in which a method of a device is written, or None."""
+    return whole(getattr(getattr(type(device), method, None), "__globals__", {}).get(name))

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from lectures.lecture02_routing.picture import PICTURE
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -50,4 +51,5 @@ LECTURE = Lecture(
     limits=Limits(rounds=200, time=20.0, messages=100_000),
     properties=_properties,
     reads=("neighbors", "routing_table", "routing_table_complete", "RipMessage", "RoutableMessage"),
+    picture=PICTURE,
 )

@@ -68,12 +68,13 @@ def _suzuki_kasami(device: object) -> Marks:
     return {"holds": ["token"] if token else [], "values": values, **_queue(token, "queue")}
 
 
-def _election(device: object) -> Marks:
+def election(device: object) -> Marks:
+    """Return the part of a device in an election, or the leader that it knows."""
     leader = whole(kept(device, "leader"))
     if leader is not None and leader == index_of(device):
         return {"role": "leader", "bold": True}
     if leader is not None:
-        return {"values": {"follows": leader}}
+        return {"role": f"follows {leader}", "points": {"follows": leader}}
     if kept(device, "shut_up", bool):
         return {"role": "gave up"}
     takes_part = kept(device, "participated", bool) or kept(device, "election", bool)
@@ -87,7 +88,7 @@ _BY_ATTRIBUTE = {
     "has_token": _token_ring,
     "granted": _centralised,
     "grants": _ricart_agrawala,
-    "leader": _election,
+    "leader": election,
 }
 """The marks of each given algorithm, by an attribute that none of those after it has."""
 
@@ -114,6 +115,12 @@ def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
     return [(x, y) for y, x in matrix(devices, _voting_set)]
 
 
+OF_ELECTIONS = {
+    "leader": "{device} takes the lead",
+    "follows": "{device} learns that {value} leads",
+    "gave up": "{device} gives up: a larger device has answered",
+}
+
 PICTURE = Picture(
     places=_places,
     partners=_voting_set,
@@ -127,8 +134,6 @@ PICTURE = Picture(
         "votes": "{device} has {value} votes",
         "vote": "{device} has its vote back",
         "queue": "{device} keeps the request of {value} waiting",
-        "leader": "{device} takes the lead",
-        "follows": "{device} learns that {value} leads",
-        "gave up": "{device} gives up: a larger device has answered",
+        **OF_ELECTIONS,
     },
 )

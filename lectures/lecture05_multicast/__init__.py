@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from lectures.lecture05_multicast.picture import PICTURE
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -63,4 +64,5 @@ LECTURE = Lecture(
     limits=Limits(rounds=200, time=20.0, messages=100_000),
     properties=_properties,
     reads=("send", "deliver", "CONTENTS"),
+    picture=PICTURE,
 )

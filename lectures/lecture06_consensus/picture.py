@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 from emulators.course import Picture
-from emulators.course.attributes import SEVERAL, index_of, keeps, kept, size_of, whole
+from emulators.course.attributes import SEVERAL, constant_of, index_of, keeps, kept, size_of, whole
 
 if TYPE_CHECKING:
     from emulators.Device import Device
@@ -47,8 +47,8 @@ def _paxos(device: object) -> Marks:
 
 def _generals(device: object) -> Marks:
     is_commander = index_of(device) == 0
-    constants = getattr(getattr(type(device), "b_multicast", None), "__globals__", {})
-    lies = constants.get("TRAITOR", -1) == index_of(device)
+    traitor = constant_of(device, "b_multicast", "TRAITOR")
+    lies = traitor is not None and traitor == index_of(device)
     heard = kept(device, "heard", dict) or {}
     words = [(heard[index], f"from {index}") for index in range(size_of(device)) if index in heard]
     return {

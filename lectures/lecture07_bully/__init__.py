@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from emulators.course import Algorithm, Assumptions, Lecture, Limits, Picture
+from emulators.course.attributes import constant_of, index_of
+from lectures.lecture04_mutual_exclusion.picture import OF_ELECTIONS, election
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -15,6 +17,15 @@ def _properties() -> Sequence[Declared]:
     from lectures.lecture07_bully.properties import OF_ALL
 
     return OF_ALL
+
+
+def _marks(device: object) -> dict[str, Any]:
+    failed = constant_of(device, "run", "FAILED")
+    return (
+        {"role": "failed"}
+        if failed is not None and failed == index_of(device)
+        else election(device)
+    )
 
 
 LECTURE = Lecture(
@@ -29,4 +40,5 @@ LECTURE = Lecture(
     limits=Limits(rounds=500, time=50.0, messages=1_000_000),
     properties=_properties,
     reads=("leader", "Vote", "STARTER", "FAILED"),
+    picture=Picture(marks=_marks, sentences=OF_ELECTIONS),
 )

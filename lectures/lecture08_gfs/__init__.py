@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from emulators.course import Algorithm, Assumptions, Lecture, Limits
 from emulators.course.declaration import Constant
+from lectures.lecture08_gfs.picture import PICTURE
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared
@@ -72,4 +73,5 @@ LECTURE = Lecture(
         *("File2ChunkReqMessage", "File2ChunkRspMessage", "AllocateChunkReqMessage"),
         *("RecordAppendReqMessage", "RecordAppendRspMessage", "QuitMessage"),
     ),
+    picture=PICTURE,
 )

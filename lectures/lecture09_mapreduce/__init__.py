@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.course import Algorithm, Assumptions, Lecture, Limits
 from emulators.usage_error import UsageError
+from lectures.lecture09_mapreduce.picture import PICTURE
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -75,4 +76,5 @@ LECTURE = Lecture(
     ),
     data=("ex9data/*", "tests/lectures/books/**/*"),
     prepare=_unpack_books,
+    picture=PICTURE,
 )

@@ -1,0 +1,72 @@
+"""The picture of multicast: what each device has delivered, in order, and what it holds back."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
+
+from emulators.course import Picture
+from emulators.course.attributes import SEVERAL, index_of, keeps, kept
+
+if TYPE_CHECKING:
+    from emulators.Device import Device
+
+Marks = dict[str, Any]
+
+
+def _delivered(device: object) -> list[Any] | None:
+    history = kept(kept(device, "application"), "history", list)
+    if history is None:
+        return None
+    pairs = (entry for entry in history if type(entry) is tuple and len(entry) == 2)
+    return [content for event, content in pairs if event == "deliver"]
+
+
+def _held_back(device: object) -> list[str] | None:
+    """Return the contents that have come and must wait; None if the device has no such queue."""
+    held, received = kept(device, "hb_q", (list, dict)), kept(device, "received", dict)
+    if held is None and received is not None and keeps(device, "g_seq"):
+        held = received
+    elif held is None and received is not None and (counts := kept(device, "seq_numbers", list)):
+        done = {(sender, at + 1) for sender, count in enumerate(counts) for at in range(count)}
+        others = (key for key in received if type(key) is tuple and key[0] != index_of(device))
+        held = [received[key] for key in others if key not in done]
+    if held is None:
+        return None
+    messages = held.values() if isinstance(held, dict) else held
+    contents = [found[-1] if type(found) is tuple and found else found for found in messages]
+    return contents if all(isinstance(content, str) for content in contents) else None
+
+
+def _role(device: object) -> str:
+    index, groups = index_of(device), kept(device, "groups", dict) or {}
+    if keeps(device, "s_seq") and index == 0:
+        return "sequencer"
+    mine = (name for name, group in groups.items() if isinstance(group, SEVERAL) and index in group)
+    return ", ".join(map(str, mine))
+
+
+def _marks(device: object) -> Marks:
+    rows = {"delivered": _delivered(device), "held back": _held_back(device)}
+    vector = kept(device, "n_vect", list)
+    return {
+        "role": _role(device),
+        "cells": {name: row for name, row in rows.items() if row is not None},
+        "values": {"V": " ".join(map(str, vector))} if vector else {},
+    }
+
+
+def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
+    from emulators.course.layout import column
+
+    return column(devices) if len(devices) <= 6 else ()
+
+
+PICTURE = Picture(
+    places=_places,
+    marks=_marks,
+    sentences={
+        "delivered": "{device} delivers {value}",
+        "held back": "{device} holds back {value}",
+    },
+)

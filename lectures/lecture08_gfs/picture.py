@@ -1,0 +1,65 @@
+"""The picture of GFS: where the first chunk lies, its records on each replica, and the clients."""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+from emulators.course import Picture
+from emulators.course.attributes import constant_of, index_of, keeps, kept, whole
+
+Marks = dict[str, Any]
+
+
+def _first(owner: object, name: str) -> Any:
+    """Return what a dictionary of an object says about the first chunk, or None."""
+    return next(iter((kept(owner, name, dict) or {}).values()), None)
+
+
+def _servers(found: object) -> list[int]:
+    return found if isinstance(found, list) and None not in map(whole, found) else []
+
+
+def _master(device: object) -> Marks:
+    chunk = _first(device, "metadata")
+    return {"dots": {"replicas": _servers(chunk[-1])}} if chunk and type(chunk) is tuple else {}
+
+
+def _chunk_server(device: object) -> Marks:
+    content, servers = _first(device, "localchunks"), _servers(_first(device, "chunkservers"))
+    is_primary = servers[:1] == [index_of(device)]
+    role = "primary" if is_primary else "replica" if index_of(device) in servers else ""
+    marks: Marks = {"role": role, "bold": is_primary}
+    if isinstance(content, str) and re.fullmatch(r"(\[[^][]+\])*", content):
+        marks["cells"] = {"chunk": re.findall(r"[^][]+", content)}
+    elif isinstance(content, (str, list)):
+        marks["values"] = {"length": len(content)}
+    return marks
+
+
+def _client(device: object) -> Marks:
+    stored = whole(kept(device, "records_stored"))
+    wanted = constant_of(device, "present_record", "RECORDS_PER_CLIENT")
+    return {
+        "pips": {} if stored is None or wanted is None else {"stored": (stored, wanted)},
+        "points": {"writes to": _servers(kept(device, "locations"))[:1]},
+    }
+
+
+def _marks(device: object) -> Marks:
+    if keeps(device, "localchunks"):
+        return _chunk_server(device)
+    return _master(device) if keeps(device, "metadata") else _client(device)
+
+
+PICTURE = Picture(
+    marks=_marks,
+    sentences={
+        "chunk": "{device} stores record {value}",
+        "primary": "{device} becomes the primary of the chunk",
+        "replica": "{device} becomes a replica of the chunk",
+        "replicas": "{device} notes that the chunk is on {value}",
+        "stored": "{device} is told that {value} records are stored",
+        "writes to": "{device} learns that {value} is the primary",
+    },
+)
