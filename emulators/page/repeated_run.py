@@ -12,6 +12,7 @@ from emulators.runs.recording_reader import check_damage, read_recording
 from emulators.runs.run import config_of, prepared
 from emulators.runs.stepper import without_output
 from emulators.runs.unasked import with_promises
+from emulators.simulation.watchdog import rare_garbage_collection
 from emulators.trace.recording import Recorded
 
 
@@ -20,6 +21,7 @@ def run_again(config: RunConfig, recorded: Recorded | None = None) -> tuple[dict
     recorder = RunRecorder(explains=True)
     with (
         without_output(),
+        rare_garbage_collection(),
         prepared(config, replay=recorded, observers=[recorder], quiet=True) as run,
     ):
         recorder.watch(run.emulator, config.declaration.picture)

@@ -7,33 +7,39 @@ that have their defaults are left out. The last entry is the whole. player/src/p
 
 from __future__ import annotations
 
-import dataclasses
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
+from functools import lru_cache, partial
 from typing import Any
 
 from msgspec import Struct
+from msgspec.structs import astuple
+
+from emulators.simulation.watchdog import OBJECTS_OF_MANY_RUNS, rare_garbage_collection
 
 _TUPLE = -1
 _DIGITS = "0123456789abcdefghijklmnopqrstuvwxyz"
 _PLAIN = frozenset({int, float, bool, type(None)})
+_Kind = tuple[int, Callable[[Any], Iterable[Any]], list[Any]]
+"""The number of a type, what reads the fields of its values, and their defaults, the last first."""
 
 
 def packed(value: object) -> dict[str, Any]:
     """Return a description as JSON values."""
     packer = _Packer()
-    packer.item(value)
+    with rare_garbage_collection(OBJECTS_OF_MANY_RUNS):
+        packer.item(value)
     return {"types": packer.types, "pool": packer.pool}
 
 
 class _Packer:
-    """Puts values into the pool. `_objects` keeps those that are known by their identity alive."""
+    """Puts values into the pool. `_objects` knows them by their identity: all are alive."""
 
     def __init__(self) -> None:
         self.types: list[dict[str, Any]] = []
         self.pool: list[Any] = []
-        self._kinds: dict[type, tuple[int, tuple[str, ...], list[Any]]] = {}
+        self._kinds: dict[type, _Kind] = {}
         self._places: dict[Any, str] = {}
-        self._objects: dict[int, tuple[str, object]] = {}
+        self._objects: dict[int, str] = {}
 
     def item(self, value: Any) -> Any:
         """Return a value as it stands in a list."""
@@ -43,43 +49,48 @@ class _Packer:
         if isinstance(value, str):
             return self._places.get(value) or self._added(str(value))
         if known := self._objects.get(id(value)):
-            return known[0]
-        item = self.item
+            return known
         if kind is tuple or kind is list:
-            entry = [_TUPLE, *[part if type(part) in _PLAIN else item(part) for part in value]]
+            number, parts = _TUPLE, value
         else:
-            number, fields, defaults = self._kinds.get(kind) or self._declared(kind)
-            parts = [getattr(value, field) for field in fields]
+            number, read, defaults = self._kinds.get(kind) or self._declared(kind)
+            parts = list(read(value))
             for default in defaults:
                 if parts[-1] != default:
                     break
                 parts.pop()
-            entry = [number, *[part if type(part) in _PLAIN else item(part) for part in parts]]
-        key = tuple(entry)
-        place = self._places.get(key) or self._added(key)
-        self._objects[id(value)] = place, value
+        item = self.item
+        entry = (number, *[part if type(part) in _PLAIN else item(part) for part in parts])
+        place = self._places.get(entry) or self._added(entry)
+        self._objects[id(value)] = place
         return place
 
     def _added(self, entry: str | tuple[Any, ...]) -> str:
-        number, place = len(self.pool), ""
-        while number or not place:
-            number, digit = divmod(number, len(_DIGITS))
-            place = _DIGITS[digit] + place
+        place = self._places[entry] = _in_base_36(len(self.pool))
         self.pool.append(entry if isinstance(entry, str) else list(entry))
-        self._places[entry] = place
         return place
 
-    def _declared(self, kind: Any) -> tuple[int, tuple[str, ...], list[Any]]:
+    def _declared(self, kind: Any) -> _Kind:
+        fields, defaults = kind.__match_args__, []
+        read: Callable[[Any], Iterable[Any]] = partial(_read, fields)
         if issubclass(kind, Struct):
-            fields, defaults = kind.__struct_fields__, [*kind.__struct_defaults__]
-        elif issubclass(kind, tuple):
-            fields, defaults = kind._fields, [*kind._field_defaults.values()]  # type: ignore[attr-defined]
-        else:
-            fields, defaults = tuple(field.name for field in dataclasses.fields(kind)), []
+            read, defaults = astuple, [*kind.__struct_defaults__]
         items = [*map(self.item, defaults)]
-        self._kinds[kind] = known = len(self.types), fields, defaults[::-1]
+        self._kinds[kind] = known = len(self.types), read, defaults[::-1]
         self.types.append({"name": kind.__name__, "fields": list(fields), "defaults": items})
         return known
+
+
+def _read(fields: Iterable[str], value: object) -> list[Any]:
+    return [getattr(value, field) for field in fields]
+
+
+def _in_base_36(number: int) -> str:
+    first, last = divmod(number, len(_DIGITS))
+    return _beginning(first) + _DIGITS[last] if first else _DIGITS[last]
+
+
+_beginning = lru_cache(maxsize=8)(_in_base_36)
 
 
 def unpacked(data: Mapping[str, Any], kinds: Iterable[type]) -> Any:

@@ -145,14 +145,17 @@ def with_devices(text: str, names: Names) -> Sentence:
 def sentence_of(event: EventRow, names: Names, template: str = "") -> Sentence:
     """Return an event as a sentence."""
     kind = "failure" if event.kind == "fail" and event.device is None else event.kind
-    source = NOBODY if event.source is None else event.source
-    parts = {"device": named(event.device, names), "text": Part(event.text)}
-    if event.message:
-        parts["message"] = Part(event.text, source, True)
-        for name, end in (("from", event.source), ("to", event.destination)):
-            again = kind in ("send", "receive") and end == event.device
-            parts[name] = Part("itself", source) if again else named(end, names)
-    return filled(template or SENTENCES.get(kind, "{device}: {text}"), parts)
+    ends = (named(end, names) for end in (event.device, event.source, event.destination))
+    template = template or SENTENCES.get(kind, "{device}: {text}")
+    return _sentence(template, event.text, kind in ("send", "receive"), *ends)
+
+
+@lru_cache(maxsize=4096)
+def _sentence(template: str, text: str, is_own: bool, device: Part, *ends: Part) -> Sentence:
+    parts = {"device": device, "text": Part(text), "message": Part(text, ends[0].device, True)}
+    for name, end in zip(("from", "to"), ends, strict=True):
+        parts[name] = Part("itself", end.device) if is_own and end == device else end
+    return filled(template, parts)
 
 
 def words_of(event: EventRow, names: Names | None = None) -> str:

@@ -94,7 +94,7 @@ def test_a_text_that_never_comes_back_does_not_hold_the_window(begin, old, new):
     settled(session)
     shown = [event.text for event in session.events]
     for device in session.snapshot.devices:
-        shown += [device.text, *(text for _, text in device.state)]
+        shown += [device.text, *(line.text for line in device.state)]
     assert len([text for text in shown if "endless loop" in text]) == 3
     assert session.snapshot.failures == ()
 
@@ -175,7 +175,7 @@ def test_garbage_is_destroyed_in_the_thread_of_the_window_while_a_run_goes_on(be
     session.moved.connect(lambda snapshot: [Cycle(seen) for _ in range(100)])
     session.request("finish")
     settled(session)
-    assert session.snapshot.devices[0].ended
+    assert "ended" in session.snapshot.devices[0].flags
     assert session.snapshot.position < 100_000
     assert session.close()
     gc.collect()

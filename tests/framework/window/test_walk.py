@@ -1,5 +1,6 @@
 """What a person sees of a run while walking through it."""
 
+import re
 import sys
 
 import pytest
@@ -9,6 +10,20 @@ from emulators.picture.block_tree import Block, rows_of
 from emulators.runs.run import EXERCISES, RunConfig
 from tests.framework.commands import command
 from tests.framework.window.walking import TALK, Heard, config, settled, started
+
+
+def state(device):
+    return {line.name: line.text for line in device.state if not line.depth}
+
+
+def changed(device):
+    """Return the former values of the attributes that a step has changed."""
+    lines = [(device.state[change.line], change.before) for change in device.changed]
+    return {line.name: before for line, before in lines if not line.depth}
+
+
+def words(sentence):
+    return "".join(part.text for part in sentence)
 
 
 class Shown:
@@ -63,8 +78,8 @@ def test_a_step_is_one_message_and_names_what_it_changed(begin):
     while shown.events[-1].kind != "receive":
         shown.do("step")
     receiver = shown.snapshot.devices[shown.events[-1].device]
-    assert receiver.changed == {"heard": "0", "leader": "None"}  # `friend` is what it was
-    assert dict(receiver.state)["heard"] == "1"
+    assert changed(receiver) == {"heard": "0", "leader": "None"}  # `friend` is what it was
+    assert state(receiver)["heard"] == "1"
 
 
 def test_what_is_printed_is_that_up_to_where_the_run_stands(shown):
@@ -94,7 +109,7 @@ def test_a_run_stops_where_a_breakpoint_becomes_true_and_not_at_once_again(shown
 
 def test_running_until_a_device_is_in_a_state(shown):
     shown.do("run_until", "device[2].leader == 1")
-    assert dict(shown.snapshot.devices[2].state)["leader"] == "1"
+    assert state(shown.snapshot.devices[2])["leader"] == "1"
     shown.do("run_until", "device[2].leader == 1")
     assert shown.noted.values[-1] == "`device[2].leader == 1` is true already"
     shown.do("run_until", "device[2].leeder == 1")
@@ -144,21 +159,21 @@ class Bad:
     shown.do("step")
     assert shown.events[-1].text == "<Hello: its __str__ raises ValueError: 1>"
     devices = shown.snapshot.devices
-    assert "ZeroDivisionError" in dict(devices[0].state)["leader"]
+    assert "ZeroDivisionError" in state(devices[0])["leader"]
     assert (devices[1].text, devices[1].color, devices[1].shape) == ("11", "red", "square")
     assert devices[2].text == "appearance(): none"
 
 
 def test_a_snapshot_tells_of_the_topology_and_of_partitions(begin):
-    plain = begin().snapshot
-    assert (plain.edges, plain.places, plain.splits) == (None, (), ())
+    plain = begin().snapshot.step.network
+    assert (plain.edges, len(plain.places), plain.splits) == (None, 3, ())
     split = {"groups": "halves", "start": 2, "heal": 4}
     shown = begin(network=Network.parse({"topology": "line", "partition": [split]}))
-    assert shown.snapshot.edges == ((0, 1), (1, 2))
-    assert shown.snapshot.places == ((0.0, 0.5), (0.5, 0.5), (1.0, 0.5))
+    assert shown.snapshot.step.network.edges == ((0, 1), (1, 2))
+    assert shown.snapshot.step.network.places == ((0.0, 0.5), (0.5, 0.5), (1.0, 0.5))
     seen = set()
     while not shown.snapshot.ended:
-        seen.add(shown.snapshot.splits)
+        seen.add(shown.snapshot.step.network.splits)
         shown.do("step")
     assert seen == {(), (((0,), (1, 2)),)}
     texts = [row.text for row in shown.events if row.kind in ("partition", "heal")]
@@ -177,8 +192,9 @@ def test_what_a_run_prints_is_kept_and_what_others_print_meanwhile_is_passed_on(
 def test_a_grant_is_told_with_the_entry_that_follows_from_it(walk):
     shown = walk(RunConfig(4, "Centralised", "stepping", 3, seed=1))
     shown.do("run_until", "kind == 'receive' and receiver != 0")
-    (device,) = (one for one in shown.snapshot.devices if one.acts)
-    assert (device.condition, device.changed) == ("enters", {"_granted": "False"})
+    step = shown.snapshot.step
+    assert words(step.sentence) == f"Device {step.actor} enters the critical section"
+    assert changed(step.devices[step.actor]) == {"granted": "False"}
 
 
 CHANGING = """
@@ -208,7 +224,7 @@ class Talker(Device):
 def test_a_change_is_said_in_short(begin, old, new, said):
     shown = begin(CHANGING.replace("OLD", old).replace("NEW", new), devices=2)
     shown.do("step", times=3)
-    assert said in shown.snapshot.devices[0].words
+    assert said in shown.snapshot.devices[0].changes
 
 
 def test_the_longest_chain_is_in_the_first_row_and_a_fork_below_it():
@@ -219,24 +235,24 @@ def test_the_longest_chain_is_in_the_first_row_and_a_fork_below_it():
 @pytest.mark.parametrize(
     ("lecture", "algorithm", "devices", "seen"),
     [
-        (8, "GfsNetwork", 6, lambda shown: shown.devices[0].words == ("master",)),
+        (8, "GfsNetwork", 6, lambda shown: shown.devices[0].name == "master 0"),
         (
             2,
             "RipCommunication",
             5,
-            lambda shown: (0, 2) not in shown.edges and len(shown.edges) == 4,
+            lambda shown: (0, 2) not in shown.network.edges and len(shown.network.edges) == 4,
         ),
         (8, "GfsNetwork", 6, lambda shown: shown.devices[1].name == "chunkserver 1"),
-        (8, "GfsNetwork", 6, lambda shown: shown.places[0][1] < 0.5 < shown.places[1][1]),
-        (11, "ChordNetwork", 5, lambda shown: len(set(shown.places)) == 5),
+        (8, "GfsNetwork", 6, lambda shown: shown.network.places[0][1] < 0.5 < shown.network.places[1][1]),
+        (11, "ChordNetwork", 5, lambda shown: len(set(shown.network.places)) == 5),
         (16, "Sanders", 5, lambda shown: "our vote" in shown.devices[0].legend),
-        (16, "Sanders", 9, lambda shown: shown.places[3] == (0.5, 0.0)),  # its matrix
+        (16, "Sanders", 9, lambda shown: shown.network.places[3] == (0.5, 0.0)),  # its matrix
         (10, "BlockchainNetwork", 4, lambda shown: shown.blocks[0].holders == (0, 2)),
         (13, "Bank", 5, lambda shown: shown.devices[4].label == "M"),
     ],
 )
 def test_a_lecture_has_its_own_picture(walk, lecture, algorithm, devices, seen):
-    assert seen(walk(RunConfig(lecture, algorithm, "stepping", devices, seed=1)).snapshot)
+    assert seen(walk(RunConfig(lecture, algorithm, "stepping", devices, seed=1)).snapshot.step)
 
 
 def test_a_violation_is_shown_beside_a_run_in_which_a_message_comes_later(walk, tmp_path):
@@ -277,7 +293,11 @@ def told(walk):
         found = {}
         for step in range(1, steps + 1):
             shown.do("step")
-            found[step] = shown.snapshot.reason or shown.snapshot.silence
+            said = shown.snapshot.step
+            reason = re.fullmatch("Because (.*):", words(said.above))
+            silence = re.fullmatch(r"Device \d (.*: .*)", words(said.sentence))
+            is_received = shown.events[said.event].kind == "receive"
+            found[step] = (reason or (is_received and silence) or ["", ""])[1]
         return found
 
     return told
