@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
 import os
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from types import FrameType
@@ -168,4 +167,4 @@ def _legend(kind: type) -> str:
     own = getattr(kind, "appearance", None)
     if getattr(own, "__module__", "emulators.").startswith(("emulators.", "lectures.")):
         return ""
-    return " ".join((inspect.getdoc(own) or "").split())
+    return " ".join((own.__doc__ or "").split())

@@ -10,9 +10,9 @@ from string import Formatter
 from typing import Any
 
 from emulators.errors import Failure, legible, listed, safe_str
-from emulators.picture.description import NOBODY, DeviceView, EventRow, Part, Sentence
+from emulators.picture.description import DeviceView, EventRow, Part, Sentence
 from emulators.trace.console_and_log_files import LIAR, groups_as_text
-from emulators.trace.events import open_envelope
+from emulators.trace.events import is_of_framework, open_envelope
 
 Names = Mapping[int, str]
 """What devices are called that have a name of their own, or lie."""
@@ -184,5 +184,12 @@ def broadcast(sends: Sequence[EventRow], devices: int, names: Names) -> Sentence
 def rule_of(devices: Iterable[object]) -> str:
     """Return the first sentence of the class of all devices, if there is only one."""
     kinds = {type(device) for device in devices}
-    text = inspect.getdoc(kinds.pop()) or "" if len(kinds) == 1 else ""
-    return " ".join(text.partition("\n\n")[0].split()).partition(". ")[0].removesuffix(".")
+    lineage = kinds.pop().__mro__[:-1] if len(kinds) == 1 else ()
+    text = next(
+        (kind.__doc__ for kind in lineage if kind.__doc__ and not is_of_framework(kind)), ""
+    )
+    return (
+        " ".join(inspect.cleandoc(text).partition("\n\n")[0].split())
+        .partition(". ")[0]
+        .removesuffix(".")
+    )

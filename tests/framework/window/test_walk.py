@@ -74,7 +74,7 @@ def shown(begin):
 def test_a_step_is_one_message_and_names_what_it_changed(begin):
     shown = begin(TALK.replace("self.leader = None", "self.leader = None; self.friend = object()"))
     shown.do("step")
-    assert [event.kind for event in shown.snapshot.events] == ["send"]
+    assert [event.kind for event in shown.snapshot.events] == ["round", "send"]
     while shown.events[-1].kind != "receive":
         shown.do("step")
     receiver = shown.snapshot.devices[shown.events[-1].device]
@@ -193,7 +193,7 @@ def test_a_grant_is_told_with_the_entry_that_follows_from_it(walk):
     shown = walk(RunConfig(4, "Centralised", "stepping", 3, seed=1))
     shown.do("run_until", "kind == 'receive' and receiver != 0")
     step = shown.snapshot.step
-    assert words(step.sentence) == f"Device {step.actor} enters the critical section"
+    assert words(step.sentence) == f"Requester {step.actor} enters the critical section"
     assert changed(step.devices[step.actor]) == {"granted": "False"}
 
 
@@ -243,7 +243,12 @@ def test_the_longest_chain_is_in_the_first_row_and_a_fork_below_it():
             lambda shown: (0, 2) not in shown.network.edges and len(shown.network.edges) == 4,
         ),
         (8, "GfsNetwork", 6, lambda shown: shown.devices[1].name == "chunkserver 1"),
-        (8, "GfsNetwork", 6, lambda shown: shown.network.places[0][1] < 0.5 < shown.network.places[1][1]),
+        (
+            8,
+            "GfsNetwork",
+            6,
+            lambda shown: shown.network.places[0][1] < 0.5 < shown.network.places[1][1],
+        ),
         (11, "ChordNetwork", 5, lambda shown: len(set(shown.network.places)) == 5),
         (16, "Sanders", 5, lambda shown: "our vote" in shown.devices[0].legend),
         (16, "Sanders", 9, lambda shown: shown.network.places[3] == (0.5, 0.0)),  # its matrix
