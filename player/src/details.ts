@@ -1,92 +1,73 @@
-/** The texts beside the pictures: the sentence, the state of a device, its line of code, the events. */
+/** The texts below the pictures: the state of a device, its line of code, and the table of events. */
 
-import type { Part, Run } from "./run";
-import { colour } from "./svg";
+import type { DeviceView, Excerpt, Place, Step } from "./description";
+import { coloured, make } from "./elements";
+import { nameOf, type Run } from "./run";
 
-/** Make an HTML element; texts are always set as text. */
-export function make<K extends keyof HTMLElementTagNameMap>(tag: K, className = "",
-  ...inside: (Node | string)[]): HTMLElementTagNameMap[K] {
-  const element = document.createElement(tag);
-  if (className) element.className = className;
-  element.append(...inside);
-  return element;
-}
+const LINES_AROUND = 40;
+const EVENTS_AROUND = 60;
 
-export function coloured(parts: Part[]): HTMLElement[] {
-  return parts.map((part) => {
-    const span = make("span", part.device < 0 ? "" : "device-name", part.text);
-    if (part.device >= 0) span.style.color = colour(part.device);
-    return span;
+/** Show the state of a device as a tree, with what has changed in view. */
+export function showState(card: HTMLElement, view: DeviceView): void {
+  const name = coloured([{ text: nameOf(view), device: view.index, is_message: false }]);
+  card.querySelector("h2")!.replaceChildren("State of ", ...name, view.condition && ` · ${view.condition}`);
+  const formerly = new Map(view.changed.map(({ line, before }) => [line, before]));
+  const rows = view.state.map(({ depth, name, text, is_function }, line) => {
+    const before = formerly.get(line);
+    const row = make("div", "", make("span", is_function ? "function" : "soft", is_function ? `in ${name}` : name), " ",
+      before === undefined ? text : make("ins", "", text), ...before ? [" ", make("span", "was", `was ${before}`)] : []);
+    row.style.marginLeft = `${2 * depth}ch`;
+    return row;
   });
+  const lines = card.querySelector<HTMLElement>(".lines")!;
+  const top = lines.scrollTop;
+  lines.replaceChildren(...rows.length ? rows : [make("div", "soft", "Nothing at this step")]);
+  lines.scrollTop = top;
+  const changed = view.changed.map(({ line }) => rows[line]!);
+  if (changed.length) bringIntoView(lines, changed[0]!, changed.at(-1)!);
 }
 
-export function showState(card: HTMLElement, run: Run, device: number, event: number): void {
-  const title = make("h2", "", "State of ", ...coloured([{ text: run.name(device), device }]));
-  const all = run.state(device, event);
-  const fields = [...all.filter((one) => one.before !== undefined), ...all.filter((one) => one.before === undefined)];
-  const table = make("table", "fields");
-  for (const { name, value, before } of fields) {
-    const row = table.insertRow();
-    row.append(make("th", "", name.replace(/^_+/, "")));
-    row.cells[0]!.scope = "row";
-    const cell = row.insertCell();
-    if (before === undefined) cell.append(value);
-    else cell.append(...(before ? [make("del", "", before), " "] : []), make("ins", "", value));
-  }
-  card.replaceChildren(title, fields.length ? table : make("p", "soft", "It has no attributes."));
-}
-
-export function showCode(card: HTMLElement, run: Run, event: number, device: number): void {
-  const { file, first, lines } = run.data.source;
-  let line = run.line(event);
-  for (let number = event; !line && number >= 0 && event - number < 5000; number--) {
-    if (run.device(number) === device) line = run.line(number);
-  }
-  if (!line || !lines.length) {
-    card.replaceChildren(make("h2", "", file || "Code"), make("p", "soft", "No line of the program belongs to this step."));
-    return;
-  }
-  const near = Array.from({ length: 7 }, (_, index) => line - 3 + index)
-    .filter((number) => lines[number - first] !== undefined);
-  const indent = Math.min(...near.map((number) => lines[number - first]!)
-    .filter((text) => text.trim()).map((text) => text.search(/\S/)), 99);
-  const code = make("pre");
-  for (const number of near) {
-    const text = lines[number - first]!.slice(indent);
+/** Show the lines around the one at which a device stands. Long lines wrap. */
+export function showCode(card: HTMLElement, place: Place | null, sources: Excerpt[]): void {
+  const source = sources.find(({ file }) => file === place?.file);
+  const lines = card.querySelector<HTMLElement>(".lines")!;
+  card.querySelector("h2")!.textContent = place && source ? `${place.file}, line ${place.line}` : "Code";
+  const lit = place && source ? place.line - source.first : -1;
+  if (source?.lines[lit] === undefined) return lines.replaceChildren(make("div", "soft", "No line at this step"));
+  const first = Math.max(0, lit - LINES_AROUND);
+  const texts = source.lines.slice(first, lit + LINES_AROUND);
+  const rows = texts.map((text, at) => {
     const words = make("code", "", ...(text.trimStart() || " ").split(/(?<=[.(])/).flatMap((part) => [part, make("wbr")]));
-    words.style.marginLeft = `${text.length - text.trimStart().length}ch`;  // also where a long line goes on
-    const row = make("div", number === line ? "at" : "", make("span", "number", String(number)), words);
-    if (number === line) row.setAttribute("aria-current", "true");
-    code.append(row);
-  }
-  card.replaceChildren(make("h2", "", `${file}, line ${line}`), code);
-  const here = code.querySelector<HTMLElement>(".at");
-  if (!here) return;
-  const title = card.querySelector("h2")!.offsetHeight;
-  const top = here.offsetTop - (card.clientHeight - title - here.offsetHeight) / 2;
-  const above = Array.from(code.children as HTMLCollectionOf<HTMLElement>).find((row) => row === here || row.offsetTop >= top)!;
-  card.scrollTop = above.offsetTop - title;  // no line is cut by the title
+    words.style.marginLeft = `min(${Math.max(0, text.search(/\S/)) / 4}ch, 30%)`; // a narrow card has no room for more
+    return make("div", "", make("span", "number", String(source.first + first + at)), words);
+  });
+  const here = rows[lit - first]!;
+  here.setAttribute("aria-current", "true");
+  lines.replaceChildren(...rows);
+  bringIntoView(lines, here, here);
 }
 
-const AROUND = 60;
+/** Scroll some rows to the middle of their box, the first of them for sure. No row is cut at the top. */
+function bringIntoView(box: HTMLElement, first: HTMLElement, last: HTMLElement): void {
+  const bottom = last.offsetTop + last.offsetHeight;
+  const top = bottom <= box.clientHeight ? 0 : (first.offsetTop + bottom - box.clientHeight) / 2;
+  const rows = [...box.children] as HTMLElement[];
+  box.scrollTop = rows.find((row) => row === first || row.offsetTop >= top)!.offsetTop;
+}
 
-/** Show the events around the one at hand as a table: for reading, and for screen readers. */
-export function showEvents(body: HTMLTableSectionElement, run: Run, event: number,
-  go: (event: number) => void): void {
-  const first = Math.max(0, event - AROUND);
-  const last = Math.min(run.length - 1, first + 2 * AROUND);
-  const rows: HTMLTableRowElement[] = [];
-  for (let number = first; number <= last; number++) {
-    const link = make("a", "", ...coloured(run.sentence(number)));
-    link.href = `#event=${number + 1}`;
-    link.addEventListener("click", (click) => { click.preventDefault(); go(number); });
-    const row = make("tr", number === event ? "at" : "", make("td", "", String(number + 1)),
-      make("td", "", run.when(number)), make("td", "", link));
-    if (number === event) row.setAttribute("aria-current", "step");
-    rows.push(row);
-  }
-  body.replaceChildren(...rows);
-  const here = rows[event - first];
-  const box = body.closest<HTMLElement>(".events");
-  if (here && box) box.scrollTop = here.offsetTop - box.clientHeight / 2;
+/** Show the events around those of a step as a table: for reading, and for screen readers. */
+export function showEvents(box: HTMLElement, run: Run, step: Step): void {
+  const { rows, steps, words } = run.story;
+  const first = Math.max(0, step.rows - EVENTS_AROUND);
+  const made = rows.slice(first, first + 2 * EVENTS_AROUND).map((event) => {
+    const own = steps[run.placeOf(event.step)]!;
+    const link = Object.assign(make("a", "", words[event.row] ?? ""), { href: `#step=${own.number}` });
+    const row = make("tr", "", make("td", "", own.is_end ? "end" : String(own.number)),
+      make("td", "", own.is_end ? "" : own.detail), make("td", "", link));
+    row.dataset.step = String(own.number);
+    if (own === step) row.setAttribute("aria-current", "step");
+    return row;
+  });
+  box.querySelector("tbody")!.replaceChildren(...made);
+  box.scrollTop = (box.querySelector<HTMLElement>("[aria-current]")?.offsetTop ?? 0) - box.clientHeight / 2;
 }

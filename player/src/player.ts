@@ -1,204 +1,180 @@
-/** The player: one position in a run, moved by buttons, keys, the slider, a search, and links. */
+/** The player: one place in a story, the ways to move it, and what the page shows there. */
 
-import type { Arrow, Story } from "./description";
-import { coloured, make } from "./details";
+import { type Arrow, type Caption, type DeviceView, type Light, NOBODY, type Step, type Story } from "./description";
+import { showCode, showEvents, showState } from "./details";
+import { find } from "./elements";
+import { showCaption, showHeadline, showLights } from "./headline";
 import { NetworkView } from "./network";
 import { Run } from "./run";
 import { SpaceTimeView } from "./spacetime";
+import { EVERY_STEP, type StepFilter } from "./step_filter";
 
-const SPEEDS = [0.5, 1, 2, 4, 10, 30];
-const MOST_MARKS = 300;
+/** A frame that has room for state and code only if it is asked to. */
+const SMALL = "(min-width: 600px) and ((max-width: 899px) or (max-height: 559px))";
 
 export class Player {
-  private readonly run: Run;
+  readonly run: Run;
+  readonly spacetime: SpaceTimeView;
   private readonly network: NetworkView;
-  private readonly spacetime: SpaceTimeView;
-  /** The step at hand; one more than the last event: the end. */
-  private at = -1;
-  private selected = -1;
-  private causes = false;
-  private speed = 1;
+  private readonly hasState: boolean;
+  /** The place of the step at hand among those of the story. */
+  at = 0;
+  filter = EVERY_STEP;
+  selected = NOBODY;
+  causes = false;
+  /** Steps a second. */
+  speed = 1;
   private timer = 0;
+  private isAnswered = false;
+  private lights: Light[] | null = null;
+  /** Whether state and code are unfolded, where somebody has said so: at a failure, and elsewhere. */
+  private readonly unfolded = new Map<boolean, boolean>();
 
-  constructor(private readonly page: HTMLElement, data: Story) {
-    this.run = new Run(data);
-    this.network = new NetworkView(this.find("#network svg"), this.run, (device) => this.pick(device),
+  constructor(readonly story: Story) {
+    this.run = new Run(story);
+    this.network = new NetworkView(find("#network svg"), this.run, (device) => this.select(device),
       window.parent === window || window.name === "alone" ? null : (message) => this.destroy(message));
-    this.spacetime = new SpaceTimeView(this.find("#spacetime svg"), this.run, (number) => this.go(this.run.placeOf(number)));
-    this.find("#title").textContent = data.title;
-    this.find("#about").textContent = data.about;
-    document.title = `${data.title}: ${data.about}`;
-    this.connect();
-    this.go(this.linked() ?? data.start ?? 0);
+    this.spacetime = new SpaceTimeView(find("#spacetime svg"), this.run, (number) => this.goToStep(number));
+    this.hasState = [...new Set(story.steps.map((step) => step.devices))].some((views) => views.some((view) => view.state.length));
+    find("#title").textContent = story.title;
+    find("#about").textContent = story.about;
+    document.title = `${story.title}: ${story.about}`;
+    find("#caption").hidden = !story.captions.length;
+    find("#state").hidden = !this.hasState;
+    find("#code").hidden = !story.sources.length;
   }
 
-  private find<T extends Element = HTMLElement>(selector: string): T {
-    return this.page.querySelector<T>(selector)!;
+  get last(): number {
+    return this.story.steps.length - 1;
   }
 
-  private get last(): number {
-    return this.run.story.steps.length - 1;
+  private get step(): Step {
+    return this.story.steps[this.at]!;
+  }
+
+  private get caption(): Caption | undefined {
+    return this.story.captions.find(({ step }) => step === this.step.number);
+  }
+
+  private get isAsking(): boolean {
+    return Boolean(this.caption?.answer) && !this.isAnswered;
+  }
+
+  /** The device whose state is shown: the selected one, or the one that this step is about. */
+  private get device(): DeviceView | undefined {
+    const { actor, devices, failure } = this.step;
+    return devices[this.selected] ?? devices[actor] ?? devices[failure?.devices[0] ?? 0];
   }
 
   // -- moving
 
-  go(event: number): void {
-    this.at = Math.max(0, Math.min(this.last, event));
+  go(place: number): void {
+    const before = this.at;
+    this.at = Math.max(0, Math.min(this.last, place));
+    this.isAnswered &&= this.at === before;
     this.show();
-    if (location.protocol !== "about:") history.replaceState(null, "", `#step=${this.at}`); // not inside another page
+    if (location.protocol !== "about:") history.replaceState(null, "", `#step=${this.step.number}`); // not inside another page
   }
 
-  private linked(): number | null {
-    const number = /step=(\d+)/.exec(location.hash)?.[1];
-    return number ? Number(number) : null;
+  goToStep(number: number): void {
+    this.go(this.run.placeOf(number));
   }
 
-  private pick(device: number): void {
-    this.selected = this.selected === device ? -1 : device;
+  /** Go to the next step that the filter tells, which may be narrowed for once. A question is answered first. */
+  move(direction: 1 | -1, narrowed: Partial<StepFilter> = {}): void {
+    if (direction > 0 && this.isAsking) return this.answer();
+    this.go(this.run.nextStop(this.at, direction, { ...this.filter, ...narrowed }));
+  }
+
+  /** Do what the main key does: go from caption to caption, or without any from step to step. */
+  advance(direction: 1 | -1): void {
+    const { captions } = this.story;
+    if (!captions.length || (direction > 0 && this.isAsking)) return this.move(direction);
+    const ahead = captions.map(({ step }) => step).filter((step) => direction * (step - this.step.number) > 0);
+    this.goToStep(direction > 0 ? Math.min(...ahead) : Math.max(...ahead));
+  }
+
+  nextOfDevice(): void {
+    this.move(1, { device: this.device?.index ?? NOBODY });
+  }
+
+  private answer(): void {
+    this.isAnswered = true;
+    this.show();
+  }
+
+  play(on = !this.timer): void {
+    if (on && this.at >= this.last) this.go(0);
+    clearInterval(this.timer);
+    this.timer = on ? window.setInterval(() => {
+      this.move(1);
+      if (this.at >= this.last || this.isAsking) this.play(false);
+    }, 1000 / this.speed) : 0;
+    find("#play").textContent = on ? "Pause" : "Play";
+    find("#play").setAttribute("aria-pressed", String(on));
+  }
+
+  setSpeed(speed: number): void {
+    this.speed = speed;
+    if (this.timer) this.play(true);
+  }
+
+  private select(device: number): void {
+    this.selected = this.selected === device ? NOBODY : device;
     this.show();
   }
 
   /** Ask the page around this one for the same run without a message that is on its way. */
-  private destroy(message: Arrow): void {
-    window.parent.postMessage({ destroy: message.number, event: this.at, steps: this.run.steps(this.at) }, "*");
-  }
-
-  /** Go to the next event of the selected device, or of the one at hand. */
-  private nextOfDevice(): void {
-    const device = this.selected >= 0 ? this.selected : this.run.device(this.at);
-    for (let event = this.at + 1; event < this.last; event++) {
-      if (this.run.device(event) === device) return this.go(event);
-    }
-  }
-
-  private play(on = !this.timer): void {
-    if (on && this.at >= this.last) this.go(0);
-    clearInterval(this.timer);
-    this.timer = on ? window.setInterval(() => {
-      if (this.at >= this.last) this.play(false);
-      else this.go(this.at + 1);
-    }, 1000 / this.speed) : 0;
-    const button = this.find("#play");
-    button.textContent = on ? "Pause" : "Play";
-    button.setAttribute("aria-pressed", String(on));
-  }
-
-  private search(step: 1 | -1): void {
-    const field = this.find<HTMLInputElement>("#search");
-    const found = this.run.search(field.value, Math.min(this.at, this.last - 1), step);
-    field.setAttribute("aria-invalid", String(found < 0 && field.value.trim() !== ""));
-    if (found >= 0) this.go(found);
+  private destroy({ message }: Arrow): void {
+    if (!this.step.is_end) window.parent.postMessage({ destroy: message, steps: this.step.number }, "*");
   }
 
   // -- showing
 
-  private show(): void {
-    const step = this.run.story.steps[this.at]!;
-    this.find("#sentence").replaceChildren(make("span", "", ...coloured(step.sentence)));
-    for (const show of [() => this.network.show(step, this.selected, false), () => this.spacetime.show(step, this.selected, this.causes, false)])
-      try { show(); } catch (error) { console.error(error); }
+  private get isFocused(): boolean {
+    return this.step.is_focused && Boolean(this.step.failure?.focus);
   }
 
-  private list(): void {
-    showEvents(this.find("#events tbody"), this.run, Math.min(this.at, this.last - 1), (event) => this.go(event));
+  private get isUnfolded(): boolean {
+    return this.unfolded.get(this.isFocused) ?? !(this.isFocused || matchMedia(SMALL).matches);
   }
 
-  private listProperties(): void {
-    const list = this.find("#properties");
-    const { properties } = this.run.data;
-    for (const { name, text, event } of properties.filter((one) => one.holds === false)) {
-      const isDeadlock = name === "deadlock";
-      const button = make("button", "bad", isDeadlock ? "✗ ends in a deadlock" :
-        `✗ ${name} (${event + 1 < this.last ? `step ${event + 1}` : "at the end"})`);
-      button.title = `Violated: ${text}`;
-      button.addEventListener("click", () => this.go(isDeadlock ? this.last : event));
-      list.append(make("li", "", button));
-    }
-    for (const [holds, tone, sign, state] of [[true, "good", "✓", "hold"], [null, "open", "○", "not judged"]] as const) {
-      const found = properties.filter((property) => property.holds === holds);
-      const item = (label: string, shown: typeof found) => Object.assign(make("li", tone, `${sign} ${label}`),
-        { title: shown.map(({ name, text }) => `${name}: ${text}`).join("\n") });
-      if (found.length > 2) list.append(item(`${found.length} properties ${state}`, found));
-      else list.append(...found.map((property) =>
-        item(holds ? property.name.replace(/^deadlock$/, "no deadlock") : `${property.name}: ${state}`, [property])));
-    }
-  }
-
-  // -- controls
-
-  private connect(): void {
-    const slider = this.find<HTMLInputElement>("#position");
-    slider.max = String(this.last);
-    slider.addEventListener("input", () => this.go(Number(slider.value)));
-    const click = (selector: string, does: () => void) => this.find(selector).addEventListener("click", does);
-    click("#first", () => this.go(0));
-    click("#back", () => this.go(this.at - 1));
-    click("#next", () => this.go(this.at + 1));
-    click("#play", () => this.play());
-    click("#causes", () => this.toggleCauses());
-    click("#theme", () => this.nextTheme());
-    const speed = this.find<HTMLSelectElement>("#speed");
-    speed.append(...SPEEDS.map((value) => new Option(`${value} / s`, String(value), value === 1, value === 1)));
-    speed.addEventListener("change", () => {
-      this.speed = Number(speed.value);
-      if (this.timer) this.play(true);
-    });
-    const field = this.find<HTMLInputElement>("#search");
-    field.addEventListener("keydown", (key) => {
-      if (key.key === "Enter") this.search(key.shiftKey ? -1 : 1);
-      if (key.key === "Escape") field.blur();
-    });
-    this.find("#events").addEventListener("toggle", () => this.list());
-    document.addEventListener("keydown", (key) => this.press(key));
-    window.addEventListener("message", ({ data, source }) => {
-      if (source === window.parent && typeof data?.event === "number") this.go(data.event);
-    });
-    window.addEventListener("hashchange", () => this.go(this.linked() ?? this.at));
-    new ResizeObserver(() => this.show()).observe(this.find("#spacetime"));
-  }
-
-  /** Put marks on the slider where something remarkable happened. */
-  private mark(): void {
-    const track = this.find("#marks");
-    const marks = this.run.marks;
-    const every = Math.ceil(marks.length / MOST_MARKS);
-    marks.filter((_, number) => number % every === 0).forEach(({ event, kind }) => {
-      const mark = make("i", ["fail", "failure", "crash", "lose"].includes(kind) ? "bad" : "");
-      mark.style.left = `${(100 * event) / Math.max(1, this.last)}%`;
-      track.append(mark);
-    });
-  }
-
-  private toggleCauses(): void {
-    this.causes = !this.causes;
-    this.find("#causes").setAttribute("aria-pressed", String(this.causes));
+  toggleDetails(): void {
+    this.unfolded.set(this.isFocused, !this.isUnfolded);
     this.show();
   }
 
-  private nextTheme(): void {
-    const root = document.documentElement;
-    const dark = root.dataset.theme ? root.dataset.theme === "dark" :
-      matchMedia("(prefers-color-scheme: dark)").matches;
-    root.dataset.theme = dark ? "light" : "dark";
+  /** Show the step at hand. The words come first: they decide how much room the pictures have. */
+  show(): void {
+    const { step, selected, device } = this;
+    const together = this.filter.broadcasts;
+    if (step.lights !== this.lights || step.is_end) showLights(step, (number) => this.goToStep(number));
+    this.lights = step.is_end ? null : step.lights;
+    showHeadline(step, together);
+    if (this.story.captions.length) showCaption(this.caption, this.isAnswered);
+    find("#legend").textContent = step.left_out || [...new Set(step.devices.map((view) => view.legend))].join(" ").trim();
+    this.showPosition();
+    const hasDetails = (this.hasState || this.story.sources.length > 0) && !step.left_out;
+    find("#unfold").hidden = !hasDetails;
+    find("#unfold").setAttribute("aria-expanded", String(this.isUnfolded));
+    find("#details").hidden = !hasDetails || !this.isUnfolded;
+    if (!find("#events").hidden) showEvents(find("#events"), this.run, step);
+    if (device && !find("#details").hidden) {
+      showState(find("#state"), device);
+      showCode(find("#code"), device.place, this.story.sources);
+    }
+    for (const show of [() => this.network.show(step, selected, together), () => this.spacetime.show(step, selected, this.causes, together)])
+      try { show(); } catch (error) { console.error(error); }
   }
 
-  private press(key: KeyboardEvent): void {
-    const field = key.target instanceof HTMLInputElement && key.target.type === "search" ||
-      key.target instanceof HTMLSelectElement;
-    if (field || key.ctrlKey || key.metaKey || key.altKey) return;
-    const actions: Record<string, () => void> = {
-      " ": () => this.go(this.at + 1), ArrowRight: () => this.go(this.at + 1),
-      b: () => this.go(this.at - 1), ArrowLeft: () => this.go(this.at - 1),
-      Home: () => this.go(0), End: () => this.go(this.last), Enter: () => this.go(this.last),
-      PageDown: () => this.go(this.at + 10), PageUp: () => this.go(this.at - 10),
-      r: () => this.play(), n: () => this.nextOfDevice(), c: () => this.toggleCauses(),
-      t: () => this.nextTheme(), "0": () => { this.spacetime.toggleWhole(); this.show(); },
-      m: () => this.find("#events summary").click(), "/": () => this.find("#search").focus(),
-    };
-    const action = actions[key.key.length === 1 ? key.key.toLowerCase() : key.key];
-    const onButton = key.target instanceof HTMLElement && key.target.closest("a, summary, #properties button");
-    if (!action || (onButton && key.key === "Enter")) return;
-    key.preventDefault();
-    action();
+  private showPosition(): void {
+    const { number, is_end } = this.story.steps[this.last]!;
+    const steps = number - Number(is_end);
+    const count = this.step.is_end ? `end, ${steps} step${steps === 1 ? "" : "s"}` : `step ${this.step.number} of ${steps}`;
+    find("#count").textContent = count;
+    find("#count").style.minWidth = `${7 + 2 * String(steps).length}ch`;
+    find<HTMLInputElement>("#position").value = String(this.at);
+    find("#position").setAttribute("aria-valuetext", `${count}: ${find("#sentence").textContent}`);
+    find("#next").textContent = this.isAsking ? "Answer" : "Next";
   }
 }

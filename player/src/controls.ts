@@ -1,0 +1,133 @@
+/** The controls of the player: buttons, keys, the slider, filters, the search, links, and the page around it. */
+
+import { NOBODY } from "./description";
+import { find } from "./elements";
+import type { Player } from "./player";
+import { nameOf } from "./run";
+import { sliderMarks } from "./slider";
+import type { StepFilter } from "./step_filter";
+
+const SPEEDS = [0.5, 1, 2, 4, 10, 30];
+
+/** Connect a player to the page, and open it at the step of a link, or else where its story begins. */
+export function connect(player: Player): void {
+  connectButtons(player);
+  connectFilters(player);
+  connectSearch(player);
+  connectKeys(player);
+  if (matchMedia("(min-height: 900px) and (min-width: 900px)").matches) unfold("#more", true);
+  player.go(linked(player) ?? player.run.placeOf(player.story.start));
+  addEventListener("hashchange", () => player.go(linked(player) ?? player.at));
+  addEventListener("message", ({ data, source }) => {
+    if (source !== window.parent) return;
+    if (typeof data?.step === "number") player.goToStep(data.step);
+    else if (typeof data?.event === "number") player.go(player.run.placeOfEvent(data.event));
+  });
+  addEventListener("resize", () => player.show());
+}
+
+/** Return the place that the address names: a step, or an event, counted from 1. */
+function linked({ run }: Player): number | null {
+  const [, what, number] = /(step|event)=(\d+)/.exec(location.hash) ?? [];
+  return !what ? null : what === "step" ? run.placeOf(Number(number)) : run.placeOfEvent(Number(number) - 1);
+}
+
+/** Show or hide what a button controls. */
+function unfold(selector: string, on = find(selector).getAttribute("aria-expanded") !== "true"): void {
+  find(selector).setAttribute("aria-expanded", String(on));
+  find(`#${find(selector).getAttribute("aria-controls")}`).hidden = !on;
+}
+
+function connectButtons(player: Player): void {
+  const clicks: Record<string, () => void> = {
+    first: () => player.go(0),
+    back: () => player.advance(-1),
+    next: () => player.advance(1),
+    change: () => player.move(1, { changes: true }),
+    "change-back": () => player.move(-1, { changes: true }),
+    play: () => player.play(),
+    unfold: () => player.toggleDetails(),
+    more: () => { unfold("#more"); player.show(); },
+    list: () => { unfold("#list"); player.show(); },
+    theme: toggleTheme,
+    causes: () => {
+      player.causes = !player.causes;
+      find("#causes").setAttribute("aria-pressed", String(player.causes));
+      player.show();
+    },
+  };
+  for (const [id, click] of Object.entries(clicks)) find(`#${id}`).onclick = click;
+  const slider = find<HTMLInputElement>("#position");
+  slider.max = String(player.last);
+  slider.oninput = () => player.go(Number(slider.value));
+  find("#marks").append(...sliderMarks(player.run));
+  const speed = find<HTMLSelectElement>("#speed");
+  speed.append(...SPEEDS.map((value) => new Option(`${value} / s`, String(value), false, value === player.speed)));
+  speed.onchange = () => player.setSpeed(Number(speed.value));
+  find("#events").onclick = (click) => {
+    const step = (click.target as Element).closest("tr")?.dataset.step;
+    click.preventDefault();
+    if (step) player.goToStep(Number(step));
+  };
+}
+
+function connectFilters(player: Player): void {
+  const { steps, rows } = player.story;
+  const [device, type] = [find<HTMLSelectElement>("#device"), find<HTMLSelectElement>("#type")];
+  const set = (change: Partial<StepFilter>) => {
+    player.filter = { ...player.filter, ...change };
+    find("#together").setAttribute("aria-pressed", String(player.filter.broadcasts));
+    device.classList.toggle("on", player.filter.device !== NOBODY);
+    type.classList.toggle("on", player.filter.type !== "");
+    find("#more").classList.toggle("on", Boolean(find("#tools").querySelector(".on, #together[aria-pressed=true]")));
+    player.show();
+  };
+  device.append(...steps.at(-1)!.devices.map((view) => new Option(`only ${nameOf(view)}`, String(view.index))));
+  type.append(...[...new Set(rows.map((row) => row.type))].filter(Boolean).sort().map((name) => new Option(`only ${name}`, name)));
+  device.onchange = () => set({ device: Number(device.value) });
+  type.onchange = () => set({ type: type.value });
+  find("#together").onclick = () => set({ broadcasts: !player.filter.broadcasts });
+}
+
+function connectSearch(player: Player): void {
+  const field = find<HTMLInputElement>("#search");
+  field.onkeydown = ({ key, shiftKey }) => {
+    if (key === "Escape") field.blur();
+    if (key !== "Enter") return;
+    const found = player.run.search(field.value, player.at, shiftKey ? -1 : 1);
+    field.setAttribute("aria-invalid", String(found < 0 && field.value.trim() !== ""));
+    if (found >= 0) player.go(found);
+  };
+}
+
+function toggleTheme(): void {
+  const { dataset } = document.documentElement;
+  const isDark = dataset.theme ? dataset.theme === "dark" : matchMedia("(prefers-color-scheme: dark)").matches;
+  dataset.theme = isDark ? "light" : "dark";
+}
+
+function connectKeys(player: Player): void {
+  const click = (selector: string) => () => find(selector).click();
+  const focus = (selector: string) => () => {
+    unfold("#more", true);
+    player.show();
+    find(selector).focus();
+  };
+  const actions: Record<string, () => void> = {
+    " ": click("#next"), b: click("#back"), ArrowRight: () => player.move(1), ArrowLeft: () => player.move(-1),
+    Home: click("#first"), End: () => player.go(player.last), Enter: () => player.go(player.last),
+    PageDown: () => player.go(player.at + 10), PageUp: () => player.go(player.at - 10),
+    ".": click("#change"), ",": click("#change-back"), n: () => player.nextOfDevice(), r: click("#play"),
+    k: click("#together"), i: focus("#device"), "/": focus("#search"), c: click("#causes"), m: click("#list"),
+    F7: click("#unfold"), t: toggleTheme, "0": () => { player.spacetime.toggleWhole(); player.show(); },
+  };
+  document.addEventListener("keydown", (press) => {
+    const { key, ctrlKey, metaKey, altKey } = press;
+    const within = (selector: string) => press.target instanceof Element && press.target.closest(selector);
+    const action = actions[key.length === 1 ? key.toLowerCase() : key];
+    if (!action || ctrlKey || metaKey || altKey || within("#search")) return;
+    if (key === "Enter" ? within("a, button, select") : key !== " " && within("select")) return;
+    press.preventDefault();
+    action();
+  });
+}

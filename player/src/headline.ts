@@ -1,0 +1,51 @@
+/** The words above the pictures: lights, the sentences of a step, its failure and its caption. */
+
+import type { Caption, Light, Step } from "./description";
+import { coloured, find, make } from "./elements";
+
+/** The sizes that a long line tries, before it takes more room. The style sheet has the least. */
+const SCALES = [1, 0.85, 0.72, 0.6, 0.5];
+
+/** Show the sentences of a step; `together`, those of its whole broadcast. */
+export function showHeadline(step: Step, together: boolean): void {
+  const { above, broadcast, failure } = step;
+  find("#above").replaceChildren(...coloured(above));
+  find("#above").className = step.is_rule ? "soft" : "";
+  find("#sentence").replaceChildren(...coloured(together && broadcast ? broadcast.sentence : step.sentence));
+  find("#sentence").className = step.tone;
+  find("#detail").textContent = step.detail;
+  find("#failure").hidden = !failure;
+  find("#failure").replaceChildren(...failure ? [make("b", "bad", `✗ ${failure.title}:`), " ", ...coloured(failure.sentence)] : []);
+  fit(find("#before"));
+  fit(find("#headline"));
+}
+
+/** Keep a line at its usual height, so that the pictures below it stand still. */
+function fit(line: HTMLElement): void {
+  const usual = parseFloat(getComputedStyle(line).minHeight);
+  for (const scale of SCALES) {
+    line.style.setProperty("--scale", String(scale));
+    if (line.offsetHeight <= usual + 1) return;
+  }
+}
+
+/** Show the lights of a step. One that is violated leads to the step of that. */
+export function showLights({ lights, is_end }: Step, go: (step: number) => void): void {
+  const content = ({ title, holds, step }: Light) => {
+    if (holds !== false) return make("span", holds ? "good" : is_end ? "open" : "soft", `${holds ? "✓" : "○"} ${title}`);
+    return Object.assign(make("button", "bad", `✗ ${title}`), { onclick: () => go(step) });
+  };
+  find("#lights").replaceChildren(...lights.map((light) => Object.assign(make("li", "", content(light)), { title: light.text })));
+}
+
+/** Show the caption of a step, if it has one; a question has its answer once it `isAnswered`. */
+export function showCaption(caption: Caption | undefined, isAnswered: boolean): void {
+  const strip = find("#caption");
+  strip.className = !caption ? "" : caption.answer && !isAnswered ? "question" : "told";
+  const words = !caption ? [make("small", "soft", "Space goes on to the next caption; → and ← make single steps.")] :
+    !caption.answer ? [caption.text] :
+    isAnswered ? [make("small", "", caption.text), make("b", "", "Answer: "), caption.answer] :
+    [make("b", "", "Guess first: "), caption.text];
+  strip.replaceChildren(make("p", "", ...words));
+  fit(strip);
+}

@@ -1,0 +1,18 @@
+/** At which steps a story stops: the twin of `emulators/picture/step_filter.py`. */
+
+import { type EventRow, NOBODY, type Step } from "./description";
+
+export interface StepFilter { broadcasts: boolean; changes: boolean; device: number; type: string }
+
+export const EVERY_STEP: StepFilter = { broadcasts: false, changes: false, device: NOBODY, type: "" };
+
+/** Return whether a step is told; `event` is that of its message. */
+export function stopsAt({ broadcasts, changes, device, type }: StepFilter, step: Step, event: EventRow | undefined): boolean {
+  if (!event || step.is_focused) return true;
+  if ((changes && !step.changes_mark) || (type && type !== event.type)) return false;
+  if (device !== NOBODY) {
+    const isOwn = device === event.source || device === event.destination;
+    return isOwn && !(broadcasts && step.is_inner && step.actor === device);
+  }
+  return changes || !(broadcasts && step.is_inner);
+}
