@@ -197,6 +197,7 @@ class Step(Struct, frozen=True):
     `above` it is a reason or what has led to it, or else `is_rule`: what the algorithm does.
     `changes_mark` and `is_inner`, which holds within a broadcast, tell where a story stops.
     The `failure` is there from its step on; at that step and at the end the picture `is_focused`.
+    Where nobody has looked at the devices, a sentence says what is `left_out`.
     """
 
     number: int
@@ -218,3 +219,4 @@ class Step(Struct, frozen=True):
     is_focused: bool = False
     tone: str = ""
     is_end: bool = False
+    left_out: str = ""

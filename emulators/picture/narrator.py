@@ -39,6 +39,7 @@ from emulators.trace.events import Observer, RawEvent
 _MOST_HANDLED = 40
 """Steps of one device in a row up to which it is traced."""
 _AT_CHANNELS = frozenset({"lose", "duplicate", "delay", "corrupt", "pick"})
+_LEFT_OUT = "Marks, state and code are left out this late in a run; the window shows them"
 _BEGINNING = (Part("Nothing has happened yet"),)
 
 
@@ -270,6 +271,7 @@ class Narrator(Observer):
             changes_mark=is_close and scene.changes_mark,
             broadcast=None if step is None else self._broadcast(),
             blocks=scene.blocks if is_close else (),
+            left_out="" if is_close else _LEFT_OUT,
         )
 
     def _with_actor(self, draft: Draft, actor: int, step: _Open | None) -> Draft:

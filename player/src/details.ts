@@ -10,7 +10,7 @@ const EVENTS_AROUND = 60;
 /** Show the state of a device as a tree, with what has changed in view. */
 export function showState(card: HTMLElement, view: DeviceView): void {
   const name = coloured([{ text: nameOf(view), device: view.index, is_message: false }]);
-  card.querySelector("h2")!.replaceChildren("State of ", ...name, view.condition && ` · ${view.condition}`);
+  card.querySelector("h2")!.replaceChildren("State of ", ...name);
   const formerly = new Map(view.changed.map(({ line, before }) => [line, before]));
   const rows = view.state.map(({ depth, name, text, is_function }, line) => {
     const before = formerly.get(line);
@@ -38,7 +38,7 @@ export function showCode(card: HTMLElement, place: Place | null, sources: Excerp
   const texts = source.lines.slice(first, lit + LINES_AROUND);
   const rows = texts.map((text, at) => {
     const words = make("code", "", ...(text.trimStart() || " ").split(/(?<=[.(])/).flatMap((part) => [part, make("wbr")]));
-    words.style.marginLeft = `min(${Math.max(0, text.search(/\S/)) / 4}ch, 30%)`; // a narrow card has no room for more
+    words.style.marginLeft = `min(${Math.max(0, text.search(/\S/)) / 2}ch, 35%)`; // a narrow card has no room for more
     return make("div", "", make("span", "number", String(source.first + first + at)), words);
   });
   const here = rows[lit - first]!;
