@@ -98,6 +98,7 @@ MOVED = {
     "runs.run": "runs.prepared_run runs.recording_reader runs.run_in_steps",
     "todo": "course.unfinished course.class_source course.fingerprints",
     "trace.events": "trace.copies",
+    "window.run_thread": "window.walk",
     "window.snapshot": "picture.description picture.scene",
 }
 """By the name of a module that is still there: the modules that have some of its former names."""

@@ -227,7 +227,7 @@ _MOST = 12
 def device_menu(session: Session, view: DeviceView, parent: QWidget) -> QMenu:
     """Return the entries of the menu for a device, such as to crash it."""
     menu, index = QMenu(parent), view.index
-    menu.setTitle(view.title)
+    menu.setTitle(view.name or f"device {index}")
     menu.addAction("&Inspect", lambda: session.select_device(index))
     menu.addSeparator()
     crash = menu.addAction("&Crash", lambda: session.request("act", "crash", index))

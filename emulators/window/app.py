@@ -1,4 +1,4 @@
-"""Starts the application: with a window to step through a run, or the start window."""
+"""Starts the application: with a window to step through a run or a story, or the start window."""
 
 from __future__ import annotations
 
@@ -21,6 +21,7 @@ from PyQt6.QtWidgets import QApplication
 from emulators.errors import UsageError, describe
 from emulators.files import write_whole
 from emulators.input_limits import PICTURE_PIXELS
+from emulators.picture.story import Story
 from emulators.runs.run import RunConfig, check
 from emulators.trace.recording import Recorded
 from emulators.window import theme as themes
@@ -57,11 +58,19 @@ def run_stepping(config: RunConfig, recorded: Recorded | Path | None = None) -> 
         destroy_windows()
 
 
-def _walk_through(config: RunConfig, recorded: Recorded | Path | None) -> int:
+def play_story(story: Story) -> int:
+    """Open a window that plays a story, with no program behind it; return when it is closed."""
+    try:
+        return _walk_through(story, None)
+    finally:
+        destroy_windows()
+
+
+def _walk_through(run: RunConfig | Story, recorded: Recorded | Path | None) -> int:
     made = application()
     theme = str(settings().value("theme", themes.NAMES[0]))
     path = recorded.path if isinstance(recorded, Recorded) else recorded
-    session = Session(config, path, theme)
+    session = Session(run, path, theme)
     problems: list[str] = []
     session.failed.connect(problems.append)
     window = MainWindow(session)
@@ -81,7 +90,8 @@ def _walk_through(config: RunConfig, recorded: Recorded | Path | None) -> int:
     print(snapshot.output, end="", flush=True)
     for failure in snapshot.failures:
         print(failure, file=sys.stderr)
-    return status or int(bool(snapshot.failures))
+    has_failed = session.story is None and any("failed" in view.flags for view in snapshot.devices)
+    return status or int(has_failed or bool(snapshot.failures))
 
 
 def run_start_window() -> int:

@@ -12,7 +12,6 @@ from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QToolTip, QWidget
 from emulators.check.judgement import BAD, OPEN
 from emulators.picture.description import Light, Part
 from emulators.picture.shapes import short_texts
-from emulators.runs.config import OWN_CLOCKS
 from emulators.window.session import Session
 from emulators.window.snapshot import Snapshot
 from emulators.window.theme import color, sized
@@ -183,15 +182,12 @@ class Header(QWidget):
 
     def refresh(self) -> None:
         """Show the run and its verdicts so far."""
-        config, snapshot, theme = self._session.config, self._session.snapshot, self._session.theme
+        snapshot, theme = self._session.snapshot, self._session.theme
         if snapshot is None:
             return
-        kind = "sync" if snapshot.synchronous else "async"
-        kind = OWN_CLOCKS if config.has_own_clocks else kind
-        about = f"{len(snapshot.devices)} devices, {kind}, seed {snapshot.seed}  ·  "
-        about += config.declaration.title
+        about = snapshot.about
         self.title.setText(
-            f"<big><b>{escape(config.algorithm)}</b></big>&nbsp;&nbsp;"
+            f"<big><b>{escape(snapshot.title)}</b></big>&nbsp;&nbsp;"
             f"<span style='color:{theme.muted}'>{escape(about)}</span>"
         )
         broken = [light for light in snapshot.lights if light.holds is False]

@@ -27,6 +27,7 @@ from PyQt6.QtWidgets import (
 from emulators.files import write_whole
 from emulators.page.export_formats import FORMATS
 from emulators.picture.network_layout import LAYOUTS
+from emulators.picture.story import Story
 from emulators.runs.run import RunConfig
 from emulators.window import theme as themes
 from emulators.window.actions import ActionEntry, Actions
@@ -38,16 +39,15 @@ from emulators.window.panels import Footer, Panels
 from emulators.window.session import NONE, Session
 from emulators.window.snapshot import Snapshot
 from emulators.window.spacetime_view import CLOCKS, SpaceTimeView
-from emulators.window.theme import Theme
+from emulators.window.theme import LEAST_TYPE, Theme
 from emulators.window.widgets import Banner, takes_return
 
 _LOOK = 700
 """Milliseconds after which the window says what the run is busy with."""
 _CLOSING = 0.4
 _WIDTH, _HEIGHT = 1280, 720
-_MOST_GROWN = 1.6
-_TOO_LITTLE = 0.4
-"""Points by which the type is not changed."""
+_MOST_GROWN = 1.125
+_POINTS_PER_INCH = 72
 
 
 class MainWindow(QMainWindow):
@@ -80,7 +80,7 @@ class MainWindow(QMainWindow):
         self._look.timeout.connect(self._say_busy)
         self._connect()
         self.resize(_WIDTH, _HEIGHT)
-        self._on_opened(session.config)
+        self._on_opened(session.config or session.story)
         self.network.setFocus()
         self.banner.dress(session.theme)
 
@@ -259,10 +259,13 @@ class MainWindow(QMainWindow):
 
     # -- what has happened
 
-    def _on_opened(self, config: RunConfig) -> None:
+    def _on_opened(self, run: RunConfig | Story | None) -> None:
         self.banner.hide()
         self._said = ()
-        self.setWindowTitle(f"{config.heading.replace(', ', ': ', 1)}, {config.devices} devices")
+        if isinstance(run, RunConfig):
+            self.setWindowTitle(f"{run.heading.replace(', ', ': ', 1)}, {run.devices} devices")
+        elif run is not None:
+            self.setWindowTitle(f"{run.title}: {run.about}")
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         """Update the legend, and the banner with failures and violations, for a new snapshot."""
@@ -322,15 +325,17 @@ class MainWindow(QMainWindow):
         self.busy.setVisible(not self.session.is_running)
 
     def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
-        """Let the type grow with the window."""
+        """Adapt the type to the window."""
         super().resizeEvent(event)
         self._fit_type()
 
     def _fit_type(self) -> None:
+        """Choose type for the last row. It grows little with the window, which shows more instead."""
         font, centre = QApplication.font(), self.centralWidget()
-        grown = font.pointSizeF() * min(_MOST_GROWN, max(1.0, self.width() / _WIDTH))
-        if centre is not None and abs(centre.font().pointSizeF() - grown) > _TOO_LITTLE:
-            font.setPointSizeF(grown)
+        grown = min(_MOST_GROWN, max(1.0, min(self.width() / _WIDTH, self.height() / _HEIGHT)))
+        pixels = round(LEAST_TYPE * grown * self.session.theme.font_scale)
+        font.setPointSizeF(max(font.pointSizeF(), pixels * _POINTS_PER_INCH / self.logicalDpiY()))
+        if centre is not None and centre.font() != font:
             centre.setFont(font)
 
     # -- keys and closing

@@ -17,12 +17,15 @@ from PyQt6.QtCore import QObject, QTimer, pyqtSlot
 from emulators.errors import SourceLocation, UsageError
 from emulators.picture.description import DeviceView, EventRow
 from emulators.picture.history import EventIndex
+from emulators.picture.sentences import Names, names_of
 from emulators.picture.step_filter import StepFilter
+from emulators.picture.story import Story
 from emulators.runs.run import RunConfig
 from emulators.window import theme as themes
 from emulators.window.presenter_remote import DuplicateKeys, PresenterRemote
 from emulators.window.run_thread import SLOW, RunThread
 from emulators.window.snapshot import MessageInTransit, Snapshot
+from emulators.window.story_player import StoryPlayer
 from emulators.window.theme import Theme
 from emulators.window.widgets import signal
 
@@ -31,13 +34,14 @@ NONE = -1
 
 FAST = 15.0
 """Steps per second while fast-forwarding, so that one can still stop where one wants."""
+_SELECT_FIRST = "Select a device first: click it, or choose it in the list of devices"
 
 
 class Session(QObject):
     """The run that a window shows: passes requests to its thread, and results to the views.
 
     `history` is the index of the events of the present branch up to where it stands; `snapshot` is
-    None until the run is loaded.
+    None until the run is loaded. A `story` is played without a program, and has no `config`.
     """
 
     moved = signal(object)
@@ -49,6 +53,7 @@ class Session(QObject):
     device_selected = signal(int)
     message_selected = signal(int)
     opened = signal(object)
+    filter_changed = signal(object)
     compared = signal(object)
     breakpoints_changed = signal(object)
     theme_changed = signal(object)
@@ -56,11 +61,15 @@ class Session(QObject):
     _stepped = signal()
     _stepped_back = signal()
 
-    def __init__(self, config: RunConfig, path: Path | None = None, theme: str = "light") -> None:
+    def __init__(
+        self, run: RunConfig | Story, path: Path | None = None, theme: str = "light"
+    ) -> None:
         super().__init__()
-        self.config = config
+        self.story = run if isinstance(run, Story) else None
+        self.config = None if isinstance(run, Story) else run
         self.snapshot: Snapshot | None = None
         self.history = EventIndex()
+        self.names: Names = {}
         self.selected_row = NONE
         self.selected_device = NONE
         self.selected_message = 0
@@ -77,14 +86,14 @@ class Session(QObject):
         self._doubles = DuplicateKeys()
         self._stepped.connect(lambda: self._press("remote", "step"))
         self._stepped_back.connect(lambda: self._press("remote", "back"))
-        self._worker = RunThread(config, path)
+        self._worker = StoryPlayer(run) if isinstance(run, Story) else RunThread(run, path)
         self._worker.reported.connect(self._on_report)
 
     def start(self) -> None:
         """Load the run in its thread; the signal `moved` reports that it is ready."""
         self._set_busy(True)
         garbage_collector().hold()
-        self._worker.thread_of_run.start()
+        self._worker.start()
 
     @property
     def events(self) -> list[EventRow]:
@@ -94,11 +103,11 @@ class Session(QObject):
     # -- moving
 
     def step(self) -> None:
-        """Make one step: a message is sent or received."""
+        """Go to the next step that the filter lets pass; in a story, to the next caption."""
         self._press("window", "step")
 
     def back(self) -> None:
-        """Go one step back."""
+        """Go back as far as `step` goes on."""
         self._press("window", "back")
 
     def run(self, speed: float | None = None) -> None:
@@ -149,9 +158,29 @@ class Session(QObject):
     def next_of_device(self) -> None:
         """Run to the next event of the selected device."""
         if self.selected_device == NONE:
-            self.noted.emit("Select a device first: click it, or choose it in the list of devices")
+            self.noted.emit(_SELECT_FIRST)
         else:
             self.request("next_of_device", self.selected_device)
+
+    def set_filter(self, stops: StepFilter) -> None:
+        """Choose the steps that are told."""
+        if stops != self.step_filter:
+            self.step_filter = stops
+            self.request("use_filter", stops)
+            self.filter_changed.emit(stops)
+
+    def join_broadcasts(self, on: bool) -> None:
+        """Tell a broadcast as one step, or message by message."""
+        self.set_filter(self.step_filter._replace(broadcasts=on))
+
+    def follow_device(self) -> None:
+        """Tell only the steps of the selected device, or those of all again."""
+        stops = self.step_filter
+        if self.selected_device == stops.device == NONE:
+            self.noted.emit(_SELECT_FIRST)
+        else:
+            device = NONE if self.selected_device == stops.device else self.selected_device
+            self.set_filter(stops._replace(device=device))
 
     # -- what there is
 
@@ -237,7 +266,7 @@ class Session(QObject):
     def close(self, patience: float = 15.0) -> bool:
         """End the run and its thread; return False if that takes too long."""
         if self._closed:
-            return not self._worker.thread_of_run.is_alive()
+            return True
         self._remote.stop()
         ended = self._worker.stop(patience)
         if ended:
@@ -252,7 +281,7 @@ class Session(QObject):
     # -- the worker
 
     def request(self, name: str, *arguments: object) -> None:
-        """Let the run do something: any method of `RunThread`, by its name."""
+        """Let the run do something: any method of `Walk` or `StoryPlayer`, by its name."""
         if not self._closed:
             if name not in ("pause", "inspect"):
                 self._set_busy(True)
@@ -279,7 +308,7 @@ class Session(QObject):
             self.history.extend(history.rows)
         self.history.lane(max(0, len(snapshot.devices) - 1))
         self.history.extend(snapshot.events)
-        self.snapshot = snapshot
+        self.snapshot, self.names = snapshot, names_of(snapshot.devices)
         picture = replace(snapshot, events=(), branches=(), output="")
         self.miniatures[snapshot.branch] = picture
         if self.selected_row >= len(self.events):
@@ -293,6 +322,7 @@ class Session(QObject):
 
     def _on_config(self, config: RunConfig) -> None:
         self.config = config
+        self.set_filter(StepFilter(self.step_filter.broadcasts))
         self.miniatures.clear()
         self.select(NONE)
         self.select_device(NONE)

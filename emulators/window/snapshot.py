@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from emulators.former_names import moved_names
 from emulators.picture.description import DeviceView, EventRow, Light, Step
 from emulators.picture.sentences import named
+from emulators.picture.story import Caption
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,6 +48,8 @@ class Snapshot:
 
     `events` are those after the first `kept` ones: after going back, `kept` is smaller than what
     the window has, which then forgets the rest. `files` has the path of each file of a place.
+    `failure_step` is where the branch is known to fail, or -1. A story may have a `caption` here,
+    whose question `is_answered` or not yet.
     """
 
     step: Step
@@ -61,6 +64,11 @@ class Snapshot:
     output: str
     seed: int
     files: Mapping[str, str]
+    title: str = ""
+    about: str = ""
+    failure_step: int = -1
+    caption: Caption | None = None
+    is_answered: bool = False
 
     @property
     def position(self) -> int:

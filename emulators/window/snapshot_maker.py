@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from emulators.picture.description import EventRow
 from emulators.picture.lookahead import Lookahead
 from emulators.picture.sentences import names_of
+from emulators.runs.config import OWN_CLOCKS
 from emulators.runs.run import RunConfig
 from emulators.runs.stepper import Stepper
 from emulators.window.snapshot import BranchView, MessageInTransit, Snapshot
@@ -30,6 +31,7 @@ class SnapshotMaker:
         emulator = stepper.emulator
         step = self.lookahead.step(config, stepper, stepper.position, hurried=not slow)
         kept, events = self._new_events(self.lookahead.rows, step.rows)
+        failure = self.lookahead.findings.failure
         return Snapshot(
             step=step,
             round=emulator.number_of_rounds,
@@ -43,6 +45,9 @@ class SnapshotMaker:
             output=output,
             seed=stepper.branch.seed,
             files=dict(self.lookahead.files),
+            title=config.algorithm,
+            about=_about(config, stepper),
+            failure_step=-1 if failure is None else failure.step,
         )
 
     def _new_events(self, rows: Sequence[EventRow], count: int) -> tuple[int, tuple[EventRow, ...]]:
@@ -72,6 +77,13 @@ class SnapshotMaker:
                 before = MessageInTransit(serial, *ends, text, pending.ready, names)
             self._transit[serial] = before
         return tuple(self._transit.values())
+
+
+def _about(config: RunConfig, stepper: Stepper) -> str:
+    kind = "sync" if stepper.emulator.synchronous else "async"
+    kind = OWN_CLOCKS if config.has_own_clocks else kind
+    devices = len(stepper.emulator.ports)
+    return f"{devices} devices, {kind}, seed {stepper.branch.seed} · {config.declaration.title}"
 
 
 def _is_same(event: EventRow, other: EventRow) -> bool:

@@ -263,7 +263,7 @@ class StartWindow(QWidget):
         self.hint.hide()
         self.tabs.show()
         self.tabs.setCurrentIndex(self.tabs.addTab(view, f"{title} …"))
-        ("ended" in view.flags).connect(lambda status: self._on_ended(view, title, status))
+        view.ended.connect(lambda status: self._on_ended(view, title, status))
         self._keep()
         view.start()
         return view

@@ -18,6 +18,8 @@ from PyQt6.QtWidgets import QApplication, QToolTip
 from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.picture.shapes import Box, Point
 
+LEAST_TYPE = 16
+"""Pixels of the smallest letters that the last row has to read."""
 PRESENTATION = 1.4
 """How much larger the type is in presentation mode."""
 
