@@ -5,7 +5,9 @@ from __future__ import annotations
 from typing import Any
 
 from emulators.course import Picture
-from emulators.course.attributes import kept, size_of, whole
+from emulators.course.attributes import index_of, kept, size_of, whole
+
+_ON_RING = ("RingGossip", "ImprovedRingGossip")
 
 
 def _secrets(holder: object) -> set[Any] | None:
@@ -30,7 +32,16 @@ def _message_marks(message: object) -> dict[str, Any]:
     return {"dots": {"secrets": secrets}} if secrets and None not in map(whole, secrets) else {}
 
 
+def _neighbors(device: object) -> tuple[int, int] | None:
+    """Return the two neighbors of a device on the ring; None on the complete graph."""
+    index, size = index_of(device), size_of(device)
+    if index is None or not size or type(device).__name__ not in _ON_RING:
+        return None
+    return (index - 1) % size, (index + 1) % size
+
+
 PICTURE = Picture(
+    partners=_neighbors,
     marks=_marks,
     message_marks=_message_marks,
     sentences={

@@ -58,7 +58,7 @@ PICTURE = Picture(
         "chunk": "{device} stores record {value}",
         "primary": "{device} becomes the primary of the chunk",
         "replica": "{device} becomes a replica of the chunk",
-        "replicas": "{device} notes that the chunk is on {value}",
+        "replicas": "{device} notes {value} among the replicas of the chunk",
         "stored": "{device} is told that {value} records are stored",
         "writes to": "{device} learns that {value} is the primary",
     },

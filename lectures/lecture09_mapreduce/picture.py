@@ -46,5 +46,6 @@ PICTURE = Picture(
         "mapper": "{device} becomes a mapper",
         "part": "{device} becomes the reducer of partition {value}",
         "results": "{device} has {value} results",
+        "fetched": "{device} has fetched its part from {value} mappers",
     },
 )

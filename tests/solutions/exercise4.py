@@ -83,6 +83,9 @@ class NumberedToken(MessageStub):
     def __str__(self):
         return f"NumberedToken {self.source} -> {self.destination}: {self.stamp}"
 
+    def appearance(self):
+        return {"holds": ["token"]}
+
 
 class HeartbeatTokenRing(TokenRing):
     """A token ring with failure detection. A device fails by returning from run, and stays away.

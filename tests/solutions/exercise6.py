@@ -111,6 +111,11 @@ class King(given.King):
     def decide(self):
         self._application.consensus_reached(self._value)
 
+    def appearance(self):
+        is_king = getattr(self, "_phase", None) == self.index
+        value = getattr(self, "_value", None)
+        return {"role": "king" if is_king else "", "bold": True, "values": {"value": value}}
+
 
 class Liar:
     """Mixed into a King: device LIAR lies in phase LYING_PHASE, to each half something else.

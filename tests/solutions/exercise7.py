@@ -64,3 +64,6 @@ class BullyWithLateFailure(Bully):
             super().check_silence()
         elif self._silence > 5:
             self._leader = self.index  # ends its run: it has failed
+
+    def appearance(self):
+        return {"role": "failed"} if self.largest() and self._leader is not None else {}

@@ -110,6 +110,11 @@ class MapReduceWorker(template.MapReduceWorker):
         else:
             self.R_answers[visit.source] = visit.counts
 
+    def appearance(self):
+        if self.role is not Role.REDUCER:
+            return {}
+        return {"pips": {"fetched": (len(self.R_answers), self.R_number_mappers)}}
+
     def print_result(self):
         if self.role is Role.REDUCER:
             print(
