@@ -31,6 +31,12 @@ def size_of(device: object) -> int:
     return whole(getattr(device, "_number_of_devices", None)) or 0
 
 
+def beside(device: object) -> tuple[int, int] | None:
+    """Return the two neighbors of a device on a ring in the order of the indices."""
+    index, size = index_of(device), size_of(device)
+    return None if index is None or not size else ((index - 1) % size, (index + 1) % size)
+
+
 def whole(value: object) -> int | None:
     """Return a value if it is a whole number from 0 on, as an index or a count is; else None."""
     return int(value) if isinstance(value, int) and type(value) is not bool and value >= 0 else None

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from emulators.course import Picture
-from emulators.course.attributes import index_of, kept, size_of, whole
+from emulators.course.attributes import beside, kept, size_of, whole
 
 _ON_RING = ("RingGossip", "ImprovedRingGossip")
 
@@ -34,10 +34,7 @@ def _message_marks(message: object) -> dict[str, Any]:
 
 def _neighbors(device: object) -> tuple[int, int] | None:
     """Return the two neighbors of a device on the ring; None on the complete graph."""
-    index, size = index_of(device), size_of(device)
-    if index is None or not size or type(device).__name__ not in _ON_RING:
-        return None
-    return (index - 1) % size, (index + 1) % size
+    return beside(device) if type(device).__name__ in _ON_RING else None
 
 
 PICTURE = Picture(

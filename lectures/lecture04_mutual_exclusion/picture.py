@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from emulators.course import Picture
-from emulators.course.attributes import SEVERAL, index_of, keeps, kept, size_of, whole
+from emulators.course.attributes import SEVERAL, beside, index_of, keeps, kept, size_of, whole
 
 if TYPE_CHECKING:
     from emulators.Device import Device
@@ -109,6 +109,11 @@ def _voting_set(device: Device) -> Iterable[int] | None:
     return vars(device).get("_voting_set")
 
 
+def _partners(device: Device) -> Iterable[int] | None:
+    is_on_ring = type(device).__name__ in ("Pinger", "TokenRing", "ChangRoberts")
+    return beside(device) if is_on_ring else _voting_set(device)
+
+
 def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
     from emulators.course.layout import matrix
 
@@ -123,7 +128,7 @@ OF_ELECTIONS = {
 
 PICTURE = Picture(
     places=_places,
-    partners=_voting_set,
+    partners=_partners,
     marks=_marks,
     message_marks=_message_marks,
     sentences={
