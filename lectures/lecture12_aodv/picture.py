@@ -2,10 +2,57 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import cmath
+from collections.abc import Mapping, Sequence
+from functools import lru_cache
 from typing import Any
 
 from emulators.course import Picture
+
+
+_MOST_PLACED = 50
+_MOVES = 60
+
+
+def _places(devices: Sequence[object]) -> Sequence[tuple[float, float]]:
+    known = [vars(device).get("neighbors") for device in devices]
+    lists = [near for near in known if isinstance(near, (list, set, tuple))]
+    if not 2 < len(lists) == len(devices) <= _MOST_PLACED:
+        return ()
+    return _map(tuple(tuple(at for at in range(len(lists)) if at in near) for near in lists))
+
+
+@lru_cache(maxsize=4)
+def _map(neighbors: tuple[tuple[int, ...], ...]) -> Sequence[tuple[float, float]]:
+    """Return places whose distances are near to the numbers of hops (stress majorization)."""
+    from lectures.lecture02_routing.properties import distances
+
+    count, links = len(neighbors), dict(enumerate(neighbors))
+    hops = [distances(links, index) for index in range(count)]
+    points = [cmath.rect(count, cmath.tau * index / count) for index in range(count)]
+    for move in range(_MOVES):
+        for index, here in enumerate(points):
+            pull, weights = 0j, 0.0
+            for other, there in enumerate(points):
+                if other != index:
+                    wanted = hops[index].get(other, 3)
+                    weight = wanted ** (-2 * move / _MOVES)  # far ones first: that untangles it
+                    pull += weight * (there + cmath.rect(wanted, cmath.phase(here - there)))
+                    weights += weight
+            points[index] = pull / weights
+    middle = sum(points) / count
+    turn = cmath.rect(1, -cmath.phase(sum((point - middle) ** 2 for point in points)) / 2)
+    points = [(point - middle) * turn for point in points]  # its long side lies flat
+    if points[0].real > 0:
+        points = [-point for point in points]
+    xs, ys = _stretched([point.real for point in points]), _stretched([p.imag for p in points])
+    return tuple(zip(xs, ys, strict=True))
+
+
+def _stretched(positions: Sequence[float]) -> list[float]:
+    """Return positions from 0 to 1; those that are less than a hop apart stay in the middle."""
+    low, high = min(positions), max(positions)
+    return [min(1, max(0, 0.5 + (at - (low + high) / 2) / max(high - low, 1))) for at in positions]
 
 
 def _marks(device: object) -> dict[str, Any]:
@@ -39,6 +86,7 @@ def _message_marks(message: object) -> dict[str, Any]:
 
 
 PICTURE = Picture(
+    places=_places,
     marks=_marks,
     message_marks=_message_marks,
     sentences={

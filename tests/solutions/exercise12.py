@@ -35,6 +35,10 @@ class AodvNode(template.AodvNode):
     def next_hop(self, last: int) -> int | None:
         return self.forward_path.get(last)
 
+    def appearance(self):
+        newest = [*self.cost.items()][-1:]
+        return {"values": {f"hops to {last}": hops for last, (_, hops) in newest}}
+
     # ---- route request
 
     def send_route_request(self, last: int) -> None:
@@ -108,6 +112,28 @@ class AodvNode(template.AodvNode):
         ]
         for message in ready:
             self.send_data(message)
+
+
+class HeadStartAodvNode(AodvNode):
+    """The others keep their data for a while, so that one can watch the search of device 0."""
+
+    HEAD_START = 3.0  # virtual seconds
+
+    def __init__(self, index: int, number_of_devices: int, medium: Medium):
+        super().__init__(index, number_of_devices, medium)
+        self.is_early = index > 0
+
+    def send_data(self, message: template.DataMessage) -> None:
+        if self.is_early:  # my own, from `run`
+            self.is_early = False
+            self.medium.set_timer(self.HEAD_START, lambda: self.send_data(message))
+        else:
+            super().send_data(message)
+
+    def appearance(self):
+        is_source = self.broadcast_id and not self.outgoing_message_cache
+        role = "source" if is_source else "target" if self.sequence_number else None
+        return {"role": role, "bold": True, **super().appearance()}
 
 
 class ImprovedAodvNode(AodvNode):
