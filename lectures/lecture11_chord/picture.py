@@ -31,7 +31,7 @@ def _marks(device: Any) -> dict[str, Any]:
     stored, found = state.get("stored"), state.get("found")
     if isinstance(stored, dict) and isinstance(found, dict):
         return {"pips": {"found": (len(found), len(stored))}} if found else {}
-    fingers = [finger for finger in _fingers(device) or () if finger != state.get("_id")]
+    fingers = [finger for finger in _fingers(device) or () if finger != device._id]
     return {**_keys(state.get("saved_data")), "points": {"fingers": fingers} if fingers else None}
 
 

@@ -39,6 +39,5 @@ PICTURE = Picture(
     sentences={
         "snapshot *": "{device} has recorded {value} for {name}",
         "complete": "{device} records no channel any more",
-        "balance": "{device} now has a balance of {value}",
     },
 )

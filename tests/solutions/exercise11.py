@@ -162,7 +162,7 @@ class JoinReqMessage(template.JoinReqMessage):
         self.newcomer = newcomer
 
     def __str__(self):
-        return f"{super().__str__()}: {self.newcomer}"
+        return f"{super().__str__()}: (new node {self.newcomer[1]})"
 
 
 class JoinRspMessage(template.JoinRspMessage):
@@ -176,7 +176,7 @@ class JoinRspMessage(template.JoinRspMessage):
         self.prev = prev
 
     def __str__(self):
-        return f"{super().__str__()}: between {self.prev} and {self.successor}"
+        return f"{super().__str__()}: (between {self.prev[1]} and {self.successor[1]})"
 
 
 class NotifyMessage(template.NotifyMessage):
@@ -187,7 +187,7 @@ class NotifyMessage(template.NotifyMessage):
         self.newcomer = newcomer
 
     def __str__(self):
-        return f"{super().__str__()}: {self.newcomer.to_string()}"
+        return f"{super().__str__()}: (new node {self.newcomer.chord_id})"
 
 
 class StabilizeMessage(template.StabilizeMessage):
@@ -198,4 +198,4 @@ class StabilizeMessage(template.StabilizeMessage):
         self.newcomer = newcomer
 
     def __str__(self):
-        return f"{super().__str__()}: {self.newcomer.to_string()}"
+        return f"{super().__str__()}: (new node {self.newcomer.chord_id})"

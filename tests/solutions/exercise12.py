@@ -117,7 +117,7 @@ class AodvNode(template.AodvNode):
 class HeadStartAodvNode(AodvNode):
     """The others keep their data for a while, so that one can watch the search of device 0."""
 
-    HEAD_START = 3.0  # virtual seconds
+    HEAD_START = 12  # virtual seconds, or rounds
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
