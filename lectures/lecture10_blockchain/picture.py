@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from emulators.course import Picture
+from emulators.course.attributes import kept
 
 _DIGITS = 4
 """So much of its hash names a block."""
@@ -19,13 +20,12 @@ def _chain(holder: object) -> Sequence[tuple[str, str]]:
 
 
 def _marks(device: object) -> dict[str, Any]:
-    state = vars(device)
-    pool = getattr(state.get("blockchain"), "unconfirmed_transactions", None)
-    if isinstance(pool, (list, set)):
+    pool = kept(kept(device, "blockchain"), "unconfirmed_transactions", (list, set))
+    if pool is not None:
         names = [name[:_DIGITS] for name, _ in _chain(device)]
         return {"cells": {"chain": names} if names else None, "values": {"pool": len(pool)}}
-    confirmed, sent = state.get("confirmed"), state.get("sent")
-    if isinstance(confirmed, int) and isinstance(sent, list) and sent:
+    confirmed, sent = kept(device, "confirmed", int), kept(device, "sent", list)
+    if confirmed is not None and sent:
         return {"pips": {"confirmed": (confirmed, len(sent))}}
     return {}
 

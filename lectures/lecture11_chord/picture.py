@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from emulators.course import Picture
+from emulators.course.attributes import constant_of, index_of, kept
 
 
 def _address(device: object) -> int | None:
@@ -14,8 +15,7 @@ def _address(device: object) -> int | None:
 
 def _addresses(device: object) -> int:
     """Return the size of the ring, by the `address_size` in the file of the routing data."""
-    constants = getattr(type(vars(device)["routing_data"]).__init__, "__globals__", {})
-    return int(2 ** constants.get("address_size", 6))
+    return 1 << (constant_of(kept(device, "routing_data"), "__init__", "address_size") or 6)
 
 
 def _fingers(device: object) -> list[int] | None:
@@ -26,13 +26,13 @@ def _fingers(device: object) -> list[int] | None:
         return None
 
 
-def _marks(device: Any) -> dict[str, Any]:
-    state = vars(device)
-    stored, found = state.get("stored"), state.get("found")
-    if isinstance(stored, dict) and isinstance(found, dict):
-        return {"pips": {"found": (len(found), len(stored))}} if found else {}
-    fingers = [finger for finger in _fingers(device) or () if finger != device._id]
-    return {**_keys(state.get("saved_data")), "points": {"fingers": fingers} if fingers else None}
+def _marks(device: object) -> dict[str, Any]:
+    stored, found = kept(device, "stored", dict), kept(device, "found", dict)
+    if stored and found:
+        return {"pips": {"found": (len(found), len(stored))}}
+    fingers = [finger for finger in _fingers(device) or () if finger != index_of(device)]
+    keys = _keys(kept(device, "saved_data"))
+    return {**keys, "points": {"fingers": fingers} if fingers else None}
 
 
 def _keys(saved: object) -> dict[str, Any]:

@@ -8,7 +8,7 @@ from functools import lru_cache
 from typing import Any
 
 from emulators.course import Picture
-
+from emulators.course.attributes import kept, whole
 
 _MOST_PLACED = 50
 _MOVES = 60
@@ -56,17 +56,15 @@ def _stretched(positions: Sequence[float]) -> list[float]:
 
 
 def _marks(device: object) -> dict[str, Any]:
-    state = vars(device)
-    cache, saved = state.get("outgoing_message_cache"), state.get("saved_data")
-    waiting = cache if isinstance(cache, list) else []
-    sought = {last for data in waiting if isinstance(last := getattr(data, "last", None), int)}
-    routes = {f"to {last}": hop for last, hop in _next_hops(state.get("forward_path"))}
-    newest = _next_hops(state.get("reverse_path"))[-1:]  # all floods at once would hide the routes
+    waiting, saved = kept(device, "outgoing_message_cache", list), kept(device, "saved_data", list)
+    sought = {last for data in waiting or () if (last := whole(kept(data, "last"))) is not None}
+    routes = {f"to {last}": hop for last, hop in _next_hops(kept(device, "forward_path"))}
+    newest = _next_hops(kept(device, "reverse_path"))[-1:]  # all of them would fill the picture
     return {
         "role": f"seeks {', '.join(map(str, sorted(sought)))}" if sought else None,
         "bold": True,
         "points": routes or {f"back to {first}": hop for first, hop in newest},
-        "values": {"data received": len(saved)} if isinstance(saved, list) and saved else None,
+        "values": {"data received": len(saved)} if saved else None,
     }
 
 

@@ -6,23 +6,22 @@ from collections import deque
 from typing import Any
 
 from emulators.course import Picture
+from emulators.course.attributes import kept
 
 
 def _marks(device: object) -> dict[str, Any]:
-    state = vars(device)
-    token, entries = state.get("token"), state.get("entries")
-    counts = {"entries": entries} if isinstance(entries, int) else {}
+    token, entries = kept(device, "token"), kept(device, "entries", int)
+    counts = {} if entries is None else {"entries": entries}
     if not token:
-        is_waiting = state.get("wanted") is True
+        is_waiting = kept(device, "wanted", bool)
         held = ["token"] if _holds_in_library(device) else None
         return {"role": "waits" if is_waiting else None, "holds": held, "values": counts}
-    queue, shared = getattr(token, "queue", None), state.get("state")
-    value, values = getattr(shared, "value", None), getattr(shared, "values", None)
-    cells = {"buffer": values} if isinstance(values, list) else {}
-    cells |= {"queue": list(queue)} if isinstance(queue, (list, deque)) and queue else {}
-    counter = {"counter": value} if isinstance(value, int) else {}
-    order = {"values": counter | counts, "cells": cells}
-    return {"holds": ["token"], **(order if counter else dict(reversed(order.items())))}
+    queue, state = kept(token, "queue", (list, deque)), kept(device, "state")
+    queued = {"queue": queue} if queue else {}
+    if (buffer := kept(state, "values", list)) is not None:
+        return {"holds": ["token"], "cells": {"buffer": buffer, **queued}, "values": counts}
+    counter = {} if (value := kept(state, "value", int)) is None else {"counter": value}
+    return {"holds": ["token"], "values": counter | counts, "cells": queued}
 
 
 def _holds_in_library(device: object) -> bool:

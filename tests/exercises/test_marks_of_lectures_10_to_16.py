@@ -1,0 +1,56 @@
+"""What the pictures of the lectures 10 to 16 show."""
+
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+
+from emulators.cli.step_text import mark_in_words
+from emulators.cli.watch import config_of_watched
+from emulators.course.catalog import LECTURES
+from emulators.page.watch_file import read_watch_file
+from emulators.picture.lookahead import Lookahead
+from emulators.picture.marks import marks_of
+from emulators.runs.run import in_steps
+
+SOLUTIONS = Path(__file__).parents[1] / "solutions"
+
+
+@pytest.mark.parametrize(
+    ("lecture", "step", "device", "marks"),
+    [
+        (10, 45, 2, "chain [da87, 0dd6, 06b0]; pool 2"),
+        (11, 16, 5, "keys [27]; fingers → 6, 2, 4"),
+        (12, 2, 0, "seeks 3"),
+        (12, 22, 4, "to 3 → 5; hops to 3 2"),
+        (13, 65, 2, "recording; balance 970; snapshot 1 917 + 53"),
+        (14, 10, 1, "holds token; counter 2; entries 0; queue [2]"),
+        (15, 23, 2, "value 101"),
+        (16, 20, 1, "votes 2 of 4; vote → 1"),
+        (16, 24, 0, "vote → 2; queue [1]"),
+    ],
+)
+def test_a_device_shows_what_it_knows_in_the_run_to_watch(lecture, step, device, marks):
+    path, _ = LECTURES.captioned_run(lecture)
+    config = config_of_watched(LECTURES[lecture], read_watch_file(path), path, SOLUTIONS)
+    config, stepper = in_steps(config)
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        view = lookahead.step(config, stepper, step).devices[device]
+    assert "; ".join(map(mark_in_words, view.marks)) == marks
+
+
+class Unusual:
+    """Has the attributes of the templates, with something else in them."""
+
+    def __init__(self, content):
+        names = "blockchain sent routing_data saved_data forward_path reverse_path neighbors"
+        names += " outgoing_message_cache state entries yes_votes coterie candidate queue leader"
+        vars(self).update(dict.fromkeys(names.split(), content))
+
+
+@pytest.mark.parametrize("lecture", range(10, 17))
+def test_state_that_is_kept_in_another_way_gives_no_marks(lecture):
+    picture = LECTURES[lecture].picture
+    for content in (None, "text", {(): "far"}, object()):
+        marks = marks_of(picture.marks(Unusual(content)))
+        assert [mark.name for mark in marks if mark.name != "stored"] == []
