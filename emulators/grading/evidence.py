@@ -11,12 +11,13 @@ from pathlib import Path
 from typing import Any
 
 from emulators.check.describe_violations import SourceLocations, describe_event
+from emulators.course.catalog import default_exercises
 from emulators.errors import UsageError, shown_path
 from emulators.grading.coverage import in_words
 from emulators.grading.graded_run import GradedRun, graded_run, identity
 from emulators.grading.verdict import Evidence
 from emulators.page.run_data import RunRecorder
-from emulators.runs.config import options_for
+from emulators.runs.config import exercise_file, options_for
 from emulators.runs.run import RunConfig
 from emulators.start.file_locations import command
 from emulators.trace.events import MESSAGE_KINDS, Event, RawEvent
@@ -76,6 +77,7 @@ def _recorded(
 ) -> tuple[Path | None, dict[str, Any] | None]:
     """Repeat a run; return its recording, if that is complete, and the data of its page."""
     recorder = RunRecorder(max(0, length - MOST_PLAYED), min(length, MOST_PLAYED))
+    recorder.show_only(exercise_file(run.config).parent, default_exercises())  # nothing of a suite
     try:
         if file is not None:
             file.parent.mkdir(parents=True, exist_ok=True)

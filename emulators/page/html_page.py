@@ -18,9 +18,14 @@ def page(data: dict[str, Any]) -> str:
     before, _, after = PLAYER.read_text(encoding="utf-8").partition(">DATA<")
     return (
         before.replace("<title>A run</title>", f"<title>{title}</title>")
-        + f">{in_html({'story': data['story']})}<"
+        + f">{for_player(data)}<"
         + after
     )
+
+
+def for_player(data: dict[str, Any]) -> str:
+    """Return what the player reads of the data of a run."""
+    return in_html({"story": data["story"]})
 
 
 def in_html(value: Any) -> str:

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import cache
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from emulators.check.judgement import BAD, GOOD, VIOLATED, Judgement
@@ -42,6 +44,11 @@ class RunRecorder(Observer):
     def watch(self, emulator: Simulation, picture: Picture | None = None) -> None:
         """Take note of the devices before they begin; `picture` is that of their lecture."""
         self._narrator.watch(emulator, picture or Picture())
+
+    def show_only(self, *folders: Path) -> None:
+        """Leave out the code and the local variables of all files but those in some folders."""
+        shown = {folder.resolve() for folder in folders}
+        self._narrator.looks.is_shown = cache(lambda file: Path(file).parent.resolve() in shown)
 
     def on_event(self, event: RawEvent) -> None:
         """Add an event to the story."""

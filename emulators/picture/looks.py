@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from types import FrameType
 from typing import Any, NamedTuple
 
@@ -52,10 +52,14 @@ UNSEEN = Look({}, (), {}, None, (), "")
 
 
 class Looks:
-    """Looks at devices. `files` has the path of each file that a place names."""
+    """Looks at devices. `files` has the path of each file that a place names.
+
+    Lines and local variables are seen only of a file that `is_shown`.
+    """
 
     def __init__(self, layout: Layout, student_calls: StudentCalls) -> None:
         self.files: dict[str, str] = {}
+        self.is_shown: Callable[[str], bool] = lambda file: True
         self._layout, self._student_calls = layout, student_calls
         self._legends: dict[type, str] = {}
 
@@ -64,6 +68,7 @@ class Looks:
         if device is None:
             return UNSEEN
         kind = type(device)
+        frames = [frame for frame in frames if self.is_shown(frame.f_code.co_filename)]
         own, marks = self._appearance(device)
         if kind not in self._legends:
             self._legends[kind] = _legend(kind)
@@ -78,10 +83,13 @@ class Looks:
 
     def place_of(self, frames: Sequence[FrameType]) -> Place | None:
         """Return the line at which the innermost frame of a program stands."""
-        return self.place(frames[0].f_code.co_filename, frames[0].f_lineno) if frames else None
+        places = (self.place(frame.f_code.co_filename, frame.f_lineno) for frame in frames)
+        return next(filter(None, places), None)
 
-    def place(self, file: str, line: int) -> Place:
-        """Return a line of a file as a place."""
+    def place(self, file: str, line: int) -> Place | None:
+        """Return a line of a file as a place, if the file is shown."""
+        if not self.is_shown(file):
+            return None
         name = os.path.basename(file)
         self.files[name] = file
         return Place(name, line)

@@ -31,6 +31,12 @@ def packed(value: object) -> dict[str, Any]:
     return {"types": packer.types, "pool": packer.pool}
 
 
+def reworded(data: Mapping[str, Any], change: Callable[[str], str]) -> dict[str, Any]:
+    """Return a packed description with a change made to each of its texts."""
+    pool = [change(entry) if isinstance(entry, str) else entry for entry in data["pool"]]
+    return {**data, "pool": pool}
+
+
 class _Packer:
     """Puts values into the pool. `_objects` knows them by their identity: all are alive."""
 

@@ -205,21 +205,21 @@ const options = (): string[] => {
   return given;
 };
 
-/** A message that was destroyed by hand, after so many steps of the run. */
+/** A message that was destroyed by hand, by its number, after so many steps of the run. */
 interface Loss { steps: number; message: number }
-/** The run on the screen: its command, what was destroyed in it, and the event to begin with. */
-let shown: { given: string[]; losses: Loss[]; event: number } | null = null;
+/** The run on the screen: its command, and what was destroyed in it. */
+let shown: { given: string[]; losses: Loss[] } | null = null;
 
 /** The same run in single steps, in which messages are destroyed; then its page. */
 const withLosses = (given: string[], losses: Loss[]) => {
   const type = given.indexOf("--type");
   const stepping = given.with(type + 1, "stepping");
   const input = given[type + 1] === "async" ? ["swap"] : [];
-  for (const { steps, message } of losses) input.push(`goto ${steps}`, `drop ${message + 1}`);
+  for (const { steps, message } of losses) input.push(`goto ${steps}`, `drop ${message}`);
   return { commands: [[...stepping, "--no-gui", "--record", RECORDING], ["export", RECORDING, "--to", PAGE]], input: [...input, "exit"] };
 };
 
-const run = (given?: string[], losses: Loss[] = [], event = 0) => {
+const run = (given?: string[], losses: Loss[] = []) => {
   if (!python || python.isBusy || problem) return;
   const seed = field("seed").value;
   given ??= [...options(), "--type", field("type").value, ...field("trouble").value.split(" ").filter(Boolean),
@@ -259,10 +259,10 @@ const run = (given?: string[], losses: Loss[] = [], event = 0) => {
       tell(sentence, tone);
       const { seed } = output;
       shown = page && seed && command.includes("--type") && command[0] !== "explore"
-        ? { given: command.includes("--seed") ? command : [...command, "--seed", seed], losses, event } : null;
+        ? { given: command.includes("--seed") ? command : [...command, "--seed", seed], losses } : null;
       if (!page) get("player").hidden = true;
       else {
-        play(page, event);
+        play(page, losses.at(-1)?.steps);
         get<HTMLDetailsElement>("terminal").open = wasOpen || tone === "bad";
       }
       get("hint").hidden = !shown;
@@ -274,9 +274,9 @@ const run = (given?: string[], losses: Loss[] = [], event = 0) => {
   showButtons();
 };
 
-/** Show the page of a run, from one of its events on. The frame before stays until it is there: so
+/** Show the page of a run, from a step on if one is given. The frame before stays until it is there: so
  * both share a process of the browser, which takes longer to start than the run. */
-const play = (page: string, event: number) => {
+const play = (page: string, step?: number) => {
   const old = get<HTMLIFrameElement>("player");
   const frame = old.cloneNode() as HTMLIFrameElement;
   old.id = "";
@@ -284,7 +284,7 @@ const play = (page: string, event: number) => {
   frame.srcdoc = page;
   frame.onload = () => {
     frame.className = "";
-    frame.contentWindow?.postMessage({ event }, "*");
+    frame.contentWindow?.postMessage({ step }, "*");
     for (const other of get("run").querySelectorAll("iframe")) if (other !== frame && !other.id) other.remove();
   };
   old.after(frame);
@@ -296,9 +296,7 @@ get("explore").onclick = () => run(["explore", ...options()]);
 get("grade").onclick = () => run(["grade", "--lecture", String(lecture.number)]);
 addEventListener("message", ({ data, source }) => {
   if (!shown || source !== get<HTMLIFrameElement>("player").contentWindow || typeof data?.destroy !== "number") return;
-  // The page goes on where the message is lost. In steps, an async run begins with a swap.
-  const swap = !shown.losses.length && shown.given.includes("async") ? 1 : 0;
-  run(shown.given, [...shown.losses, { steps: data.steps, message: data.destroy }], data.event + 1 + swap);
+  run(shown.given, [...shown.losses, { steps: data.steps, message: data.destroy }]);
 });
 get("stop").onclick = () => python?.stop();
 addEventListener("keydown", (event) => {

@@ -75,7 +75,8 @@ async function load(): Promise<(job: Job) => Promise<void>> {
     input = typed;
     silent = false;
     let status = 0;
-    for (const given of commands) status ||= await main.callPromising(python.toPy(given));
+    for (const given of commands) // a run that fails (1) is exported too, one that is refused (2) is not
+      if (status < 2) status = Math.max(status, await main.callPromising(python.toPy(given)));
     flush();
     silent = true;
     const read = (path: string) => python.FS.analyzePath(path).exists ? python.FS.readFile(path, { encoding: "utf8" }) : null;

@@ -9,7 +9,7 @@ from pathlib import Path
 from emulators.course.catalog import current_course
 from emulators.errors import legible
 from emulators.grading.verdict import Evidence, Outcome
-from emulators.page.html_page import PLAYER, in_html
+from emulators.page.html_page import PLAYER, for_player, in_html
 
 _STYLE = Path(__file__).with_name("page.css")
 _RUN = '<script type="application/json" class="run">'
@@ -109,7 +109,7 @@ def run(evidence: Evidence, is_open: bool, preparation: str = "") -> Iterator[st
     words = "The run" if evidence.played is None else "Play the run"
     yield f'<details class="fold"{" open" * is_open}><summary>{words}</summary>'
     if evidence.played is not None:
-        yield f"{_RUN}{in_html(evidence.played)}</script>"
+        yield f"{_RUN}{for_player(evidence.played)}</script>"
     if evidence.lines:
         yield "<pre>" + "\n".join(map(_event, evidence.lines)) + "</pre>"
     yield "</details>"

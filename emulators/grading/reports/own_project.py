@@ -10,11 +10,11 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import PurePosixPath
-from typing import Any
 
 from emulators.course.catalog import current_course
 from emulators.grading.grader import Report
 from emulators.grading.verdict import Evidence, Verdict
+from emulators.picture.packing import reworded
 from emulators.start.file_locations import ORIGINALS, PACKAGE, SCRIPT
 
 _PROGRAM = f"python3 {SCRIPT}"
@@ -90,12 +90,7 @@ class OwnProject:
             case, own = verdict.case, evidence.algorithm
             stand_in = "" if own in published else f"{case.algorithm}={own}"
             replay, window = ("", "") if case.hidden else self._commands(evidence, stand_in)
-            played = evidence.played and {
-                name: {**value, "file": self.text(value["file"])}
-                if name == "source"
-                else self._value(value)
-                for name, value in evidence.played.items()
-            }
+            played = evidence.played and {"story": reworded(evidence.played["story"], self.text)}
             lines = tuple(map(self.text, evidence.lines))
             exempt = self.text(evidence.exempt)
             evidence = Evidence(evidence.run, lines, None, replay, window, played, exempt)
@@ -108,13 +103,6 @@ class OwnProject:
             details=tuple(map(self.text, verdict.details)),
             evidence=evidence,
         )
-
-    def _value(self, value: Any) -> Any:
-        if isinstance(value, dict):
-            return {name: self._value(part) for name, part in value.items()}
-        if isinstance(value, (list, tuple)):
-            return [self._value(part) for part in value]
-        return self.text(value) if isinstance(value, str) else value
 
     def text(self, text: str) -> str:
         """Return a text without the grader's folders, and with the student's name for the file."""

@@ -19,6 +19,7 @@ from emulators.grading.reports import class_page, html_page
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, suite
 from emulators.grading.verdict import Evidence, Outcome, Verdict
+from emulators.picture.packing import packed
 from tests.framework.commands import ROOT, command
 
 FIRST = Case("first", "The first holds.", print, "Gossip", points=2, hint="who begins?")
@@ -31,7 +32,7 @@ RAISED = (
 
 
 def failed(case, happened, hint=""):
-    played = {"texts": [happened], "source": {"file": "exercise1.py", "lines": []}}
+    played = {"story": packed((happened, "exercise1.py")), "texts": [happened]}
     run = Evidence("Gossip, async", (happened,), Path("results/ida/run.jsonl"), played=played)
     return Verdict(case, Outcome.FAILED, happened, hint=hint, evidence=run)
 
