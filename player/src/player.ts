@@ -80,18 +80,23 @@ export class Player {
     this.go(this.run.placeOf(number));
   }
 
-  /** Go to the next step that the filter tells, which may be narrowed for once. A question is answered first. */
+  /** Go to the next step that the filter tells, which may be narrowed for once; but past no caption or answer. */
   move(direction: 1 | -1, narrowed: Partial<StepFilter> = {}): void {
     if (direction > 0 && this.isAsking) return this.answer();
-    this.go(this.run.nextStop(this.at, direction, { ...this.filter, ...narrowed }));
+    const places = [this.run.nextStop(this.at, direction, { ...this.filter, ...narrowed }), this.nextCaption(direction)];
+    this.go(direction > 0 ? Math.min(...places) : Math.max(...places));
   }
 
   /** Do what the main key does: go from caption to caption, or without any from step to step. */
   advance(direction: 1 | -1): void {
-    const { captions } = this.story;
-    if (!captions.length || (direction > 0 && this.isAsking)) return this.move(direction);
-    const ahead = captions.map(({ step }) => step).filter((step) => direction * (step - this.step.number) > 0);
-    this.goToStep(direction > 0 ? Math.min(...ahead) : Math.max(...ahead));
+    if (!this.story.captions.length || (direction > 0 && this.isAsking)) this.move(direction);
+    else this.go(this.nextCaption(direction));
+  }
+
+  /** Return the place of the next caption in a direction; without any, the first or the last place. */
+  private nextCaption(direction: 1 | -1): number {
+    const ahead = this.story.captions.map(({ step }) => step).filter((step) => direction * (step - this.step.number) > 0);
+    return this.run.placeOf(direction > 0 ? Math.min(...ahead) : Math.max(...ahead));
   }
 
   nextOfDevice(): void {
@@ -108,7 +113,7 @@ export class Player {
     clearInterval(this.timer);
     this.timer = on ? window.setInterval(() => {
       this.move(1);
-      if (this.at >= this.last || this.isAsking) this.play(false);
+      if (this.at >= this.last || this.caption) this.play(false);
     }, 1000 / this.speed) : 0;
     find("#play").textContent = on ? "Pause" : "Play";
     find("#play").setAttribute("aria-pressed", String(on));

@@ -1,6 +1,7 @@
 """Many runs: the smallest and shortest that fails is what a student sees, and can run again."""
 
 import shlex
+from dataclasses import replace
 
 import pytest
 
@@ -62,6 +63,23 @@ def test_of_a_long_run_the_end_is_played(tmp_path):
     whole, late = (failing(tmp_path, then).played for then in (waits, f"{many}; {waits}"))
     assert whole["events"][0][1] == 0 < late["events"][0][1]
     assert len(whole["events"]) < len(late["events"]) <= 500
+
+
+def test_a_played_run_has_code_and_variables_of_the_submission_and_none_of_the_suite(tmp_path):
+    def greet_first(devices):
+        def run(device=devices[0], own_run=devices[0].run):
+            of_the_suite = device.medium.wait_for_next_round()
+            return own_run() or of_the_suite
+
+        devices[0].run = run
+
+    submission = handed_in(tmp_path, "of_the_student = 1; self.medium.wait_for_next_round()")
+    runs = replace(submission.judged_by(CASES[0]).runs(seeds=1), repair=greet_first)
+    with pytest.raises(Failed) as error:
+        runs.satisfy(lambda run: "wrong")
+    texts = error.value.evidence.played["story"]["pool"]
+    assert ("of_the_student" in texts, "class PingPong(Device):" in texts) == (True, True)
+    assert not [word for word in ("of_the_suite", "test_runs", str(tmp_path)) if word in str(texts)]
 
 
 def test_a_device_that_fails_is_the_guilty_one(tmp_path):

@@ -15,6 +15,7 @@ import pytest
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
 from tests.framework.commands import PING, ROOT, command, refusal, write_exercise
+from tests.framework.page.told_runs import RUN, story_in, words
 
 TALK = """
 from emulators.Device import Device
@@ -38,9 +39,6 @@ class Talker(Device):
 """
 SCRIPT = "</script><script>alert(1)</script>"
 HOSTILE = [SCRIPT, "=1+1", "a;b#c: d", "end", "%% --> x", "@SUM(A1)", "{text}"]
-RUN = re.compile(r'<script type="application/json" id="run">(.*?)</script>', re.DOTALL)
-
-
 FORMATS = ("html", "svg", "mmd", "log", "csv")
 
 
@@ -54,11 +52,11 @@ def exported(folder, texts, sender=0, network="sync"):
         file = folder / f"run.{ending}"
         command("export", folder / "run.jsonl", "--to", file, *talk[:2])
         made[ending] = file.read_bytes().decode()
-    return {**made, "data": page_data(folder / "run.html")}
+    return {**made, "story": story_at(folder / "run.html")}
 
 
-def page_data(file):
-    return json.loads(RUN.search(file.read_text(encoding="utf-8"))[1])
+def story_at(file):
+    return story_in(file.read_text(encoding="utf-8"))
 
 
 @pytest.fixture(scope="module")
@@ -72,13 +70,16 @@ def test_the_built_player_is_that_of_its_sources():
         digest.update(file.read_bytes().replace(b"\r\n", b"\n"))
     built = (ROOT / "emulators/page/player.html").read_text(encoding="utf-8")
     assert digest.hexdigest()[:16] in built, "type: cd player && npm install && npm run build"
-    assert len(built) < 150_000
+
+
+def test_the_player_has_less_than_150_kb():
+    assert (ROOT / "emulators/page/player.html").stat().st_size < 150_000
 
 
 def test_texts_of_messages_stay_texts(hostile):
     (carried,) = RUN.findall(hostile["html"])
     assert not set("<>&") & set(carried)
-    assert set(HOSTILE) <= set(json.loads(carried)["texts"])
+    assert set(HOSTILE) <= {row.text for row in hostile["story"].rows}
 
 
 def test_what_cannot_be_written_is_replaced_in_every_format(tmp_path):
@@ -103,7 +104,7 @@ def test_shiviz_reads_each_event_with_its_clock(hostile):
     pattern, empty, *lines = hostile["log"].splitlines()
     assert empty == ""
     found = re.findall(pattern.replace("(?<", "(?P<"), "\n".join(lines))
-    assert len(found) == len(hostile["data"]["events"])
+    assert len(found) == sum(row.kind != "round" for row in hostile["story"].rows)
     last = json.loads(found[-1][2])
     assert last == {"device0": 7, "device1": 8}
 
@@ -113,10 +114,9 @@ def test_servers_that_have_nothing_more_to_do_are_not_stuck(tmp_path):
     command(
         *rip, "RipCommunication", "--type", "async", "--devices", 5, "--html", tmp_path / "a.html"
     )
-    data = page_data(tmp_path / "a.html")
-    assert data["end"]["good"]
-    assert data["end"]["text"].startswith("Stopped after")
-    assert data["waits"] == []
+    end = story_at(tmp_path / "a.html").steps[-1]
+    assert (end.tone, end.failure) == ("good", None)
+    assert words(end.sentence).startswith("Stopped after")
 
 
 LABELS = {
@@ -132,8 +132,8 @@ LABELS = {
 def test_a_message_says_what_it_says(tmp_path, monkeypatch):
     says = TALK[TALK.index('f"WordMessage') : TALK.index("\n\nclass Talker")]
     monkeypatch.setattr(f"{__name__}.TALK", TALK.replace(says, "self.text"))
-    data = exported(tmp_path, list(LABELS))["data"]
-    assert [data["texts"][label] for _, _, label in data["messages"]] == list(LABELS.values())
+    rows = exported(tmp_path, list(LABELS))["story"].rows
+    assert [row.text for row in rows if row.kind == "send"] == list(LABELS.values())
 
 
 @pytest.mark.parametrize(
@@ -154,16 +154,16 @@ def test_a_run_writes_its_page_and_prints_what_it_always_does(tmp_path):
     ran = command("--lecture", 0, "--algorithm", "PingPong", "--type", "async", "--html", page)
     assert (ran.status, ran.err) == (0, "")
     assert f"Page of the run: {page}" in ran.out
-    assert page_data(page)["title"] == "PingPong"
+    assert story_at(page).title == "PingPong"
 
 
 def test_a_search_writes_the_page_of_its_counterexample(tmp_path):
     page = tmp_path / "run.html"
     search = ("explore", "--exercises", ROOT / "tests/solutions", "--lecture", 4)
     assert command(*search, "--algorithm", "Maekawa", "--devices", 3, "--html", page).status == 1
-    shown = page_data(page)
-    assert shown["end"]["text"] == "Deadlock: devices 0, 1 and 2 wait for ever"
-    assert [(one["name"], one["holds"]) for one in shown["properties"]] == [("deadlock", False)]
+    end = story_at(page).steps[-1]
+    assert words(end.sentence) == "Deadlock: devices 0, 1 and 2 wait for ever"
+    assert [(light.name, light.holds) for light in end.lights] == [("deadlock", False)]
 
 
 def test_a_page_that_finds_no_room_costs_no_results(monkeypatch):
@@ -217,9 +217,8 @@ assert emulator._repr_html_().startswith("<iframe")
 
 def test_a_property_that_had_nothing_to_judge_is_not_green(tmp_path):
     command(*PING, "--check", "mutual_exclusion,termination", "--html", tmp_path / "a.html")
-    judged = page_data(tmp_path / "a.html")["properties"]
-    assert [light["holds"] for light in judged] == [None, True]
-    assert page_data(tmp_path / "a.html")["end"]["tone"] == "open"
+    end = story_at(tmp_path / "a.html").steps[-1]
+    assert ([light.holds for light in end.lights], end.tone) == ([None, True], "open")
 
 
 def test_a_failure_of_the_whole_run_names_no_device(tmp_path):

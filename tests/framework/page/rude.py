@@ -1,0 +1,21 @@
+"""Devices that announce themselves, and enter without waiting for an answer."""
+
+from emulators.Device import WorkerDevice
+from emulators.MessageStub import MessageStub
+
+
+class Announcement(MessageStub):
+    def __str__(self):
+        return "<b>here I come</b>"
+
+
+class Rude(WorkerDevice):
+    def run(self):
+        self.ask_to_work()
+        for other in self.medium.ids:
+            self.medium.send(Announcement(self.index, other))
+        self.medium.wait_for_message()
+        self.begin_work()
+        self.medium.wait_for_message()
+        self.medium.wait_for_message()
+        self.end_work()

@@ -1,0 +1,22 @@
+"""Window and page have the same description of a run, step by step."""
+
+import pytest
+
+from tests.framework.page.told_runs import RUNS, in_window, page_of, story_in
+
+
+@pytest.mark.parametrize(
+    ("name", "event", "fails"),
+    [
+        ("loss", "lose", True),
+        ("deadlock", "fail", True),
+        ("violation", "enter", True),
+        ("rounds", "round", False),
+        ("tree", "receive", False),
+    ],
+)
+def test_a_page_has_the_steps_and_events_of_the_window(name, event, fails):
+    story, (steps, rows) = story_in(page_of(RUNS[name])), in_window(RUNS[name])
+    assert (list(story.steps), list(story.rows)) == (steps, rows)
+    assert event in {row.kind for row in rows}
+    assert story.start == (steps[-1].failure.step if fails else 0)
