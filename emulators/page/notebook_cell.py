@@ -34,7 +34,7 @@ def record_for_notebook(emulator: Simulation) -> None:
     if config.is_unasked:
         _guards[emulator] = _attached(emulator, config)
     emulator.observe(recorder)
-    recorder.watch(emulator, config.declaration.picture)
+    recorder.watch(emulator, None if config.lecture == NO_LECTURE else config.declaration.picture)
 
 
 def notebook_html(emulator: Simulation) -> str:

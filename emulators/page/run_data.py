@@ -44,6 +44,7 @@ class RunRecorder(Observer):
     def watch(self, emulator: Simulation, picture: Picture | None = None) -> None:
         """Take note of the devices before they begin; `picture` is that of their lecture."""
         self._narrator.watch(emulator, picture or Picture())
+        emulator.before_close.append(self._narrator.scene.keep_looks)
 
     def show_only(self, *folders: Path) -> None:
         """Leave out the code and the local variables of all files but those in some folders."""

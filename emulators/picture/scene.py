@@ -16,7 +16,7 @@ from emulators.picture.block_tree import Block, blocks
 from emulators.picture.description import NOBODY, DeviceView, Network
 from emulators.picture.looks import FLAGS, UNSEEN, Look, Looks, view_of
 from emulators.picture.sentences import names_of
-from emulators.picture.student_calls import StudentCalls, of_program
+from emulators.picture.student_calls import StudentCalls, beside_run, of_program
 from emulators.simulation.simulation import Simulation
 
 MOST_INSPECTED = 64
@@ -41,6 +41,7 @@ class Scene:
         self._run, self._layout, self._looks, self._student_calls = run, layout, looks, calls
         self._seen: dict[int, Look] = {}
         self._before: dict[int, Look] = {}
+        self._kept: dict[int, Look] = {}
         self._roles: dict[int, str] = {}
         self._outlines: tuple[DeviceView, ...] = ()
         self._is_stale = False
@@ -109,6 +110,8 @@ class Scene:
         self, index: int, frames: Sequence[FrameType] | None = None, is_acting: bool = True
     ) -> Look:
         """Return what is seen of a device now: a running one with its `frames`."""
+        if index in self._kept:
+            return self._kept[index]
         port = self._run.ports[index]
         if frames is None:
             coroutine = port.main.coroutine if port.main else None
@@ -118,6 +121,12 @@ class Scene:
         if frames or self.flags[index] & {"ended", "crashed"}:
             return look
         return look._replace(place=self._seen.get(index, UNSEEN).place)  # the run has ended it
+
+    def keep_looks(self) -> None:
+        """Look at the devices that have not ended for the last time, before the run ends them."""
+        with beside_run(self._run.scheduler):
+            waiting = (port.index for port in self._run.unfinished())
+            self._kept = {index: self.look(index, is_acting=False) for index in waiting}
 
     def _at_failure(self, index: int, look: Look) -> Look:
         """Let a device that has failed stand at the line of its failure."""

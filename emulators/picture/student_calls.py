@@ -62,7 +62,8 @@ def stack(frame: FrameType | None) -> Iterator[FrameType]:
 @lru_cache(maxsize=1024)
 def is_of_program(file: str) -> bool:
     """Return whether a file belongs to a program, not to this framework or to a library."""
-    return not is_framework_file(file) and not is_library_file(file)
+    is_cell = file.startswith("<ipython-input-")
+    return is_cell or not (is_framework_file(file) or is_library_file(file))
 
 
 def of_program(frames: Iterable[FrameType]) -> list[FrameType]:

@@ -120,6 +120,7 @@ class Simulation(EmulatorStub):
         self.fifo = fifo_channels(fifo, network)
         self.first_release, self.second_release = first_release, second_release
         self.closed = False
+        self.before_close: list[Callable[[], None]] = []
         self._ids = list(range(number_of_devices))
         self.ports: dict[Any, Port] = {}
         self.number_of_rounds = 0
@@ -307,6 +308,8 @@ class Simulation(EmulatorStub):
         self.timing.begin()
 
     def _close(self) -> None:
+        while self.before_close:
+            self.before_close.pop()()
         self._standing = self.standing
         self.closed = True
         for port in self.ports.values():

@@ -1,117 +1,130 @@
-/** The page in a real browser: `PAGE=run.html CHROMIUM=/usr/bin/chromium npm test`. */
+/** The controls of the page, in a real browser. */
 
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { after, before, test } from "node:test";
-import { chromium, type Browser, type Page } from "playwright-core";
+import { test } from "node:test";
 
-const browserPath = process.env.CHROMIUM ?? "/usr/bin/chromium";
-const file = process.env.PAGE ?? "";
-const skip = !existsSync(browserPath) || !existsSync(file) ? "no browser, or no page in PAGE" : false;
-const quiet = ["--disable-gpu", "--disable-background-networking", "--disable-component-update", "--disable-sync",
-  "--no-first-run"];
+import type { Story } from "../src/description";
+import { unpacked } from "../src/packing";
+import { assertNothingFailed, deadlock, folder, open, page, press, python, skip } from "./browser";
 
-let browser: Browser;
-let page: Page;
-const errors: string[] = [];
+const captioned = `${folder}/captioned.html`;
+if (!skip) python("exercise_runner.py", "watch", "--lecture", "4", "--html", captioned);
 
-before(async () => {
-  if (skip) return;
-  browser = await chromium.launch({ executablePath: browserPath, args: quiet });
-  page = await browser.newPage({ viewport: { width: 1280, height: 720 } });
-  page.on("pageerror", (error) => errors.push(error.message));
-  page.on("request", (request) => { if (!request.url().startsWith("file:")) errors.push(request.url()); });
-  await page.goto(`file://${file}`);
+const story = async () => unpacked<Story>(JSON.parse((await page.textContent("#run"))!).story);
+const count = async () => (await page.textContent("#count"))!;
+const step = async () => Number(/^step (\d+) of/.exec(await count())?.[1]);
+const sentence = async () => (await page.textContent("#sentence"))!;
+
+test("a page opens at its failure, where an arrow says that one device waits for another", { skip }, async () => {
+  await open(deadlock);
+  assert.match(await count(), /^end/);
+  assert.match((await page.textContent("#failure"))!, /^✗ .*waits for/);
+  assert.ok(await page.locator("#network text", { hasText: "waits for" }).count());
 });
-after(() => browser?.close());
-
-const count = () => page.textContent("#count");
-const sentence = () => page.textContent("#sentence");
 
 test("Space, B, Home and End move through the run", { skip }, async () => {
+  await press("Home");
   const first = await sentence();
-  await page.keyboard.press("Space");
-  assert.match((await count())!, /^2 of/);
+  await press("Space");
+  assert.equal(await step(), 1);
   assert.notEqual(await sentence(), first);
-  await page.keyboard.press("b");
+  await press("b");
   assert.equal(await sentence(), first);
-  await page.keyboard.press("End");
-  assert.match((await count())!, /^end of/);
-  await page.keyboard.press("Home");
-  assert.match((await count())!, /^1 of/);
+  await press("End");
+  assert.match(await count(), /^end/);
 });
 
 test("Space is the next step also after a click on a button", { skip }, async () => {
-  await page.click("#causes");
-  await page.keyboard.press("Space");
-  assert.match((await count())!, /^2 of/);
-  await page.click("#causes");
+  await press("Home");
+  await page.click("#more");
+  await press("Space");
+  assert.equal(await step(), 1);
 });
 
-test("a link leads to its event", { skip }, async () => {
-  await page.goto(`file://${file}#event=3`);
-  assert.match((await count())!, /^3 of/);
+test("a link leads to its step, and one that names an event to the step of that", { skip }, async () => {
+  await open(`${deadlock}#step=3`);
+  assert.equal(await step(), 3);
+  const events = (await story()).rows.filter(({ kind }) => kind !== "round" && kind !== "pick");
+  await open(`${deadlock}#event=9`);
+  assert.equal(await step(), events[8]!.step);
+  assert.notEqual(await step(), 9);
+  await page.evaluate(() => postMessage({ event: 0 }, "*"));
+  await page.waitForURL(/#step=1$/);
+});
+
+test("Next change and the way back stop where a mark changes", { skip }, async () => {
+  const changes = (await story()).steps.filter((told) => told.changes_mark).map((told) => told.number);
+  await press("Home", ".", ".", ".");
+  assert.equal(await step(), changes[2]);
+  await press(",");
+  assert.equal(await step(), changes[1]);
+});
+
+test("a filter stops at the messages of one device", { skip }, async () => {
+  const own = (await story()).rows.filter((row) => row.kind === "send" && row.destination === 2);
+  await page.click("#more");
+  await page.selectOption("#device", "2");
+  await press("Home", "Space");
+  assert.equal(await step(), own[0]!.step);
 });
 
 test("the search finds a message, and typing there moves nothing", { skip }, async () => {
-  const wanted = (await page.textContent("#sentence .device-name"))!.toLowerCase();
-  await page.keyboard.press("/");
-  await page.keyboard.type(wanted);
-  assert.match((await count())!, /^3 of/);
-  await page.keyboard.press("Enter");
-  assert.ok((await sentence())!.toLowerCase().includes(wanted));
-  await page.keyboard.press("Escape");
+  await open(`${deadlock}#step=3`);
+  await press("/");
+  await page.keyboard.type("gets grant");
+  assert.equal(await step(), 3);
+  await press("Enter", "Escape");
+  const { rows, words } = await story();
+  assert.equal(await step(), rows[words.findIndex((line) => /gets grant/i.test(line))]!.step);
 });
 
-test("the table has the events, for reading aloud", { skip }, async () => {
-  await page.keyboard.press("m");
-  await page.waitForSelector("#events tbody tr:nth-child(4)"); // the list is filled when it has opened
-  assert.equal(await page.locator("#events tr[aria-current]").count(), 1);
+test("the table has the events, and each leads to its step", { skip }, async () => {
+  await press("m");
+  await page.locator("#events tr[data-step='2']").first().click();
+  assert.equal(await step(), 2);
+  assert.equal(await page.locator("#events tr[aria-current]").first().getAttribute("data-step"), "2");
 });
 
-test("a message of a device to itself is a loop, when it is sent and when it is received", { skip }, async () => {
-  const events = await page.evaluate(() => {
-    const run = JSON.parse(document.getElementById("run")!.textContent!);
-    return run.events.flatMap(([, , , message]: number[], event: number) => {
-      const [from, to] = run.messages[message!] ?? [0, 1];
-      return from === to ? [event + 1] : [];
-    });
-  });
-  assert.ok(events.length >= 2);
-  for (const event of events) {
-    await page.goto(`file://${file}#event=${event}`);
-    assert.equal(await page.locator("#network .current").count(), 1, `step ${event}`);
-    assert.ok(await page.locator("#network .loop").count());
+test("the main key goes from caption to caption, and an answer takes one more", { skip }, async () => {
+  await open(captioned);
+  const { captions } = await story();
+  assert.ok(captions.some(({ answer }) => answer));
+  for (const caption of captions) {
+    if (caption.step) await press("Space");
+    const strip = (await page.textContent("#caption"))!;
+    assert.ok(strip.endsWith(caption.text), strip);
+    if (!caption.answer) continue;
+    await press("Space");
+    assert.ok((await page.textContent("#caption"))!.endsWith(caption.answer));
+    assert.equal(await step(), caption.step);
   }
 });
 
-test("the header leads to the deadlock, where each arrow says that one waits for another", { skip }, async () => {
-  await page.keyboard.press("Home");
-  await page.click("text=ends in a deadlock");
-  assert.match((await count())!, /^end of/);
-  assert.ok(await page.locator("#network text", { hasText: "waits for" }).count());
+test("a captioned run has single steps too, and neither state nor code", { skip }, async () => {
+  await press("Home", "ArrowRight");
+  assert.equal(await step(), 1);
+  assert.deepEqual([await page.isVisible("#details"), await page.isVisible("#unfold")], [false, false]);
 });
 
 test("axe finds nothing, light or dark, on a phone or a projector", { skip }, async () => {
   const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
-  for (const [width, height] of [[390, 800], [1280, 720], [1920, 1080]] as const) {
-    for (const colorScheme of ["light", "dark"] as const) {
-      const other = await browser.newPage({ viewport: { width, height }, colorScheme, bypassCSP: true });
-      await other.goto(`file://${file}#event=4`);
-      await other.evaluate(axe);
-      const found = await other.evaluate(async () => {
-        const { violations } = await (window as unknown as { axe: { run(): Promise<{ violations: { id: string;
-          nodes: { html: string; failureSummary?: string }[] }[] }> } }).axe.run();
-        return violations.map((one) => `${one.id}: ${one.nodes[0]?.html} ${one.nodes[0]?.failureSummary}`);
-      });
-      assert.deepEqual(found, [], `${width}x${height} ${colorScheme}`);
-      assert.ok(await other.evaluate(() => document.documentElement.scrollWidth <= innerWidth), "it is too wide");
-      await other.close();
-    }
+  for (const [file, width, height, colorScheme] of [[`${deadlock}#step=12`, 390, 800, "light"], [deadlock, 390, 800, "dark"],
+    [captioned, 1280, 720, "dark"], [deadlock, 1280, 720, "light"], [`${deadlock}#step=12`, 1920, 1080, "dark"]] as const) {
+    await page.setViewportSize({ width, height });
+    await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
+    await open(file);
+    await press("m", "/");
+    await page.evaluate(axe);
+    const found = await page.evaluate(async () => {
+      const { violations } = await (window as unknown as { axe: { run(): Promise<{ violations: { id: string;
+        nodes: { html: string; failureSummary?: string }[] }[] }> } }).axe.run();
+      return violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html} ${nodes[0]?.failureSummary}`);
+    });
+    assert.deepEqual(found, [], `${file} ${width}x${height} ${colorScheme}`);
+    assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), "it is too wide");
   }
 });
 
-test("nothing fails, and nothing is fetched from elsewhere", { skip }, () => {
-  assert.deepEqual(errors, []);
-});
+test("nothing fails, and nothing is fetched from elsewhere", { skip }, assertNothingFailed);

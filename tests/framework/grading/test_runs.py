@@ -1,13 +1,13 @@
 """Many runs: the smallest and shortest that fails is what a student sees, and can run again."""
 
 import shlex
-from dataclasses import replace
 
 import pytest
 
 from emulators.grading.verdict import Failed
+from emulators.MessageStub import MessageStub
 from tests.framework.commands import process
-from tests.framework.grading.submitting import CASES, handed_in, verdicts
+from tests.framework.grading.submitting import CASES, GREETER, handed_in, verdicts
 
 
 def ordered(folder, submitted=(), **options):
@@ -66,15 +66,14 @@ def test_of_a_long_run_the_end_is_played(tmp_path):
 
 
 def test_a_played_run_has_code_and_variables_of_the_submission_and_none_of_the_suite(tmp_path):
-    def greet_first(devices):
-        def run(device=devices[0], own_run=devices[0].run):
-            of_the_suite = device.medium.wait_for_next_round()
-            return own_run() or of_the_suite
+    def greet(device):
+        of_the_suite = device.index
+        device.medium.send(MessageStub(of_the_suite, 0))
+        device.medium.wait_for_next_round()
 
-        devices[0].run = run
-
-    submission = handed_in(tmp_path, "of_the_student = 1; self.medium.wait_for_next_round()")
-    runs = replace(submission.judged_by(CASES[0]).runs(seeds=1), repair=greet_first)
+    program = GREETER.format(then="of_the_student = 1; GREET(self)", says=7)
+    submission = handed_in(tmp_path, source=f"GREET = None{program}")
+    runs = submission.judged_by(CASES[0]).runs(seeds=1, settings={"GREET": greet})
     with pytest.raises(Failed) as error:
         runs.satisfy(lambda run: "wrong")
     texts = error.value.evidence.played["story"]["pool"]

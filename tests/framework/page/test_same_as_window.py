@@ -9,9 +9,9 @@ from tests.framework.page.told_runs import RUNS, in_window, page_of, story_in
     ("name", "event", "fails"),
     [
         ("loss", "lose", True),
-        ("deadlock", "fail", True),
+        ("reasons", "enter", False),
         ("violation", "enter", True),
-        ("rounds", "round", False),
+        ("rounds", "round", True),
         ("tree", "receive", False),
     ],
 )

@@ -27,7 +27,7 @@ KINDS = [kind for kind in (vars(description) | vars(story)).values() if isinstan
 SOLVED = {"seed": 1, "exercises": ROOT / "tests/solutions", "max_messages": 30}
 RUNS = {
     "loss": RunConfig(1, "Gossip", "async", 4, network=Network(loss=0.3), **SOLVED),
-    "deadlock": RunConfig(4, "Maekawa", "async", 3, **SOLVED),
+    "reasons": RunConfig(4, "Maekawa", "async", 3, **SOLVED),
     "violation": RunConfig(4, "Rude", "async", 3, 1, Path(__file__).with_name("rude.py")),
     "rounds": RunConfig(6, "King", "sync", 5, **SOLVED),
     "tree": RunConfig(6, "PAXOS", "async", 3, **SOLVED),

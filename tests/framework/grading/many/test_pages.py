@@ -32,7 +32,7 @@ RAISED = (
 
 
 def failed(case, happened, hint=""):
-    played = {"story": packed((happened, "exercise1.py")), "texts": [happened]}
+    played = {"story": packed((happened, "exercise1.py"))}
     run = Evidence("Gossip, async", (happened,), Path("results/ida/run.jsonl"), played=played)
     return Verdict(case, Outcome.FAILED, happened, hint=hint, evidence=run)
 
@@ -201,4 +201,4 @@ def test_only_the_largest_groups_keep_a_run():
         overview.add(grade_of(report), report, b"", "")
         runs.append(weakref.ref(report.verdicts[0].evidence))
     assert sum(run() is not None for run in runs) == 40
-    assert '"texts":["common"]' in overview.text()
+    assert '"pool":["common",' in overview.text()
