@@ -2,157 +2,141 @@
 
 from __future__ import annotations
 
-import math
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Sequence
 from html import escape
 from typing import Any
 
-from emulators.page.event_table import UNREAD, unread_messages
+from emulators.page.event_table import UNREAD
+from emulators.picture.description import DeviceView, EventRow, Failure, Focus, Part, Step
+from emulators.picture.diagram import Choices, Diagram
+from emulators.picture.diagram_grid import Grid, Viewport, focus_of, grid_of, lane_names
+from emulators.picture.diagram_labels import LINE, wrapped
+from emulators.picture.drawing import Shape
+from emulators.picture.history import FLYING, EventIndex
+from emulators.picture.packing import unpacked
+from emulators.picture.sentences import plain
+from emulators.picture.story import Story
 
-_LANE, _LEFT, _TOP = 56, 64, 64
-_WIDEST, _NARROWEST = 40, 9
 MOST_DRAWN = 2000
 """Of longer runs, the last events are drawn."""
-_COLOURS = ("#05498e", "#894d08", "#067658", "#b3417f", "#4d515a", "#493b01", "#06394f", "#683438")
-_BAD, _INSIDE, _INK, _SOFT = "#bd2d19", "#7b3fe4", "#1d232b", "#5f6873"
-_FONT = "system-ui, 'DejaVu Sans', Verdana, sans-serif"
+_EM = 16
+_LANE, _WIDEST, _NARROWEST = 4.5, 3.4, 0.8
+_USUAL, _LEAST = 150, 44
+"""The width to which columns get narrower, and the least width of a picture."""
+_COLORS = {
+    "text": "#1d232b",
+    "muted": "#5f6873",
+    "surface": "#ffffff",
+    "on_color": "#ffffff",
+    "line": "#e1e4e0",
+    "lane": "#d3d7d2",
+    "inside": "#7b3fe4",
+    "bad": "#bd2d19",
+    "lit": "#fff0b8",
+    "": "none",
+}
+_DEVICES = ("#05498e", "#894d08", "#067658", "#b3417f", "#4d515a", "#493b01", "#06394f", "#683438")
+_FONT = "'DejaVu Sans', Verdana, system-ui, sans-serif"
 _CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\ufffe\uffff\ud800-\udfff]")
 
 
 def svg(data: dict[str, Any]) -> str:
-    """Return the diagram: a lane for each device, an arrow for each message, a column a step."""
-    events = data["events"]
-    first = max(0, len(events) - MOST_DRAWN)
-    step = max(_NARROWEST, min(_WIDEST, 2400 / max(1, len(events) - first)))
-    title = escape(f"{data['title']}: {data['about']}")
-    unread = any(place >= first for place in unread_messages(data))
-    room = 100 if unread else 0  # for the arrows of messages that nobody receives
-    width = math.ceil(max(_LEFT + (len(events) - first + 1) * step + room, 40 + 10 * len(title)))
-    height = _TOP + data["devices"] * _LANE
-    size = f'viewBox="0 0 {width} {height}" width="{width}" height="{height}"'
-    parts = [
-        f'<svg xmlns="http://www.w3.org/2000/svg" {size} font-family="{_FONT}" fill="{_INK}">',
-        f'<title>{title}</title><rect width="{width}" height="{height}" fill="#ffffff"/>',
-        _text(20, 26, title, 'font-size="16" font-weight="700"'),
-        *_drawn(data, first, step, width),
-    ]
-    if unread:
-        legend = f"dashed: sent, and {UNREAD}"
-        parts.append(_text(20, height - 6, legend, f'font-size="11" fill="{_SOFT}"'))
-    return "\n".join([*parts, "</svg>"]) + "\n"
+    """Return the diagram: a lane for each device, an arrow for each message, a column an event."""
+    story = story_in(data)
+    rows = [event.row for event in story.rows if event.kind not in ("round", "pick")]
+    return svg_of(story, rows[-MOST_DRAWN:])
 
 
-def _text(x: float, y: float, escaped: str, more: str = "") -> str:
-    return f'<text x="{x:.1f}" y="{y:.1f}" {more}>{_CONTROL.sub(" ", escaped)}</text>'
-
-
-def _lane(device: int) -> float:
-    return _TOP + _LANE * (device + 0.4)
-
-
-def _drawn(data: dict[str, Any], first: int, step: float, width: int) -> Iterator[str]:
-    def column(event: int) -> float:
-        return _LEFT + (event - first + 0.5) * step
-
-    kinds = data["kinds"]
-    for event, number in data["rounds"]:
-        if event >= first:
-            x = column(event) - step / 2
-            yield f'<path d="M{x:.1f} 44V{_lane(data["devices"] - 1) + 20}" stroke="#e1e4e0"/>'
-            yield _text(x + 3, 54, str(number), f'font-size="11" fill="{_SOFT}"')
-    for device in range(data["devices"]):
-        y, fill = _lane(device), _COLOURS[device % len(_COLOURS)]
-        yield f'<path d="M{_LEFT - 20} {y}H{width}" stroke="#d3d7d2" stroke-width="2"/>'
-        yield _text(20, y + 7, str(device), f'font-size="19" font-weight="700" fill="{fill}"')
-    yield from _critical_sections(data, first, column)
-    sent: dict[int, int] = {}
-    labels, unread = _Labels(), unread_messages(data)
-    for place, (kind, _, device, message, _, _) in enumerate(data["events"]):
-        name = kinds[kind]
-        if message >= 0 and name in ("send", "duplicate"):
-            sent[message] = place
-        if message in sent and place >= first and (name in ("receive", "lose") or place in unread):
-            end = width - 4 if place in unread else column(place)
-            yield from _arrow(data, message, (column(sent[message]), end), name, labels)
-        if device >= 0 and place >= first:
-            if name == "cut":
-                bar = f"M{column(place):.1f} {_lane(device) - 20}v40"
-                yield f'<path d="{bar}" stroke="{_INSIDE}" stroke-width="4"/>'
-            fill = _BAD if name in ("fail", "crash") else _COLOURS[device % len(_COLOURS)]
-            yield f'<circle cx="{column(place):.1f}" cy="{_lane(device)}" r="4" fill="{fill}"/>'
-    yield from labels.written
-
-
-def _critical_sections(
-    data: dict[str, Any], first: int, column: Callable[[int], float]
-) -> Iterator[str]:
-    began: dict[int, int] = {}
-    kinds, events = data["kinds"], data["events"]
-    seen = [(place, device, kinds[kind]) for place, (kind, _, device, *_) in enumerate(events)]
-    seen += [(len(events) - 1, device, "leave") for device in range(data["devices"])]
-    for place, device, kind in seen:
-        if kind == "enter":
-            began[device] = place
-        elif kind in ("leave", "crash") and device in began and place >= first:
-            x = column(max(first, began.pop(device)))
-            yield (
-                f'<rect x="{x:.1f}" y="{_lane(device) - 9}" width="{column(place) - x:.1f}" '
-                f'height="18" rx="9" fill="{_INSIDE}" opacity="0.4"/>'
-            )
-
-
-class _Labels:
-    """Texts of messages beside their arrows; one that finds no free place is left out."""
-
-    def __init__(self) -> None:
-        self.written: list[str] = []
-        self._taken: list[tuple[float, float, float]] = []
-
-    def add(self, text: str, x1: float, y1: float, x2: float, y2: float) -> None:
-        """Add a label to an arrow, cut to the arrow's length, unless it covers other labels."""
-        most = int(math.hypot(x2 - x1, y2 - y1) / 7)
-        if most < 3:
-            return
-        text = text if len(text) <= most else f"{text[: most - 1]}…"
-        half = 3.4 * len(text) + 2
-        for part in (0.5, 0.35, 0.65, 0.22, 0.78):
-            x, y = x1 + (x2 - x1) * part, y1 + (y2 - y1) * part - 5
-            if all(abs(x - a) > half + b or abs(y - c) > 13 for a, b, c in self._taken):
-                self._taken.append((x, half, y))
-                style = 'font-size="11" text-anchor="middle"'
-                halo = f'{style} fill="#fff" stroke="#fff" stroke-width="4" aria-hidden="true"'
-                self.written.append(_text(x, y, escape(text), halo))
-                self.written.append(_text(x, y, escape(text), style))
-                return
-
-
-_HEADS = {"receive": "M-3 0L-13 -4.5V4.5Z", "lose": "M-5 -5L5 5M-5 5L5 -5"}
-_OPEN_HEAD = "M-10 -5L0 0L-10 5"
-
-
-def _arrow(
-    data: dict[str, Any], message: int, ends: tuple[float, float], kind: str, labels: _Labels
-) -> Iterator[str]:
-    """Return the arrow of a message by the `kind` of its last event; one that is not received is
-    dashed, and ends before the lane of its destination.
-    """
-    sender, to, label = data["messages"][message]
-    is_unread = kind not in _HEADS
-    if (sender == to and not is_unread) or not 0 <= to < data["devices"]:
-        return
-    (x1, x2), y1, y2 = ends, _lane(sender), _lane(to)
-    if kind == "lose":
-        x2, y2 = (x1 + x2) / 2, (y1 + y2) / 2
-    elif is_unread:
-        x2, y2 = min(x2, x1 + 120), y2 + math.copysign(14, y1 - y2)
-    fill = _BAD if kind == "lose" else _COLOURS[sender % len(_COLOURS)]
-    turn = math.degrees(math.atan2(y2 - y1, x2 - x1))
-    dashes = ' stroke-dasharray="5 4"' if is_unread else ""
-    paint = f'fill="{fill}"' if kind == "receive" else f'fill="none" stroke="{fill}"'
-    yield f'<path d="M{x1:.1f} {y1}L{x2:.1f} {y2}" stroke="{fill}" stroke-width="1.6"{dashes}/>'
-    yield (
-        f'<path d="{_HEADS.get(kind, _OPEN_HEAD)}" {paint} stroke-width="2" '
-        f'transform="translate({x2:.1f} {y2}) rotate({turn:.1f})"/>'
+def story_in(data: dict[str, Any]) -> Story:
+    """Return as much of the story in the data of a run as a diagram needs."""
+    story: Story = unpacked(
+        data["story"], (Story, Step, DeviceView, EventRow, Failure, Focus, Part)
     )
-    labels.add(data["texts"][label], x1, y1, x2, y2)
+    return story
+
+
+def svg_of(story: Story, rows: Sequence[int]) -> str:
+    """Return the diagram of some rows of a story, with all lanes; below that of its failure."""
+    end, title = story.steps[-1], f"{story.title}: {story.about}"
+    history = EventIndex(len(end.devices))
+    history.extend(story.rows)
+    width = max(_LEAST, 6 + max(_NARROWEST * len(rows), min(_USUAL, _WIDEST * len(rows))))
+    parts = [_heading(title, width, "text")]
+    if end.failure and (focus := focus_of(end)):
+        viewport = Viewport(min(width, 1.5 * _LEAST), 5 + _LANE * len(focus.lanes))
+        parts.append(_heading(f"✗ {plain(end.failure.sentence)}", viewport.width, "bad"))
+        grid = grid_of(history, end, viewport, -1, has_cone=False)
+        parts.append((Diagram(history, end, grid, Choices()).shapes, grid.height))
+    drawn = set(rows)
+    is_unread = any(arrow.fate == FLYING and arrow.start in drawn for arrow in history.arrows)
+    legend = [f"dashed: sent, and {UNREAD}"] * is_unread
+    viewport = Viewport(width, 2 + 2 * is_unread + _LANE * len(end.devices))
+    grid = Grid(viewport, range(len(end.devices)), lane_names(end.devices, width), legend)
+    if rows:
+        grid.fit(history, rows)
+    parts.append((Diagram(history, end, grid, Choices()).shapes, grid.height))
+    return _document(title, width, parts)
+
+
+def _heading(text: str, width: float, ink: str) -> tuple[list[Shape], float]:
+    lines = wrapped(text, width - 1.2, 4, bold=True)
+    places = ((0.6, 1 + LINE * number) for number in range(len(lines)))
+    shapes = [
+        Shape("text", at, ink, "", line, True) for at, line in zip(places, lines, strict=True)
+    ]
+    return shapes, LINE * len(lines) + 0.8
+
+
+def _document(title: str, width: float, parts: Sequence[tuple[list[Shape], float]]) -> str:
+    """Return drawings with their heights, one below the other, as a file."""
+    elements, top = [], 0.0
+    for shapes, height in parts:
+        elements += [
+            f'<g transform="translate(0 {_EM * top:.0f})">',
+            *map(_element, shapes),
+            "</g>",
+        ]
+        top += height
+    wide, high = round(_EM * width), round(_EM * top)
+    size = f'width="{wide}" height="{high}"'
+    head = (
+        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {wide} {high}" {size} '
+        f'font-family="{_FONT}" font-size="{_EM}" stroke-linecap="round" stroke-linejoin="round">\n'
+        f'<title>{_escaped(title)}</title><rect {size} fill="#ffffff"/>'
+    )
+    return "\n".join([head, *elements, "</svg>"]) + "\n"
+
+
+def _element(shape: Shape) -> str:
+    at, thick = [round(_EM * number, 1) for number in shape.at], _EM * shape.width
+    if shape.kind == "text":
+        weight = ' font-weight="700"' * shape.bold
+        style = f'fill="{_color(shape.ink)}" text-anchor="{shape.anchor}"{weight}'
+        return (
+            f'<text x="{at[0]}" y="{at[1] + 0.35 * _EM:.1f}" {style}>{_escaped(shape.text)}</text>'
+        )
+    outline = {
+        "box": 'rect x="{}" y="{}" width="{}" height="{}" rx="{}"',
+        "disc": 'circle cx="{}" cy="{}" r="{}"',
+        "curve": 'path d="M{} {}Q{} {} {} {}"',
+        "line": 'polyline points="{points}"',
+        "polygon": 'polygon points="{points}"',
+    }[shape.kind].format(*at, points=" ".join(map(str, at)))
+    style = f'fill="{_color(shape.fill)}"'
+    if shape.ink:
+        style += f' stroke="{_color(shape.ink)}" stroke-width="{thick:.1f}"'
+    if shape.dash:
+        dash, gap = (4, 3) if shape.dash == "dashed" else (1, 2)
+        style += f' stroke-dasharray="{dash * thick:.1f} {gap * thick:.1f}"'
+    if shape.opacity < 1:
+        style += f' opacity="{shape.opacity}"'
+    return f"<{outline} {style}/>"
+
+
+def _color(name: str) -> str:
+    return _COLORS.get(name) or _DEVICES[int(name.removeprefix("device ")) % len(_DEVICES)]
+
+
+def _escaped(text: str) -> str:
+    return _CONTROL.sub(" ", escape(text))

@@ -9,7 +9,7 @@ order.
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from emulators.picture.history import EventIndex
@@ -39,6 +39,12 @@ class CausalCone:
         if row <= self.past.get(device, -1):
             return PAST
         return FUTURE if row >= self.future.get(device, math.inf) else CONCURRENT
+
+
+def relation_to(history: EventIndex, row: int) -> Callable[[int], str] | None:
+    """Return a function that says what any event is to this one, if this one has a cone."""
+    cone = causal_cone(history, row)
+    return cone and (lambda other: cone.relation(other, device_of_step(history, other)))
 
 
 def causal_cone(history: EventIndex, row: int) -> CausalCone | None:

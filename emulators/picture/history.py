@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import itertools
 from bisect import bisect_left, bisect_right
-from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any
 
+from emulators.kernel.time_units import seconds
 from emulators.picture.description import STEPS, EventRow
 from emulators.trace import causality
 
@@ -17,20 +17,33 @@ NETWORK_EVENTS = frozenset(
 )
 """Events that happen to the network and not at a device."""
 FLYING, RECEIVED, LOST, NOBODY = "flying", "received", "lost", "nobody"
-_BEGINS = {"enter": "inside", "crash": "crashed", "end": "ended", "round": "rounds"}
+CROWD = 13
+"""Devices from which on a diagram folds the lanes of those that are not involved."""
+_UNFOLDED = (0, 1, 2, 3, 4, 5)
+"""The devices of a crowd that have lanes at first."""
+_BEGINS = {
+    "enter": "inside",
+    "crash": "crashed",
+    "end": "ended",
+    "partition": "partition",
+    "invoke": "operation",
+}
 _ENDS = {
     "leave": ("inside",),
-    "crash": ("inside",),
+    "crash": ("inside", "operation"),
+    "end": ("operation",),
     "restart": ("crashed", "ended"),
-    "swap": ("rounds",),
+    "heal": ("partition",),
+    "invoke": ("operation",),
+    "respond": ("operation",),
 }
-"""Which times of a device, or of the network, an event begins and ends."""
+"""Which spans of a device, or of the network, an event begins and ends."""
 
 
 @dataclass
 class Arrow:
     """Arrow of a message from the row of its send to the row of its receive; `origin` is the send
-    of the message of which this one is a copy.
+    of the message of which this one is a copy. Equal messages of a broadcast have one `group`.
     """
 
     message: int
@@ -40,11 +53,27 @@ class Arrow:
     origin: int
     fate: str
     end: int | None = None
+    group: int = -1
+
+
+@dataclass
+class Span:
+    """What lasts from one row to another: a device is inside, crashed or ended, or does an
+    operation; the network has a partition. The cut of a snapshot begins and ends in one row.
+    """
+
+    kind: str
+    device: int | None
+    start: int
+    end: int | None = None
+    text: str = ""
 
 
 class EventIndex:
-    """Index of all events of a run. `cuts` has, for each snapshot, the row in which each device
-    has recorded its state.
+    """Index of all events of a run.
+
+    `times` has the round or the time of each row in words. `unfolded` has the devices of a crowd
+    that have a lane of their own: at the beginning, and after each row.
     """
 
     def __init__(self, devices: int = 0) -> None:
@@ -53,11 +82,13 @@ class EventIndex:
         self.rounds: list[int] = []
         self.steps: list[int] = []
         self.arrows: list[Arrow] = []
+        self.spans: list[Span] = []
+        self.times: list[str] = []
+        self.unfolded: list[tuple[int, ...]] = [_UNFOLDED]
+        self._involved: list[tuple[int, ...]] = [_UNFOLDED[::-1]]
         self._flying: dict[int, Arrow] = {}
-        self.cuts: dict[str, dict[int, int]] = {}
-        self._times: defaultdict[tuple[str, int | None], list[list[Any]]] = defaultdict(list)
+        self._open: list[Span] = []
         self._of_message: dict[int, Arrow] = {}
-        self._partitions = 0
         self._clocks: dict[str, tuple[list[Any], Iterator[Any]]] = {}
 
     def __len__(self) -> int:
@@ -87,37 +118,63 @@ class EventIndex:
             arrow = self._of_message[row.message]
             arrow.end, arrow.fate = at, RECEIVED if kind == "receive" else LOST
             self._flying.pop(arrow.start, None)
-        elif kind == "cut" and device is not None:
-            snapshot = self.cuts.setdefault(row.text.rpartition(" ")[2], {})
-            snapshot.setdefault(device, at)
+        elif kind == "cut":
+            self.spans.append(Span(kind, device, at, at, f"snapshot {row.text.rpartition(' ')[2]}"))
         elif kind == "round":
             self.rounds.append(at)
-        elif kind in ("partition", "heal"):
-            self._partitions += 1 if kind == "partition" else -1
-            self._mark("split", None, at, self._partitions > 0)
-        for what in _ENDS.get(kind, ()):
-            self._mark(what, device, at, False)
-        if kind in _BEGINS:
-            self._mark(_BEGINS[kind], device, at, True)
+        if kind in _ENDS or kind in _BEGINS:
+            self._note_spans(at, row)
+        self.times.append(self._time_of(row))
+        self._unfold(at, row)
 
-    def _mark(self, what: str, device: int | None, at: int, begins: bool) -> None:
-        times = self._times[what, device]
-        is_open = bool(times) and times[-1][1] is None
-        if begins and not is_open:
-            times.append([at, None])
-        elif is_open and not begins:
-            times[-1][1] = at
+    def _note_spans(self, at: int, row: EventRow) -> None:
+        for kind in _ENDS.get(row.kind, ()):
+            spans = [span for span in self._open if (span.kind, span.device) == (kind, row.device)]
+            if spans:
+                span = next((span for span in spans if span.text == row.text), spans[0])
+                span.end = at
+                self._open.remove(span)
+        if row.kind in _BEGINS:
+            self.spans.append(Span(_BEGINS[row.kind], row.device, at, None, row.text))
+            self._open.append(self.spans[-1])
+
+    def _time_of(self, row: EventRow) -> str:
+        if row.kind == "round":
+            return f"round {row.text.rpartition(' ')[2]}"
+        is_in_rounds = row.kind != "swap" and self.times and self.times[-1].startswith("round")
+        return self.times[-1] if is_in_rounds else f"{seconds(row.time):.3f} s"
+
+    def _unfold(self, at: int, row: EventRow) -> None:
+        """Give the ends of a message the lanes of those that were not involved for longest.
+
+        No other lane moves. The further receivers of a broadcast stay folded.
+        """
+        lanes, involved = self.unfolded[-1], self._involved[-1]
+        if len(self.lanes) >= CROWD and row.kind in STEPS:
+            is_further = row.kind == "send" and self.arrows[-1].group != at
+            ends = {row.source, None if is_further else row.destination}
+            devices = sorted(end for end in ends if end is not None and 0 <= end < len(self.lanes))
+            others = [device for device in involved if device not in devices]
+            for device in devices:
+                if device not in lanes:
+                    place = lanes.index(others.pop(0))
+                    lanes = (*lanes[:place], device, *lanes[place + 1 :])
+            involved = (*others, *devices)
+        self.unfolded.append(lanes)
+        self._involved.append(involved)
 
     def _sent(self, at: int, row: EventRow) -> None:
         source, to = (-1 if end is None else end for end in (row.source, row.destination))
         fate = NOBODY if row.kind == "undeliverable" else FLYING
-        arrow = Arrow(row.message, source, to, at, at, fate)
+        arrow = Arrow(row.message, source, to, at, at, fate, None, at)
+        if row.kind == "send" and self.arrows and _goes_on(self.rows[self.arrows[-1].start], row):
+            arrow.group = self.arrows[-1].group
         if row.kind == "duplicate":
             same = (
-                one.origin
-                for one in reversed(self.arrows)
-                if (one.source, one.destination) == (source, to)
-                and self.rows[one.start].text == row.text
+                earlier.origin
+                for earlier in reversed(self.arrows)
+                if (earlier.source, earlier.destination) == (source, to)
+                and self.rows[earlier.start].text == row.text
             )
             arrow.origin = next(same, at)
         self.arrows.append(arrow)
@@ -130,9 +187,8 @@ class EventIndex:
         if count >= len(self):
             return
         self._clocks.clear()
-        for row in self.rows[count:]:
-            self._partitions += {"partition": -1, "heal": 1}.get(row.kind, 0)
-        del self.rows[count:]
+        del self.rows[count:], self.times[count:]
+        del self.unfolded[count + 1 :], self._involved[count + 1 :]
         for numbers in (self.rounds, self.steps, *self.lanes):
             del numbers[bisect_left(numbers, count) :]
         while self.arrows and self.arrows[-1].start >= count:
@@ -141,30 +197,18 @@ class EventIndex:
             if arrow.end is not None and arrow.end >= count:
                 arrow.end, arrow.fate = None, FLYING
         self._flying = {arrow.start: arrow for arrow in self.arrows if arrow.fate == FLYING}
-        self._forget_times(count)
-
-    def _forget_times(self, count: int) -> None:
-        for times in self._times.values():
-            while times and times[-1][0] >= count:
-                times.pop()
-            if times and (times[-1][1] or 0) >= count:
-                times[-1][1] = None
-        kept = {
-            snapshot: {device: row for device, row in found.items() if row < count}
-            for snapshot, found in self.cuts.items()
-        }
-        self.cuts = {snapshot: found for snapshot, found in kept.items() if found}
+        del self.spans[bisect_left(self.spans, count, key=lambda span: span.start) :]
+        self._open = [span for span in self.spans if span.end is None or span.end >= count]
+        for span in self._open:
+            span.end = None
 
     # -- finding
 
-    def times(self, what: str, device: int | None, first: float, last: float) -> list[list[float]]:
-        """Return when a device was inside, crashed or ended, or the network split or in rounds."""
-        found = self._times.get((what, device), ())
-        return [
-            [start, last + 0.5 if end is None else end]
-            for start, end in found
-            if start <= last and (end is None or end >= first)
-        ]
+    @property
+    def others(self) -> tuple[str, ...]:
+        """The name of the folded lane of a crowd, and its name while one more device is unfolded."""
+        folded = len(self.lanes) - len(_UNFOLDED)
+        return (f"{folded} others", f"{folded - 1} others") if len(self.lanes) >= CROWD else ()
 
     def origin(self, event: EventRow) -> int | None:
         """Return the row in which the message of an event was sent."""
@@ -174,7 +218,7 @@ class EventIndex:
     def arrows_between(self, first: float, last: float) -> list[Arrow]:
         """Return the arrows that can be seen between two rows."""
         until = bisect_right(self.arrows, last, key=lambda arrow: arrow.start)
-        return [one for one in self.arrows[:until] if (one.end or one.start) >= first]
+        return [arrow for arrow in self.arrows[:until] if (arrow.end or arrow.start) >= first]
 
     def clock(self, kind: str, row: int) -> Any:
         """Return the logical clock of an event, ``lamport`` or ``vector`` (emulators/trace)."""
@@ -194,3 +238,9 @@ class EventIndex:
     def in_transit(self) -> list[EventRow]:
         """Return the events in which the messages were sent that are on their way, oldest first."""
         return [self.rows[start] for start in self._flying]
+
+
+def _goes_on(before: EventRow, send: EventRow) -> bool:
+    """Return whether a message is the one that was sent just before, for another device."""
+    is_next = before.step + 1 == send.step and before.destination != send.destination
+    return is_next and (before.source, before.text) == (send.source, send.text)

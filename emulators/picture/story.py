@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from emulators.picture.causes import pasts
 from emulators.picture.description import EventRow, Step
 from emulators.picture.findings import Findings, judged
-from emulators.picture.history import Arrow, EventIndex
+from emulators.picture.history import Arrow, EventIndex, Span
 from emulators.picture.narrator import Narrator
 from emulators.picture.sentences import names_of, shown, words_of
 
@@ -41,7 +41,7 @@ class Story(Struct, frozen=True):
     """A whole run, or a part of it. It opens at the step `start`.
 
     `words` has each of the `rows` as a sentence, and `pasts` its causal past, if the run is small
-    enough for that.
+    enough for that. `spans`, `times`, `unfolded` and `others` are those of its `EventIndex`.
     """
 
     title: str
@@ -54,6 +54,10 @@ class Story(Struct, frozen=True):
     pasts: tuple[tuple[int, ...], ...] = ()
     sources: tuple[Excerpt, ...] = ()
     captions: tuple[Caption, ...] = ()
+    spans: tuple[Span, ...] = ()
+    times: tuple[str, ...] = ()
+    unfolded: tuple[tuple[int, ...], ...] = ()
+    others: tuple[str, ...] = ()
 
 
 def story_of(title: str, about: str, narrator: Narrator, findings: Findings) -> Story:
@@ -82,6 +86,10 @@ def story_from(title: str, about: str, steps: tuple[Step, ...], rows: Sequence[E
         tuple(history.arrows),
         tuple(words_of(row, names) for row in history.rows),
         tuple(pasts(history)) if is_small else (),
+        spans=tuple(history.spans),
+        times=tuple(history.times),
+        unfolded=tuple(history.unfolded) if history.others else (),
+        others=history.others,
     )
 
 

@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
-from dataclasses import replace
+from collections.abc import Callable, Sequence
 from itertools import takewhile
 from typing import TYPE_CHECKING, cast
 
-from PyQt6.QtCore import QEvent, QPointF, QRectF, Qt
+from PyQt6.QtCore import QEvent, QPointF, Qt
 from PyQt6.QtGui import (
-    QFont,
-    QFontMetricsF,
+    QFontInfo,
     QHelpEvent,
     QKeyEvent,
     QMouseEvent,
@@ -22,29 +20,29 @@ from PyQt6.QtGui import (
 )
 from PyQt6.QtWidgets import QAbstractScrollArea, QFrame, QScrollBar, QToolTip, QWidget
 
-from emulators.picture.causes import CausalCone, causal_cone, device_of_step
-from emulators.picture.history import EventIndex
-from emulators.picture.sentences import words_of
-from emulators.picture.shapes import Point, elided
-from emulators.window.spacetime_painter import SpaceTimePainter, SpaceTimePicture, Viewport
-from emulators.window.theme import as_tooltip, color, sized
+from emulators.picture.causes import device_of_step, relation_to
+from emulators.picture.description import EventRow, Step
+from emulators.picture.diagram import Choices, Diagram
+from emulators.picture.diagram_grid import AFTER, COLUMN, Grid, Viewport, focus_of, grid_of
+from emulators.picture.diagram_ground import strip
+from emulators.picture.diagram_labels import wrapped
+from emulators.picture.history import FLYING, LOST, NOBODY, EventIndex
+from emulators.picture.sentences import names_of, words_of
+from emulators.picture.shapes import Point
+from emulators.window.painting import paint
+from emulators.window.theme import as_tooltip, color
 from emulators.window.widgets import describe_widget
 
 if TYPE_CHECKING:
-    from emulators.picture.description import EventRow
     from emulators.window.session import Session
     from emulators.window.snapshot import Snapshot
 
-
-_WIDEST, _NARROWEST = 90.0, 0.002
-_TALLEST = 9
-_LOWEST = 0.7
-_USUAL = 28.0
-_AFTER = 6
+_LEAST_EM = 16
+_WIDEST, _NARROWEST = 6.0, 0.0001
 _BEFORE = 6
 """Events before the first difference that a comparison shows."""
-
-
+_TITLE = 1.7
+_FATES = {FLYING: "\non its way", LOST: "\nlost", NOBODY: "\naddressed to nobody"}
 CLOCKS = ("none", "lamport", "vector")
 MOST_IN_VECTOR = 64
 """With more devices a vector clock says nothing to anybody."""
@@ -54,7 +52,7 @@ _ABOUT = "One lane a device, an arrow for each message"
 
 class SpaceTimeView(QAbstractScrollArea):
     """View of the space-time diagram, in which events and devices can be selected; it scrolls and
-    zooms over columns of events and lanes of devices.
+    zooms over the columns of events.
     """
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
@@ -62,22 +60,23 @@ class SpaceTimeView(QAbstractScrollArea):
         self._session = session
         self.surface = cast("QWidget", self.viewport())
         self._across = cast("QScrollBar", self.horizontalScrollBar())
-        self._down = cast("QScrollBar", self.verticalScrollBar())
-        self._column = _USUAL
+        self._column = COLUMN
+        self._is_unfolded = False
         self.follow = True
-        self._cone: CausalCone | None = None
+        self._relation: Callable[[int], str] | None = None
         self._show = "none"
         self._pressed: QPointF | None = None
         self._panned = False
-        self.picture: SpaceTimePicture | None = None
+        self.picture: Diagram | None = None
         self._compared: list[tuple[str, EventIndex]] = []
         self._compared_at = (0, 0)
         describe_widget(self, "Space-time diagram", _ABOUT)
         self.setWhatsThis(
             "Arrow keys left and right select an event, up and down one on another lane. Control "
-            "and the wheel, + and - zoom, 0 shows the whole run; drag to pan."
+            "and the wheel, + and - zoom, 0 unfolds a failure and shows the whole run; drag to pan."
         )
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+        self.setVerticalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self.setFrameShape(QFrame.Shape.NoFrame)
         self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
         self.setMinimumSize(160, 120)
@@ -87,22 +86,37 @@ class SpaceTimeView(QAbstractScrollArea):
         session.moved.connect(self._on_moved)
         session.compared.connect(self.compare)
         session.selected.connect(self._selected)
-        session.device_selected.connect(self._repaint)
-        session.theme_changed.connect(lambda theme: self._set_ranges())
+        session.device_selected.connect(lambda device: self._set_range())
+        session.filter_changed.connect(lambda stops: self._repaint())
+        session.theme_changed.connect(lambda theme: self._set_range())
 
     @property
     def _history(self) -> EventIndex:
         return self._session.history
 
+    @property
+    def _step(self) -> Step:
+        snapshot = self._session.snapshot
+        return Step(0, 0) if snapshot is None else snapshot.step
+
+    @property
+    def em(self) -> float:
+        """The size of the letters in pixels."""
+        return max(_LEAST_EM * self._session.theme.font_scale, QFontInfo(self.font()).pixelSize())
+
     def _on_moved(self, snapshot: Snapshot) -> None:
         if (snapshot.branch, snapshot.position) != self._compared_at:
             self._compared = []
-        self._cone = causal_cone(self._history, self._session.selected_row)
-        self._set_ranges()
+        if self._is_unfolded and not focus_of(snapshot.step):
+            self._is_unfolded, self.follow = False, True
+        self._relation = relation_to(self._history, self._session.selected_row)
+        self._set_range()
 
     def _selected(self, row: int) -> None:
-        self._cone = causal_cone(self._history, row)
-        if row >= 0:
+        self._relation = relation_to(self._history, row)
+        if row >= 0 and not (self.grid().is_fitted and self.grid().has(row)):
+            self._is_unfolded = bool(focus_of(self._step))
+            self._set_range()
             self._bring_into_sight(row)
         self.setAccessibleDescription(self.event_text(row) if row >= 0 else _ABOUT)
         self._repaint()
@@ -113,42 +127,19 @@ class SpaceTimeView(QAbstractScrollArea):
         if on:
             self._across.setValue(self._across.maximum())
 
-    def view(self, height: int = 0) -> Viewport:
-        """Return which part of the diagram is visible, by default in its whole height."""
-        metrics = QFontMetricsF(self._small_font())
-        line = 1.17 * self._small_font().pixelSize()
-        header = line * 1.4
-        below = (height or self.surface.height()) - self._below(line)
-        count = max(1, len(self._history.lanes))
-        lane = min(_TALLEST * line, max(line * _LOWEST, (below - header) / count))
-        return Viewport(
-            width=self.surface.width(),
-            height=max(1.0, below),
-            column=self._column * line / 16 / self._session.theme.font_scale,
-            lane=lane,
-            left=self._across.value(),
-            top=self._down.value(),
-            gutter=metrics.horizontalAdvance("0" * len(str(count - 1))) + 2.2 * line,
-            header=header,
-            line=line,
-        )
+    def grid(self) -> Grid:
+        """Return which part of the diagram is visible."""
+        em, device = self.em, self._session.selected_device
+        size = self.surface.width() / em, self.surface.height() / em
+        first = self._across.value() / em / self._column
+        viewport = Viewport(*size, first, self._column, self._is_unfolded)
+        return grid_of(self._history, self._step, viewport, device, self._relation is not None)
 
-    def _below(self, line: float) -> float:
-        """Return the height that is kept free below the diagram, for a legend."""
-        return 4.0 if self._session.selected_row < 0 else 1.7 * line
-
-    def _set_ranges(self) -> None:
-        view = self.view()
-        width = (len(self._history) + _AFTER) * view.column + view.gutter
-        height = view.header + len(self._history.lanes) * view.lane
-        follow = self.follow
-        for bar, size, page in (
-            (self._across, width, view.width),
-            (self._down, height, view.height),
-        ):
-            bar.setRange(0, max(0, round(size - page)))
-            bar.setPageStep(max(1, round(page)))
-            bar.setSingleStep(max(1, round(view.lane)))
+    def _set_range(self) -> None:
+        grid, follow, bar = self.grid(), self.follow, self._across
+        hidden = grid.left + len(self._history) * self._column + AFTER - grid.width
+        bar.setRange(0, max(0, round(self.em * hidden)))
+        bar.setPageStep(max(1, self.surface.width()))
         self.set_follow(follow)
         self._repaint()
 
@@ -156,61 +147,63 @@ class SpaceTimeView(QAbstractScrollArea):
         """Stop following the newest event when the user scrolls away from it."""
         self.follow = value >= self._across.maximum() - 2
 
-    def _bring_into_sight(self, row: int) -> None:
-        view = self.view()
-        x = view.x(row)
-        if not view.gutter + view.column / 2 <= x <= view.width - view.column / 2:
-            middle = (view.gutter + view.width) / 2
-            self._across.setValue(round(view.left + x - middle))
-        device = device_of_step(self._history, row)
-        if device is not None:
-            self._bring_lane_into_sight(view, device)
+    def _scroll(self, pixels: float) -> None:
+        if not self.grid().is_fitted:
+            self._across.setValue(self._across.value() + round(pixels))
 
-    def _bring_lane_into_sight(self, view: Viewport, device: int) -> None:
-        y = view.y(device)
-        if not view.header + view.lane / 2 - 1 <= y <= view.height - view.lane / 2 + 1:
-            bar = self._down
-            bar.setValue(round(view.top + y - (view.header + view.height) / 2))
+    def _bring_into_sight(self, row: int) -> None:
+        grid = self.grid()
+        if not grid.left + grid.column / 2 <= grid.x(row) <= grid.width - grid.column / 2:
+            self._scroll(self.em * (grid.x(row) - (grid.left + grid.width) / 2))
 
     # -- zooming
 
     def zoom(self, factor: float, x: float | None = None) -> None:
-        """Change the width of the columns; the position `x` stays where it is."""
-        view = self.view()
-        if x is None:
-            x = view.width if self.follow else (view.gutter + view.width) / 2
-        row = view.row(x)
+        """Change the width of the columns; the pixel `x` stays where it is."""
+        if self.grid().is_fitted:
+            self._toggle_fold()
+        grid = self.grid()
+        middle = grid.width - AFTER if self.follow else (grid.left + grid.width) / 2
+        place = middle if x is None else x / self.em
+        row = grid.row(place)
         self._set_column(self._column * factor)
-        self._across.setValue(round((row + 0.5) * self.view().column + view.gutter - x))
+        self._scroll(self.em * (self.grid().x(row) - place))
 
     def show_all(self) -> None:
-        """Zoom out until the whole run is visible, or back to the usual size."""
-        view = self.view()
-        whole = (
-            (view.width - view.gutter) / (len(self._history) + _AFTER) * self._column / view.column
-        )
-        if math.isclose(self._column, min(_WIDEST, max(_NARROWEST, whole))):
-            self._set_column(_USUAL)
-            self.set_follow(True)
-            return
-        self._set_column(whole)
+        """Unfold a failure; else zoom out until the whole run is visible, or go back from there."""
+        grid = self.grid()
+        whole = (grid.width - grid.left - AFTER) / max(1, len(self._history))
+        if grid.is_fitted:
+            self._toggle_fold()
+        elif math.isclose(self._column, min(_WIDEST, max(_NARROWEST, whole))):
+            self._is_unfolded, self.follow = False, True
+            self._set_column(COLUMN)
+        else:
+            self._set_column(whole)
+
+    def _toggle_fold(self) -> None:
+        """Go from the focus of a failure to the whole diagram at that place, or back."""
+        if focus := focus_of(self._step):
+            self._is_unfolded, self.follow = not self._is_unfolded, True
+            self._set_range()
+            self._bring_into_sight(max(focus.rows))
 
     def _set_column(self, width: float) -> None:
         self._column = min(_WIDEST, max(_NARROWEST, width))
-        self._set_ranges()
+        self._set_range()
 
     # -- what Qt asks
 
     def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
         """Adapt the height of the lanes to the new size."""
         super().resizeEvent(event)
-        self._set_ranges()
+        self._set_range()
 
     def scrollContentsBy(self, dx: int, dy: int) -> None:  # noqa: N802
         """Repaint the diagram after scrolling."""
         self._repaint()
 
-    def _repaint(self, _: int = 0) -> None:
+    def _repaint(self) -> None:
         self.surface.update()
 
     # -- what is shown
@@ -230,42 +223,27 @@ class SpaceTimeView(QAbstractScrollArea):
             return " ".join(str(clock.get(device, 0)) for device in range(len(self._history.lanes)))
         return str(clock or "")
 
-    def _small_font(self) -> QFont:
-        font = self.font()
-        return sized(
-            font, 1.25 * max(font.pixelSize(), font.pointSizeF() * self.logicalDpiY() / 72)
-        )
-
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
         """Paint the visible part of the diagram."""
         with QPainter(self.surface) as painter:
+            painter.fillRect(self.surface.rect(), color(self._session.theme.surface))
             if self._compared:
                 self._paint_branches(painter)
-                return
-            self._paint_run(painter)
+            else:
+                self._paint_run(painter)
 
     def _paint_run(self, painter: QPainter) -> None:
-        session, view, cone = self._session, self.view(), self._cone
-        few = self._show == "lamport" or len(self._history.lanes) <= MOST_IN_VECTOR
-        self.picture = SpaceTimePicture(
-            self._history,
-            view,
-            QFontMetricsF(self._small_font()).horizontalAdvance,
-            cone,
+        session = self._session
+        is_short = self._show == "lamport" or len(self._history.lanes) <= MOST_IN_VECTOR
+        choices = Choices(
+            session.selected_device,
             session.selected_row,
-            self._clock if few and self._show != "none" else lambda row: "",
+            session.step_filter.broadcasts,
+            self._relation,
+            self._clock if is_short and self._show != "none" else None,
         )
-        painter.setFont(self.font())
-        painter.fillRect(self.surface.rect(), color(session.theme.surface))
-        last, snapshot = session.last_message, session.snapshot
-        names = [] if snapshot is None else [device.label for device in snapshot.devices]
-        current = 0 if last is None else last.message
-        made = SpaceTimePainter(
-            painter, self.picture, session.theme, self._small_font(), current, names
-        )
-        made.paint(session.selected_device)
-        if cone is not None:
-            made.legend(QRectF(self.surface.rect()).adjusted(0, view.height, 0, 0))
+        self.picture = Diagram(self._history, self._step, self.grid(), choices)
+        paint(painter, self.picture.shapes, session.theme, self.font(), self.em)
 
     # -- two branches
 
@@ -276,12 +254,12 @@ class SpaceTimeView(QAbstractScrollArea):
 
     def compare(self, found: tuple[str, str, Sequence[EventRow], Sequence[EventRow]]) -> None:
         """Show two branches, one over the other, until the run moves on."""
-        one, other, left, right = found
+        upper, lower, upper_rows, lower_rows = found
         snapshot = self._session.snapshot
         assert snapshot is not None
         self._compared_at = snapshot.branch, snapshot.position
         self._compared = []
-        for name, rows in ((one, left), (other, right)):
+        for name, rows in ((upper, upper_rows), (lower, lower_rows)):
             history = EventIndex(len(snapshot.devices))
             history.extend(rows)
             self._compared.append((name, history))
@@ -289,59 +267,47 @@ class SpaceTimeView(QAbstractScrollArea):
 
     def _paint_branches(self, painter: QPainter) -> None:
         """Paint the diagrams of two compared branches, from shortly before they differ."""
-        theme, height = self._session.theme, self.surface.height() // 2
-        (_, one), (_, other) = self._compared
-        pairs = zip(one.rows, other.rows, strict=False)
+        theme, em = self._session.theme, self.em
+        width, height = self.surface.width() / em, self.surface.height() / em / 2
+        pairs = zip(*(history.rows for _, history in self._compared), strict=False)
         same = sum(1 for _ in takewhile(lambda pair: pair[0] == pair[1], pairs))
-        painter.setFont(self.font())
-        painter.fillRect(self.surface.rect(), color(theme.surface))
-        font, view = self._small_font(), self.view(height)
-        title, column = 1.4 * view.line, _USUAL * view.column / self._column
-        lane = (view.height - view.header - title) / max(1, len(one.lanes))
-        left = max(0.0, (same - _BEFORE) * column)
-        view = replace(view, height=view.height - title, lane=lane, column=column, left=left, top=0)
+        viewport = Viewport(width, height - _TITLE, max(0, same - _BEFORE))
+        self.picture = None
         for name, history in self._compared:
             first = words_of(history.rows[same]) if same < len(history) else "ends here"
-            painter.fillRect(QRectF(0, 0, view.width, title), color(theme.line))
-            painter.setPen(color(theme.text))
-            painter.setFont(sized(font, font.pixelSize(), bold=True))
-            text = elided(
-                f"{name}: {first}",
-                view.width - 20,
-                painter.fontMetrics().horizontalAdvance,
-            )
-            painter.drawText(QPointF(10, view.line), text)
-            painter.translate(0, title)
-            picture = SpaceTimePicture(history, view, QFontMetricsF(font).horizontalAdvance)
-            SpaceTimePainter(painter, picture, theme, font).paint()
-            painter.translate(0, height - title)
+            title = strip(wrapped(f"{name}: {first}", width - 2, 1), 0.1, width)
+            paint(painter, title, theme, self.font(), em)
+            painter.translate(0, _TITLE * em)
+            step = Step(0, len(history), min(same, len(history) - 1), devices=self._step.devices)
+            grid = grid_of(history, step, viewport, -1, has_cone=False)
+            paint(painter, Diagram(history, step, grid, Choices()).shapes, theme, self.font(), em)
+            painter.translate(0, viewport.height * em)
 
     # -- words
 
     def event_text(self, row: int) -> str:
         """Return an event as text, with its time and logical clocks."""
-        event: EventRow = self._history.rows[row]
-        text = f"{words_of(event)}, {event.time / 1_000_000:.3f} s"
+        event = self._history.rows[row]
+        text = f"{words_of(event, names_of(self._step.devices))}, {event.time / 1_000_000:.3f} s"
         if device_of_step(self._history, row) is not None:
             text += f"\nLamport clock {self._history.clock('lamport', row)}"
         return text
 
     def tip_at(self, place: QPointF) -> str:
         """Return the text of the tooltip at a position."""
-        point = Point(place.x(), place.y())
-        if self.picture is None:
+        row = self._row_at(place)
+        if row is None or self.picture is None:
             return ""
-        line, row = self.picture.line_at(point), self.picture.event_at(point)
-        if row is None:
-            return ""
-        text = self.event_text(row)
-        if line is not None and line.arrow.fate != "received":
-            text += {
-                "flying": "\non its way",
-                "lost": "\nlost",
-                "nobody": "\naddressed to nobody",
-            }[line.arrow.fate]
-        return text
+        line = self.picture.line_at(self._point(place))
+        is_own = line is not None and line.arrow.start == row
+        return self.event_text(row) + (_FATES.get(line.fate, "") if line and is_own else "")
+
+    def _point(self, place: QPointF) -> Point:
+        return Point(place.x() / self.em, place.y() / self.em)
+
+    def _row_at(self, place: QPointF) -> int | None:
+        row = None if self.picture is None else self.picture.row_at(self._point(place))
+        return row if row is not None and row < len(self._history) else None
 
     # -- hands
 
@@ -355,14 +321,16 @@ class SpaceTimeView(QAbstractScrollArea):
         return super().viewportEvent(event)
 
     def mousePressEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Begin to drag the diagram, or select a device by its name."""
+        """Begin to drag the diagram, select a device by its name, or fold or unfold a failure."""
         if event is None or event.button() != Qt.MouseButton.LeftButton:
             return
-        view = self.view()
-        self._pressed, self._panned = event.position(), False
-        device = view.device(event.position().y())
-        if event.position().x() < view.gutter and 0 <= device < len(self._history.lanes):
-            self._session.select_device(device)
+        grid, (x, y) = self.grid(), self._point(event.position())
+        if y > grid.bottom:
+            self._toggle_fold()
+        elif x >= grid.left:
+            self._pressed, self._panned = event.position(), False
+        elif grid.device(y) >= 0:
+            self._session.select_device(grid.device(y))
 
     def mouseMoveEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
         """Scroll the diagram while it is dragged."""
@@ -372,25 +340,21 @@ class SpaceTimeView(QAbstractScrollArea):
         if self._panned or moved.manhattanLength() >= _DRAG:
             self._panned = True
             self._pressed = event.position()
-            for bar, distance in ((self._across, moved.x()), (self._down, moved.y())):
-                bar.setValue(bar.value() - round(distance))
+            self._scroll(-moved.x())
 
     def mouseReleaseEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
         """Select the event that was clicked."""
         if event is None or self._pressed is None:
             return
-        inside = event.position().x() >= self.view().gutter
-        if not self._panned and inside and self.picture is not None:
-            row = self.picture.event_at(Point(event.position().x(), event.position().y()))
+        if not self._panned:
+            row = self._row_at(event.position())
             self._session.select(-1 if row is None else row)
         self._pressed = None
 
     def mouseDoubleClickEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
         """Move the run to the event that was clicked."""
-        if event is not None and self.picture is not None:
-            row = self.picture.event_at(Point(event.position().x(), event.position().y()))
-            if row is not None:
-                self._session.go_to_event(row)
+        if event is not None and (row := self._row_at(event.position())) is not None:
+            self._session.go_to_event(row)
 
     def wheelEvent(self, event: QWheelEvent | None) -> None:  # noqa: N802
         """Zoom if Control is pressed, else scroll."""
@@ -400,13 +364,7 @@ class SpaceTimeView(QAbstractScrollArea):
         if event.modifiers() & Qt.KeyboardModifier.ControlModifier:
             self.zoom(1.0015 ** turned.y(), event.position().x())
         else:
-            bar = self._across
-            other = self._down
-            if event.modifiers() & Qt.KeyboardModifier.ShiftModifier or other.maximum():
-                other.setValue(other.value() - turned.y())
-                bar.setValue(bar.value() - turned.x())
-            else:
-                bar.setValue(bar.value() - turned.y() - turned.x())
+            self._scroll(-turned.y() - turned.x())
         event.accept()
 
     def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
@@ -424,22 +382,21 @@ class SpaceTimeView(QAbstractScrollArea):
         elif key == Qt.Key.Key_0:
             self.show_all()
         elif key in (Qt.Key.Key_PageUp, Qt.Key.Key_PageDown):
-            page = bar.pageStep() * 0.8
-            bar.setValue(round(bar.value() + (page if key == Qt.Key.Key_PageDown else -page)))
+            self._scroll(bar.pageStep() * (0.8 if key == Qt.Key.Key_PageDown else -0.8))
         elif key in (Qt.Key.Key_Home, Qt.Key.Key_End):
-            bar.setValue(bar.minimum() if key == Qt.Key.Key_Home else bar.maximum())
+            self._scroll(bar.maximum() * (-1 if key == Qt.Key.Key_Home else 1))
         else:
             event.ignore()
 
     def _select_next(self, step: int) -> None:
         """Select the next or previous event in the diagram."""
-        count = len(self._history)
-        row = self._session.selected_row
-        row = row + step if row >= 0 else (count - 1 if step < 0 else 0)
-        while 0 <= row < count and self._history.rows[row].kind in ("round", "swap"):
-            row += step
-        if 0 <= row < count:
-            self._session.select(row)
+        grid, here = self.grid(), self._session.selected_row
+        rows = grid.rows if grid.is_fitted else range(len(self._history))
+        for row in rows[::step]:
+            is_beyond = here < 0 or (row - here) * step > 0
+            if is_beyond and self._history.rows[row].kind not in ("round", "swap"):
+                self._session.select(row)
+                return
 
     def _select_lane(self, step: int) -> None:
         """Select the event of the next device that is closest in time."""

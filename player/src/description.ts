@@ -28,8 +28,10 @@ export interface EventRow {
 
 export interface Arrow {
   message: number; source: number; destination: number; start: number; origin: number;
-  fate: "flying" | "received" | "lost" | "nobody"; end: number | null;
+  fate: "flying" | "received" | "lost" | "nobody"; end: number | null; group: number;
 }
+
+export interface Span { kind: string; device: number | null; start: number; end: number | null; text: string }
 
 export interface Light { name: string; title: string; holds: boolean | null; text: string; step: number }
 
@@ -57,4 +59,5 @@ export interface Caption { step: number; text: string; answer: string }
 export interface Story {
   title: string; about: string; steps: Step[]; rows: EventRow[]; start: number; arrows: Arrow[];
   words: string[]; pasts: number[][]; sources: Excerpt[]; captions: Caption[];
+  spans: Span[]; times: string[]; unfolded: number[][]; others: string[];
 }

@@ -35,3 +35,13 @@ export function painted(shape: Shape, em: number): SVGElement {
   if (shape.text) element.textContent = shape.text;
   return element;
 }
+
+const LETTERS = Object.entries({ 28: "'ijl", 32: " ,.IJ·", 36: "/:;\\f|", 40: "()-[]t", 44: "!r", 48: '"', 52: "*_`–", 56: "?Lcsz",
+  60: "Fkvxy", 64: "$0123456789EPSTYabdeghnopqu{}", 68: "K", 72: "ABCRVXZ", 76: "HNU", 80: "&DGOQ", 84: "#+<=>^w~→✓✗×", 88: "M",
+  96: "%", 100: "@Wm…" });
+const WIDTHS = new Map(LETTERS.flatMap(([width, letters]) => [...letters].map((letter) => [letter, Number(width) / 100])));
+
+/** Return how wide a text of size 1 is at most. */
+export function textWidth(text: string, bold = false): number {
+  return [...text].reduce((sum, letter) => sum + (WIDTHS.get(letter) ?? (letter > "\u2e7f" ? 1.1 : 0.75)), 0) * (bold ? 1.14 : 1);
+}

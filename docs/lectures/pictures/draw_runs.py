@@ -20,7 +20,8 @@ if __name__ == "__main__":
     ensure()
 
 from emulators.cli.main import main  # noqa: E402
-from emulators.page.export_formats import recorded_data, svg  # noqa: E402
+from emulators.page.export_formats import recorded_data  # noqa: E402
+from emulators.page.svg_diagram import story_in, svg_of  # noqa: E402
 
 GIVEN, SOLVED = PROJECT / "exercises", PROJECT / "tests" / "solutions"
 RUNS = {
@@ -63,25 +64,15 @@ def picture(lecture: str) -> str:
         run = ["--lecture", str(int(lecture)), "--algorithm", *options.split()]
         main([*run, "--exercises", str(exercises), "--quiet", "--record", str(recording)])
         data, _ = recorded_data(recording, exercises)
-    keep_messages(data, shown)
-    return svg(data)
+    story = story_in(data)
+    return svg_of(story, [event.row for event in story.rows if explains(event, shown)])
 
 
-def keep_messages(data, shown):
-    """Leave out messages whose text does not match a pattern, and events that explain nothing."""
-    texts, messages, rounds = data["texts"], data["messages"], dict(data["rounds"])
-    kept, marks = [], {}
-    for place, event in enumerate(data["events"]):
-        if place in rounds:
-            marks[len(kept)] = rounds[place]
-        kind, message = data["kinds"][event[0]], event[3]
-        sender, receiver, text = messages[message] if message >= 0 else (0, 0, 0)
-        if kind in ("cut", "enter", "leave") or (
-            sender != receiver and re.search(shown, texts[text])
-        ):
-            kept.append(event)
-    data["events"] = kept
-    data["rounds"] = [[place, number] for place, number in marks.items() if place < len(kept)]
+def explains(event, shown):
+    """Return whether an event is worth a column; a message is if its text matches a pattern."""
+    if event.kind in ("send", "receive"):
+        return event.source != event.destination and re.search(shown, event.text)
+    return event.kind in ("cut", "enter", "leave")
 
 
 if __name__ == "__main__":

@@ -1,0 +1,172 @@
+"""Labels of the space-time diagram: each finds a place where it covers no other, or is left out.
+
+player/src/diagram_labels.ts is its twin.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterable
+from typing import NamedTuple
+
+from emulators.picture.drawing import Shape, text_width
+from emulators.picture.shapes import Box, Point
+
+LINE = 1.2
+"""Height of a line of text."""
+_FORMS = ((20.0, 1), (13.0, 2), (8.0, 2), (8.0, 1))
+"""Width and lines in which a label is tried, the best first."""
+_CUT = 2.0
+"""A label that is not whole is as bad as one that covers so many arrows."""
+
+Places = Callable[[float, float], Iterable[tuple[Point, float]]]
+"""The middles at which a label of some width and height could stand, each with its cost."""
+
+
+class Style(NamedTuple):
+    """Colors of a label: of its letters, its ground and its outline."""
+
+    ink: str
+    fill: str = "surface"
+    outline: str = ""
+    bold: bool = False
+
+
+class Obstacle(NamedTuple):
+    """A line or a point that costs something to cover, except for the label of its `owner`."""
+
+    tail: Point
+    tip: Point
+    cost: float
+    owner: int = -1
+
+
+class Labels:
+    """The labels within an area: their `shapes`, the boxes that are `taken`, and `obstacles`."""
+
+    def __init__(self, area: Box) -> None:
+        self.shapes: list[Shape] = []
+        self.taken: list[Box] = []
+        self.obstacles: list[Obstacle] = []
+        self._area = area
+
+    def add(
+        self,
+        text: str,
+        style: Style,
+        places: Places,
+        most: float = math.inf,
+        owner: int = -2,
+        forms: Iterable[tuple[float, int]] = _FORMS,
+    ) -> Box | None:
+        """Write a text at its cheapest place, if that costs less than `most`; return its box."""
+        area, best, tried = self._area, None, []
+        for room, count in forms:
+            lines = wrapped(text, min(room, area.width - 1), count, style.bold)
+            extra = 0.3 * len(tried) + _CUT * (" ".join(lines) != " ".join(text.split()))
+            if not lines or lines in tried or extra >= most:
+                continue
+            tried.append(lines)
+            width = max(text_width(line, style.bold) for line in lines) + 0.6
+            height = LINE * len(lines) + 0.15
+            boxes = [(self._within(at, width, height), cost) for at, cost in places(width, height)]
+            for box, cost in self._costs(boxes, owner, most - extra):
+                best, most = (box, lines), cost + extra
+        if best is None:
+            return None
+        box, lines = best
+        self.taken.append(box)
+        self.shapes.append(Shape("box", (*box, 0.3), style.outline, style.fill, width=0.08))
+        for number, line in enumerate(lines):
+            at = box.x + box.width / 2, box.y + 0.075 + LINE * (number + 0.5)
+            self.shapes.append(Shape("text", at, style.ink, "", line, style.bold, "middle"))
+        return box
+
+    def _within(self, middle: Point, width: float, height: float) -> Box:
+        area = self._area
+        x = max(area.x, min(middle.x - width / 2, area.x + area.width - width))
+        y = max(area.y, min(middle.y - height / 2, area.y + area.height - height))
+        return Box(x, y, width, height)
+
+    def _costs(
+        self, boxes: list[tuple[Box, float]], owner: int, most: float
+    ) -> Iterable[tuple[Box, float]]:
+        """Return the free boxes that cost less than all before them."""
+        left = min((box.x for box, _ in boxes), default=0) - 0.2
+        right = max((box.x + box.width for box, _ in boxes), default=0) + 0.2
+        taken = [box for box in self.taken if box.x < right and box.x + box.width > left]
+        near = [line for line in self.obstacles if line.tail.x < right and line.tip.x > left]
+        for box, cost in boxes:
+            grown = Box(box.x - 0.15, box.y - 0.05, box.width + 0.3, box.height + 0.1)
+            if cost >= most or any(map(grown.overlaps, taken)):
+                continue
+            covered = (line for line in near if line.owner != owner and _crosses(grown, line))
+            if (total := cost + sum(line.cost for line in covered)) < most:
+                most = total
+                yield box, total
+
+
+def _crosses(box: Box, line: Obstacle) -> bool:
+    """Return whether a line, which goes to the right, touches a box."""
+    (x, y), (end_x, end_y) = line.tail, line.tip
+    left, right = max(x, box.x), min(end_x, box.x + box.width)
+    if left > right:
+        return False
+    if end_x > x:
+        slope = (end_y - y) / (end_x - x)
+        y, end_y = y + slope * (left - x), y + slope * (right - x)
+    return min(y, end_y) <= box.y + box.height and max(y, end_y) >= box.y
+
+
+def along(tail: Point, tip: Point) -> Places:
+    """Return the places on an arrow that is long enough, and beside it."""
+    dx, dy = tip.x - tail.x, tip.y - tail.y
+    length = math.hypot(dx, dy) or 1.0
+
+    def places(width: float, height: float) -> Iterable[tuple[Point, float]]:
+        if abs(dy) > height + 1.8 or dx > width + 2.5:
+            for share in (0.5, 0.38, 0.62, 0.26, 0.74, 0.15, 0.85):
+                yield Point(tail.x + share * dx, tail.y + share * dy), 0.0
+        away = ((abs(dy) * width + abs(dx) * height) / length / 2 + 0.3) / length
+        for share in (0.5, 0.25, 0.75, 1.0):
+            x, y = tail.x + share * dx, tail.y + share * dy
+            for side in (1, -1):
+                if abs(dy) > dx:
+                    yield Point(x + side * (width / 2 + 0.3 + height / 2 * dx / abs(dy)), y), 0.5
+                else:
+                    yield Point(x + side * away * dy, y - side * away * dx), 0.5
+
+    return places
+
+
+def around(box: Box, *gaps: float) -> Places:
+    """Return the places above and below a box, at some distances."""
+
+    def places(width: float, height: float) -> Iterable[tuple[Point, float]]:
+        for number, gap in enumerate(gaps):
+            for y in (box.y - gap - height / 2, box.y + box.height + gap + height / 2):
+                for side in (0, -1, 1):
+                    x = box.x + box.width / 2 + side * max(0.0, width / 2 - 0.5)
+                    yield Point(x, y), 0.7 * number
+
+    return places
+
+
+def wrapped(text: str, width: float, most: int, bold: bool = False) -> list[str]:
+    """Return a text in at most so many lines of a width; … stands for what is left out."""
+    lines: list[str] = []
+    for word in text.split():
+        if lines and text_width(f"{lines[-1]} {word}", bold) <= width:
+            lines[-1] += f" {word}"
+        elif len(lines) < most and not (lines and lines[-1].endswith("…")):
+            lines.append(word if text_width(word, bold) <= width else _cut(word, width, bold))
+        else:
+            return [*lines[:-1], _cut(f"{lines[-1].removesuffix('…')} ", width, bold)]
+    return lines
+
+
+def _cut(text: str, width: float, bold: bool) -> str:
+    """Return the beginning of a text with …, of whole words if it has several."""
+    while text and text_width(f"{text}…", bold) > width:
+        text = text[: text.rstrip().rfind(" ") + 1] or text[:-1]
+    return f"{text}…"

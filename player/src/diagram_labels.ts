@@ -1,0 +1,97 @@
+/** Labels of the space-time diagram. The twin of `emulators/picture/diagram_labels.py`, which explains them. */
+
+import { type Shape, textWidth } from "./drawing";
+
+export const LINE = 1.2;
+const FORMS = [[20, 1], [13, 2], [8, 2], [8, 1]] as const;
+
+export type Point = [x: number, y: number];
+export type Box = [x: number, y: number, width: number, height: number];
+export interface Style { ink: string; fill?: string; outline?: string; bold?: boolean }
+type Places = (width: number, height: number) => [...Point, cost: number][];
+type Obstacle = [...Point, ...Point, cost: number, owner?: number];
+
+export class Labels {
+  readonly shapes: Shape[] = [];
+  readonly taken: Box[] = [];
+  readonly obstacles: Obstacle[] = [];
+
+  constructor(private readonly area: Box) {}
+
+  add(text: string, { ink, fill = "surface", outline, bold }: Style, places: Places, most = Infinity, owner = -2): Box | null {
+    const [left, top, wide, high] = this.area;
+    const tried = new Set<string>();
+    let best: [Box, string[]] | null = null;
+    for (const [room, count] of FORMS) {
+      const lines = wrapped(text, Math.min(room, wide - 1), count, bold);
+      const extra = 0.3 * tried.size + (lines.join(" ") === words(text).join(" ") ? 0 : 2);
+      if (!lines.length || tried.has(lines.join("\n")) || extra >= most) continue;
+      tried.add(lines.join("\n"));
+      const [width, height] = [Math.max(...lines.map((line) => textWidth(line, bold))) + 0.6, LINE * lines.length + 0.15];
+      for (const [middleX, middleY, cost] of places(width, height)) {
+        const x = Math.max(left, Math.min(middleX - width / 2, left + wide - width));
+        const y = Math.max(top, Math.min(middleY - height / 2, top + high - height));
+        const grown: Box = [x - 0.15, y - 0.05, width + 0.3, height + 0.1];
+        if (this.taken.some((box) => overlaps(box, grown))) continue;
+        const covered = this.obstacles.filter((line) => line[5] !== owner && crosses(grown, line));
+        const total = cost + covered.reduce((sum, line) => sum + line[4], 0) + extra;
+        if (total < most) [best, most] = [[[x, y, width, height], lines], total];
+      }
+    }
+    if (!best) return null;
+    const [box, lines] = best;
+    this.taken.push(box);
+    this.shapes.push({ kind: "box", at: [...box, 0.3], ink: outline, fill, width: 0.08 }, ...lines.map((line, number): Shape =>
+      ({ kind: "text", at: [box[0] + box[2] / 2, box[1] + 0.075 + LINE * (number + 0.5)], ink, text: line, bold, anchor: "middle" })));
+    return box;
+  }
+}
+
+function overlaps([x, y, width, height]: Box, [left, top, wide, high]: Box): boolean {
+  return x < left + wide && left < x + width && y < top + high && top < y + height;
+}
+
+function crosses([boxX, top, width, height]: Box, [x, y, endX, endY]: Obstacle): boolean {
+  const [left, right] = [Math.max(x, boxX), Math.min(endX, boxX + width)];
+  const slope = (endY - y) / (endX - x);
+  if (endX > x) [y, endY] = [y + slope * (left - x), y + slope * (right - x)];
+  return left <= right && Math.min(y, endY) <= top + height && Math.max(y, endY) >= top;
+}
+
+export function along([x, y]: Point, [endX, endY]: Point): Places {
+  const [dx, dy] = [endX - x, endY - y];
+  const [fall, length] = [Math.abs(dy), Math.hypot(dx, dy) || 1];
+  return (width, height) => {
+    const on = fall > height + 1.8 || dx > width + 2.5 ? [0.5, 0.38, 0.62, 0.26, 0.74, 0.15, 0.85] : [];
+    const away = ((fall * width + dx * height) / length / 2 + 0.3) / length;
+    const [right, down] = fall > dx ? [width / 2 + 0.3 + height / 2 * dx / fall, 0] : [away * dy, -away * dx];
+    const place = (share: number, side: number): [...Point, number] =>
+      [x + share * dx + side * right, y + share * dy + side * down, Math.abs(side) / 2];
+    return [...on.map((share) => place(share, 0)), ...[0.5, 0.25, 0.75, 1].flatMap((share) => [place(share, 1), place(share, -1)])];
+  };
+}
+
+export function around([x, top, wide, high]: Box, ...gaps: number[]): Places {
+  return (width, height) => gaps.flatMap((gap, number) => [top - gap - height / 2, top + high + gap + height / 2].flatMap((y) =>
+    [0, -1, 1].map((side): [...Point, number] => [x + wide / 2 + side * Math.max(0, width / 2 - 0.5), y, 0.7 * number])));
+}
+
+function words(text: string): string[] {
+  return text.match(/\S+/g) ?? [];
+}
+
+export function wrapped(text: string, width: number, most: number, bold = false): string[] {
+  const lines: string[] = [];
+  for (const word of words(text)) {
+    const last = lines.at(-1);
+    if (last && textWidth(`${last} ${word}`, bold) <= width) lines[lines.length - 1] += ` ${word}`;
+    else if (lines.length < most && !last?.endsWith("…")) lines.push(textWidth(word, bold) <= width ? word : cut(word, width, bold));
+    else return [...lines.slice(0, -1), cut(`${last!.replace(/…$/, "")} `, width, bold)];
+  }
+  return lines;
+}
+
+function cut(text: string, width: number, bold: boolean): string {
+  while (text && textWidth(`${text}…`, bold) > width) text = text.slice(0, text.trimEnd().lastIndexOf(" ") + 1) || text.replace(/.$/su, "");
+  return `${text}…`;
+}
