@@ -207,12 +207,13 @@ def _show_the_way() -> int:
     first, task = first_runs()
     ways = {
         "Run an algorithm": command(*first),
-        "See it before you write it": command("watch", *task[:2]),
         "Watch it step by step": command(*task, "--type", "stepping"),
         "Would my solution pass?": command("grade", *task[:2]),
         "Try all orders of messages": command("explore", *task),
         "Lectures and algorithms": command("--list"),
     }
+    if task[1].isdecimal() and current_course().has_captioned_run(int(task[1])):
+        ways = {"See it before you write it": command("watch", *task[:2]), **ways}
     print(f"{current_course().title or 'Distributed algorithms in a simulated network'}\n")
     for what, typed in ways.items():
         print(f"  {what:<28}{typed}")

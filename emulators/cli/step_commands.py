@@ -7,25 +7,25 @@ messages, rounds and actions itself, as they happen.
 from __future__ import annotations
 
 import contextlib
-import linecache
-import os
 import sys
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 from emulators.cli.folded_output import FoldedOutput
-from emulators.errors import SourceLocation, UsageError, safe_str
+from emulators.cli.step_teller import Teller
+from emulators.errors import UsageError, safe_str
 from emulators.kernel.time_units import seconds
+from emulators.picture.description import NOBODY
+from emulators.picture.step_filter import StepFilter
 from emulators.runs.breakpoints import parse_condition
 from emulators.runs.run import RunConfig, save_recording
-from emulators.runs.stepper import Stepper
+from emulators.runs.stepper import Stepper, without_output
 from emulators.simulation.stepping_emulator import LINK, PendingMessage
 from emulators.start.progress import Progress
-from emulators.trace.console_and_log_files import from_liar, marked
+from emulators.trace.console_and_log_files import from_liar
 from emulators.usage_error import closest_match
 
-_CONTEXT = 2
 _MOST_SHOWN = 50
 OVER = "The run is over"
 
@@ -38,32 +38,66 @@ class Walk:
     def __init__(self, config: RunConfig, stepper: Stepper, show_all: bool = False) -> None:
         self.config = config
         self.stepper = stepper
+        self.teller = Teller(config, stepper)
         self.left = False
         self._show_all = show_all
 
+    def close(self) -> None:
+        """End the run and its copy."""
+        self.teller.close()
+        self.stepper.close()
+
     # -- moving
 
-    def step(self) -> bool:
-        """Make one step; return False at the end of the run."""
-        with self._folded():
-            moved = self.stepper.step()
-        if not moved:
+    def step(self, to_change: bool = False) -> bool:
+        """Go to the next step that is told, or `to_change`; return False at the end of the run."""
+        stepper = self.stepper
+        if stepper.ended:
             print(f"{OVER}; back (b) goes back, exit (c) shows the results")
-        elif self.stepper.ended:
+            return False
+        if to_change or self._is_filtered:
+            self._jump(range(stepper.position + 1, sys.maxsize), to_change)
+        else:
+            with self._folded():
+                stepper.step()
+        if stepper.ended:
             print(OVER)
-        return moved and not self.stepper.ended
+        return not stepper.ended
 
     def back(self) -> None:
-        """Go one step back."""
+        """Go back to the step before that is told."""
+        if self.stepper.position == 0:
+            raise UsageError("this is the beginning")
+        if self._is_filtered:
+            self._jump(range(self.stepper.position - 1, -1, -1), how="Back: ")
+            return
         with self._progress():
-            if not self.stepper.back():
-                raise UsageError("this is the beginning")
+            self.stepper.back()
         self._say_where("Back to")
+
+    def _jump(self, steps: range, to_change: bool = False, how: str = "") -> None:
+        """Go to the first of some steps that is told, and print only that one."""
+        with self._progress():
+            stop = next(self.teller.stops(steps, to_change))  # beginning and end are always told
+            with without_output():
+                self.stepper.go_to(stop)
+        print(end=how)
+        self.teller.tell(stop)
+
+    def open_at_failure(self) -> bool:
+        """Go back to the first failure so far, and print it; return False if there is none."""
+        with self._progress():
+            failure = self.teller.step().failure
+            if failure is None:
+                return False
+            self.stepper.go_to(min(failure.step, self.stepper.position))
+        self.teller.tell(failure.step)
+        return True
 
     def go_to(self, step: int) -> None:
         """Move to a step of the present branch, or to its end."""
         backwards = step < self.stepper.position
-        with self._folded():
+        with self._told():
             self.stepper.go_to(step)
         if backwards or self.stepper.position != step:
             self._say_where("Now at")
@@ -73,7 +107,7 @@ class Walk:
         predicate = parse_condition(condition)
         emulator = self.stepper.emulator
         predicate.check(emulator)
-        with self._folded():
+        with self._told():
             held = self.stepper.run_until(lambda event: predicate(emulator, event))
         trouble = predicate.trouble(emulator)
         if held and not predicate.broken:
@@ -94,11 +128,24 @@ class Walk:
 
     def finish(self) -> None:
         """Let the run continue to its end."""
-        with self._folded():
+        with self._told():
             self.stepper.finish()
 
     def _progress(self) -> Progress:
         return Progress("Running", details=lambda: f"step {self.stepper.position:,}")
+
+    @contextlib.contextmanager
+    def _told(self) -> Iterator[None]:
+        """Context manager: of the steps that are made, print those that are told."""
+        first = self.stepper.position + 1
+        with self._folded():
+            if not self._is_filtered:
+                yield
+                return
+            with without_output():
+                yield
+            for stop in self.teller.stops(range(first, self.stepper.position + 1)):
+                self.teller.tell(stop)
 
     @contextlib.contextmanager
     def _folded(self) -> Iterator[None]:
@@ -124,6 +171,35 @@ class Walk:
             what += f": {last.kind.capitalize()} {safe_str(last.message)}"
             what += from_liar(last.subject, stepper.emulator.liars)
         print(f"{how} {at}, {what}{why}" if stepper.position else f"{how} {at}{why}")
+
+    # -- fewer steps
+
+    @property
+    def _is_filtered(self) -> bool:
+        return self.teller.filter != StepFilter()
+
+    def switch_broadcasts(self) -> None:
+        """Let a broadcast be one step, or again one for each of its messages."""
+        chosen = self.teller.filter
+        self.teller.filter = chosen._replace(broadcasts=not chosen.broadcasts)
+        print("Each message is a step again" if chosen.broadcasts else "A broadcast is one step")
+
+    def only(self, words: list[str]) -> None:
+        """Tell only the steps of a device, of a class of messages, or of both; without, all."""
+        devices = [int(word) for word in words if word.isdecimal()]
+        classes = [word for word in words if not word.isdecimal() and word != "device"]
+        if devices[1:] or classes[1:]:
+            raise UsageError("only takes one device, one class of messages, or both: only 2 Vote")
+        for device in devices:
+            self._check_device(device)
+        for name in classes:
+            parse_condition(f"message.type == {name!r}").check(self.stepper.emulator)
+        self.teller.filter = self.teller.filter._replace(
+            device=devices[0] if devices else NOBODY, type="".join(classes)
+        )
+        whose = "".join(f" from and to device {device}" for device in devices)
+        which = " ".join([*classes, f"messages{whose}"])
+        print(f"Only {which}; only alone shows all" if devices or classes else "All messages")
 
     # -- messages in transit
 
@@ -188,21 +264,10 @@ class Walk:
     # -- devices
 
     def state(self, device: int) -> None:
-        """Print the attributes of a device, and the line at which it waits."""
+        """Print the line at which a device stands, its marks, attributes and local variables."""
         self._check_device(device)
-        stepper = self.stepper
-        place = None if stepper.emulator.ports[device].ended else stepper.place(device)
-        who = f"Device {marked(device, stepper.emulator.liars)}"
-        if stepper.emulator.ports[device].ended:
-            print(f"{who} has ended")
-        elif place is None:
-            print(f"{who} has not begun")
-        else:
-            print(f"{who} stands at {place}")
-            for line in source_in_context(place):
-                print(line)
-        for name, value in stepper.state(device).items():
-            print(f"  {name} = {value}")
+        with self._progress():
+            self.teller.tell_state(device)
 
     def acting_device(self) -> int:
         """Return the device that sent or received the last message."""
@@ -221,16 +286,6 @@ class Walk:
         path = Path(file).expanduser()
         save_recording(self.config, self.stepper, path)
         print(f"Saved {path}; --replay {path} runs it again, with --type stepping in steps")
-
-
-def source_in_context(place: SourceLocation) -> list[str]:
-    """Return a line of source code with the lines around it, all with their numbers."""
-    lines = linecache.getlines(os.path.abspath(place.file))
-    first = max(1, place.line - _CONTEXT)
-    return [
-        f"  {'>' if number == place.line else ' '} {number:4}  {lines[number - 1].rstrip()}"
-        for number in range(first, min(len(lines), place.line + _CONTEXT) + 1)
-    ]
 
 
 @dataclass(frozen=True)
@@ -287,6 +342,25 @@ COMMANDS = {
             lambda walk, text: walk.until(text),
             "until round 5",
         ),
+        Command(
+            "next",
+            "",
+            "on to the next step that changes what a device shows",
+            lambda walk, text: walk.step(to_change=True),
+        ),
+        Command(
+            "together",
+            "",
+            "a broadcast is one step, or no longer",
+            lambda walk, text: walk.switch_broadcasts(),
+        ),
+        Command(
+            "only",
+            "[D] [CLASS]",
+            "only the messages of device D, of a class, or both; alone: all again",
+            lambda walk, text: walk.only(text.split()),
+            "only 2",
+        ),
         Command("exit", "", "leave stepping and finish", lambda walk, text: walk.leave()),
         Command("quit", "", "end the run here", lambda walk, text: walk.quit()),
         Command(
@@ -313,7 +387,7 @@ COMMANDS = {
         Command(
             "state",
             "[D]",
-            "attributes of device D (or who acted last), and the line at which it stands",
+            "line, marks and variables of device D (or who acted last)",
             lambda walk, text: walk.state(_number(text) if text else walk.acting_device()),
             "state 2",
         ),
@@ -327,7 +401,15 @@ COMMANDS = {
         Command("help", "", "this list", _help),
     )
 }
-_ALSO = {"?": "help", "q": "quit", "b": "back", "c": "exit", "step": "", "state": "state"}
+_ALSO = {
+    "?": "help",
+    "q": "quit",
+    "b": "back",
+    "n": "next",
+    "c": "exit",
+    "step": "",
+    "state": "state",
+}
 
 
 def do(walk: Walk, line: str) -> None:
@@ -355,6 +437,9 @@ def do(walk: Walk, line: str) -> None:
 
 KEYS = (
     ("space", "one step (also: enter, right, page down)"),
+    ("n", "next change: on to the next step that changes what a device shows"),
+    ("t", "together: a broadcast is one step, or no longer"),
+    ("o", "only the messages of one device, or of one class"),
     ("f", "fast-forward while held; after a short press, until the next key"),
     ("c", "leave stepping: the run continues to its end, and its results follow"),
     ("q", "quit: the run ends here"),

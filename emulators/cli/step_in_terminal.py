@@ -11,6 +11,7 @@ from pathlib import Path
 from queue import SimpleQueue
 from types import ModuleType
 
+from emulators.check.judgement import BAD
 from emulators.cli import run_summary
 from emulators.cli.keyboard import Keys, terminal_stream
 from emulators.cli.signal_handlers import interruptible
@@ -18,6 +19,7 @@ from emulators.cli.step_commands import Walk, say
 from emulators.cli.step_input import PAUSE, ByKeys, by_lines
 from emulators.cli.stuck_run import speaking
 from emulators.errors import UsageError
+from emulators.picture.lookahead import result_so_far
 from emulators.runs.prepared_run import open_for_writing, report_unrecorded
 from emulators.runs.recording_reader import check_damage, read_recording
 from emulators.runs.replay import Replay, ReplayDivergence
@@ -31,6 +33,7 @@ from emulators.runs.run import (
     save_recording,
 )
 from emulators.runs.stepper import Stepper
+from emulators.runs.verdict import verdict_of
 from emulators.simulation.simulation import Simulation
 from emulators.trace.recording import Recorded
 from emulators.window.presenter_remote import PresenterRemote
@@ -63,7 +66,8 @@ def run_in_terminal(options: argparse.Namespace, configure: Callable[[], RunConf
         if options.json:
             stack.enter_context(contextlib.redirect_stdout(sys.stderr))
         config, stepper = _begun(options, configure())
-        stack.callback(stepper.close)
+        walk = Walk(config, stepper, options.show_all)
+        stack.callback(walk.close)
         if options.record:
             _begin_record(options, config, stepper)
         stepped = _Stepped(config, stepper)
@@ -78,10 +82,10 @@ def run_in_terminal(options: argparse.Namespace, configure: Callable[[], RunConf
                 run_summary.print_all(result, options)
 
         with interruptible(stepped), speaking(stepped, finish):
-            interrupted = _interrupted(options, Walk(config, stepper, options.show_all), keyboard)
+            interrupted = _interrupted(options, walk, keyboard)
         if options.record:
             _end_record(options.record, config, stepper)
-        stepper.close()
+        walk.close()
         result = stepped.result(interrupted)
         finish(result)
     return run_summary.status(result)
@@ -126,11 +130,17 @@ def _begun(options: argparse.Namespace, config: RunConfig) -> tuple[RunConfig, S
             check_damage(config_of(recorded.header, config.exercises), recorded)
     if departure:
         print(departure, file=sys.stderr)
-    print(
-        f"Standing at {'the end, ' if stepper.ended else ''}step {stepper.position}; "
-        "b or back goes back"
-    )
     return config, stepper
+
+
+def _open_replay(walk: Walk) -> None:
+    """Say where a replay stands: at its failure, if it has one."""
+    stepper = walk.stepper
+    has_failed = verdict_of(result_so_far(walk.config, stepper.emulator)).tone == BAD
+    where = (
+        "the failure, " if has_failed and walk.open_at_failure() else "the end, " * stepper.ended
+    )
+    print(f"Standing at {where}step {stepper.position}; b or back goes back")
 
 
 def _departure(stepper: Stepper, recorded: Recorded) -> str:
@@ -164,6 +174,8 @@ def _keyboard() -> Iterator[Keys | None]:
 def _interrupted(options: argparse.Namespace, walk: Walk, keyboard: Keys | None) -> bool:
     """Let the user step, then finish the run; return whether Ctrl-C interrupted it."""
     try:
+        if options.replay:
+            _open_replay(walk)
         if keyboard is None:
             if options.remote:
                 say("--remote: a remote works where keys do, in a terminal or a window")

@@ -88,6 +88,9 @@ class ByKeys:
         self._actions: dict[str, Callable[[], object]] = {
             **dict.fromkeys(("space", "enter", "right", "page down"), step),
             **dict.fromkeys(("b", "left", "page up"), back),
+            "n": lambda: walk.step(to_change=True),
+            "t": walk.switch_broadcasts,
+            "o": self._only,
             "f": self._fast_forward,
             **dict.fromkeys(("c", "end"), walk.leave),
             "q": walk.quit,
@@ -171,6 +174,11 @@ class ByKeys:
         answer = self._ask(f"State of which device? (enter: {device}) ", most=1 if few else 9)
         if answer is not None:
             do(self._walk, f"state {answer or device}")
+
+    def _only(self) -> None:
+        answer = self._ask("Only which device, or class of messages? (enter: all) ")
+        if answer is not None:
+            do(self._walk, f"only {answer}")
 
     def _command(self) -> None:
         answer = self._ask(":")

@@ -89,7 +89,8 @@ def state_lines(view: DeviceView) -> Iterator[str]:
     before = {change.line: change.before for change in view.changed}
     for number, line in enumerate(view.state):
         indent = "  " * line.depth
-        text = f"in {line.name}:" if line.is_function else f"{line.name} = {line.text}"
+        text = " = ".join(filter(None, (line.name, line.text)))
+        text = f"in {text}:" if line.is_function else text
         if number in before:
             was = f"was {before[number]}" if before[number] else "new"
             yield _changed(f" {indent}{text}   ({was})")

@@ -60,9 +60,7 @@ def main(arguments: list[str]) -> int:
 
 
 def _which_have_one() -> str:
-    course = current_course()
-    files = {number: course.captioned_run(number) for number in course}
-    numbers = [str(number) for number, paths in files.items() if paths and paths[0].is_file()]
+    numbers = [*map(str, filter(current_course().has_captioned_run, current_course()))]
     if not numbers:
         return "no lecture of this course has a watch.toml (docs/watching.md)"
     example = command("watch", "--lecture", numbers[0])

@@ -128,6 +128,11 @@ class Course(Mapping[int, Lecture]):
         begin = file.removesuffix("py").removesuffix("__init__.")
         return (_path(f"{begin}watch.toml"), _path(f"{begin}watch.json")) if file else None
 
+    def has_captioned_run(self, number: int) -> bool:
+        """Return whether a lecture has a watch.toml."""
+        files = self.captioned_run(number)
+        return files is not None and files[0].is_file()
+
     def package(self, number: int) -> str:
         """Return the name of the package with the modules beside a lecture's declaration."""
         file = self._declaration(number)

@@ -101,7 +101,7 @@ def _commands(course: Course, numbers: Sequence[int]) -> Iterator[tuple[str, str
             yield f"{program} --lecture {number} --algorithm {name}", "run an algorithm"
             break
     for number in numbers:
-        if (files := course.captioned_run(number)) and files[0].is_file():
+        if course.has_captioned_run(number):
             yield f"{program} watch --lecture {number}", "see it before you write it"
             break
     yield f"{program} --list", "all lectures and algorithms"

@@ -12,6 +12,7 @@ from emulators.errors import Unresponsive, legible, safe_str
 from emulators.picture import state
 from emulators.picture.description import DeviceView, Mark, Place
 from emulators.picture.marks import LOOKS, compared, marks_of, merged
+from emulators.picture.state_changes import changed_lines, in_short
 from emulators.picture.student_calls import StudentCalls
 
 FLAGS: dict[str, tuple[tuple[str, bool], ...]] = {
@@ -42,13 +43,13 @@ class Look(NamedTuple):
 
     own: Mapping[str, str]
     marks: tuple[Mark, ...]
-    tree: state.Tree
+    tree: state.Node
     place: Place | None
     related: tuple[int, ...]
     legend: str
 
 
-UNSEEN = Look({}, (), {}, None, (), "")
+UNSEEN = Look({}, (), state.UNSEEN, None, (), "")
 
 
 class Looks:
@@ -62,9 +63,10 @@ class Looks:
         self.is_shown: Callable[[str], bool] = lambda file: True
         self._layout, self._student_calls = layout, student_calls
         self._legends: dict[type, str] = {}
+        self._states = state.States()
 
-    def at(self, device: Any, frames: Sequence[FrameType], closely: bool) -> Look:
-        """Return what is seen of a device; its state only if one looks `closely`."""
+    def at(self, device: Any, frames: Sequence[FrameType], stacks: state.Stacks | None) -> Look:
+        """Return what is seen of a device; its state only with the `stacks` of its tasks."""
         if device is None:
             return UNSEEN
         kind = type(device)
@@ -75,7 +77,7 @@ class Looks:
         return Look(
             own,
             marks,
-            self._tree(device, frames) if closely else {},
+            state.UNSEEN if stacks is None else self._tree(device, stacks),
             self.place_of(frames),
             self._layout.partners(device) or (),
             self._legends[kind],
@@ -127,13 +129,13 @@ class Looks:
         except (Exception, Unresponsive) as error:
             return {"text": legible(f"appearance(): {safe_str(error)}")}, ()
 
-    def _tree(self, device: Any, frames: Sequence[FrameType]) -> state.Tree:
+    def _tree(self, device: Any, stacks: state.Stacks) -> state.Node:
         try:
             return self._student_calls.call(
-                type(device), "state", lambda: state.tree_of(device, frames)
+                type(device), "state", lambda: self._states.of(device, stacks)
             )
         except (Exception, Unresponsive) as error:
-            return {("state",): f"cannot be shown: {safe_str(error)}"}
+            return state.unreadable(safe_str(error))
 
 
 def view_of(index: int, look: Look, before: Look, flags: Collection[str], role: str) -> DeviceView:
@@ -143,8 +145,7 @@ def view_of(index: int, look: Look, before: Look, flags: Collection[str], role: 
     name = own.get("name") or (role if role[-1:].isdecimal() else role and f"{role} {index}")
     number = name.rpartition(" ")[2]
     marks = look.marks if before.marks == look.marks else compared(before.marks, look.marks)
-    is_same = before.tree is look.tree or not before.tree
-    paths = [] if is_same else state.changed_paths(before.tree, look.tree)
+    is_same = before.tree is look.tree or before.tree.form == state.VALUE
     return DeviceView(
         index,
         label=number if number.isdecimal() else name[:1].upper() or str(index),
@@ -152,10 +153,10 @@ def view_of(index: int, look: Look, before: Look, flags: Collection[str], role: 
         flags=tuple(flag for flag in _CONDITIONS if flag in flags),
         condition=_condition(flags, look.place),
         marks=marks,
-        state=state.lines_of(look.tree),
+        state=look.tree.lines,
         place=look.place,
-        changed=state.changes_of(paths, before.tree, look.tree) if paths else (),
-        changes=state.in_short(paths, before.tree, look.tree) if paths and not marks else (),
+        changed=() if is_same else changed_lines(before.tree, look.tree),
+        changes=() if is_same or marks else in_short(before.tree, look.tree),
         related=look.related,
         text=(role if not role[-1:].isdecimal() else "") if text in ("", str(index)) else text,
         color=own.get("color", ""),

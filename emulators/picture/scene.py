@@ -16,7 +16,9 @@ from emulators.picture.block_tree import Block, blocks
 from emulators.picture.description import NOBODY, DeviceView, Network
 from emulators.picture.looks import FLAGS, UNSEEN, Look, Looks, view_of
 from emulators.picture.sentences import names_of
+from emulators.picture.state import Stacks
 from emulators.picture.student_calls import StudentCalls, beside_run, of_program
+from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 
 MOST_INSPECTED = 64
@@ -113,11 +115,12 @@ class Scene:
         if index in self._kept:
             return self._kept[index]
         port = self._run.ports[index]
+        closely = is_acting or index == self.selected or len(self._run.ports) <= MOST_INSPECTED
+        stacks = self._stacks(port, frames) if closely else None
         if frames is None:
             coroutine = port.main.coroutine if port.main else None
             frames = of_program(coroutine.frames()) if coroutine else []
-        closely = is_acting or index == self.selected or len(self._run.ports) <= MOST_INSPECTED
-        look = self._looks.at(port.device, frames, closely)
+        look = self._looks.at(port.device, frames, stacks)
         if frames or self.flags[index] & {"ended", "crashed"}:
             return look
         return look._replace(place=self._seen.get(index, UNSEEN).place)  # the run has ended it
@@ -127,6 +130,16 @@ class Scene:
         with beside_run(self._run.scheduler):
             waiting = (port.index for port in self._run.unfinished())
             self._kept = {index: self.look(index, is_acting=False) for index in waiting}
+
+    def _stacks(self, port: Port, running: Sequence[FrameType] | None) -> Stacks:
+        """Return the frames of all threads of a device; a running one has none of its own."""
+        return {
+            task.number: of_program(frames)
+            if (frames := [*task.coroutine.frames()])
+            else running or ()
+            for task in self._run.scheduler.tasks
+            if task.owner is port and task.coroutine is not None and task.started
+        }
 
     def _at_failure(self, index: int, look: Look) -> Look:
         """Let a device that has failed stand at the line of its failure."""

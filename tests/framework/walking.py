@@ -9,6 +9,7 @@ from emulators.Device import WorkerDevice
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import Limits
+from emulators.picture.state import States
 from emulators.runs.stepper import Stepper
 from emulators.SteppingEmulator import SteppingEmulator
 from emulators.trace.events import Event
@@ -91,7 +92,7 @@ def picture(walked: Stepper) -> tuple[Any, ...]:
     emulator = walked.emulator
     return (
         events(walked),
-        [walked.state(index) for index in emulator.ids],
+        [States().of(port.device, {}).lines for port in emulator.ports.values() if port.device],
         [(one.serial, one.ready, one.envelope.arrives) for one in walked.waiting()],
         [port.ended for port in emulator.ports.values()],
         (emulator.synchronous, walked.ended, emulator.scheduler.now, emulator.number_of_rounds),

@@ -17,7 +17,7 @@ CONFIG = RunConfig(0, "PingPong", "stepping", 3, seed=1)
 def walk():
     made = Walk(*in_steps(CONFIG, quiet=False))
     yield made
-    made.stepper.close()
+    made.close()
 
 
 @pytest.fixture
@@ -69,11 +69,31 @@ swap | ## NOW SYNC ##""",
 swap | ## NOW ASYNC ##
  | Send PingMessage 0 -> 1: ping
 queue | 1  PingMessage 0 -> 1: ping  (arrives at 0.0
-state | Device 0 stands at exercises/demo.py, line | _is_ping = True
+state | Device 0 stands at exercises/demo.py, line | is_ping = True | in run(): | other = 1
 state 0 | self.medium.send(PingMessage(self.index, other, is_ping=True))
 state 1 | Device 1 has not begun
 crash 1 | Device 1 crashes
 state 1 | Device 1 has ended""",
+    "next goes to a change, and the state marks it": """
+next | Step 3, round 2: Device 1 gets [ping] from device 0 | device 1  *
+state | rec_ping = 1   (was 0)""",
+    "a broadcast can be one step, forwards and backwards": """
+together | A broadcast is one step
+ | Step 2, round 1: Device 0 sends [ping] to all others
+ | Step 3, round 2: Device 1 gets [ping] from device 0
+back | Back: Step 2, round 1
+back | Back: Step 0
+together | Each message is a step again
+ | Send PingMessage 0 -> 1: ping""",
+    "a filter tells the messages of one device or class": """
+only 3 | there is no device 3
+only PingMesage | did you mean PingMessage?
+only 1 2 | only takes one device
+only 2 PingMessage | Only PingMessage messages from and to device 2
+ | Step 2, round 1: Device 0 sends [ping] to device 2
+ | Step 5, round 2: Device 2 gets [ping] from device 0
+back | Back: Step 2
+only | All messages""",
     "until stops where the condition holds": """
 until round 3 | Stopped at step 7, in round 3 (0.2 virtual seconds): Receive PingMessage
 until round 9 | The run is over: round 9 never held""",
@@ -186,3 +206,10 @@ def test_whatever_is_typed_is_done_or_refused(lines):
     made = Walk(*in_steps(CONFIG))
     by_lines(made, io.StringIO("\n".join(typed)))
     made.stepper.close()
+
+
+def test_a_filter_holds_for_all_that_is_printed_on_the_way(say):
+    said = say("only 2", "goto 6").splitlines()
+    assert [line.split(",")[0] for line in said if "Step" in line or "Send" in line] == [
+        *("Step 2", "Step 5", "Step 6")
+    ]

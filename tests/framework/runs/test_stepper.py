@@ -18,8 +18,9 @@ from emulators.runs.run import (
     prepared,
     save_recording,
 )
+from emulators.runs.stepper import format_value
 from emulators.trace.recording import Recorded, encode_lines, line_of_event
-from tests.framework.making import Note, device
+from tests.framework.making import Note
 from tests.framework.walking import accounts, picture, stepper
 from tests.running import SOLUTIONS
 
@@ -161,19 +162,8 @@ SHOWN = [
 ]
 
 
-def test_a_device_is_shown_with_its_place_and_its_attributes_even_if_they_cannot_be():
-    @device
-    def kind(self):
-        for number, (value, _) in enumerate(SHOWN):
-            setattr(self, f"a{number}", value)
-        self.medium.send(Note(self.index, 0))
-
-    walked = stepper(kind)
-    walked.step()
-    assert walked.place(0).source == "self.medium.send(Note(self.index, 0))"
-    state = walked.state(0)
-    for number, (_, shown) in enumerate(SHOWN):
-        assert state[f"a{number}"] == shown
+def test_a_value_is_one_line_even_if_it_cannot_be_shown():
+    assert [format_value(value) for value, _ in SHOWN] == [shown for _, shown in SHOWN]
 
 
 # -- files
