@@ -69,7 +69,7 @@ swap | ## NOW SYNC ##""",
 swap | ## NOW ASYNC ##
  | Send PingMessage 0 -> 1: ping
 queue | 1  PingMessage 0 -> 1: ping  (arrives at 0.0
-state | Device 0 stands at exercises/demo.py, line | is_ping = True | in run(): | other = 1
+state | Device 0 stands at exercises/demo.py, line | is_ping = True | in send_pings(): | other = 1
 state 0 | self.medium.send(PingMessage(self.index, other, is_ping=True))
 state 1 | Device 1 has not begun
 crash 1 | Device 1 crashes

@@ -97,6 +97,25 @@ def test_a_recording_of_any_type_opens_in_steps_and_is_not_written_meanwhile(
     assert file.read_bytes() == before
 
 
+def test_a_recording_of_a_failure_opens_at_the_failure(call, tmp_path):
+    program, file = tmp_path / "broken.py", tmp_path / "run.jsonl"
+    program.write_text(
+        "from emulators.Device import WorkerDevice\n"
+        "from emulators.MessageStub import MessageStub\n"
+        "class Twice(WorkerDevice):\n"
+        "    def run(self):\n"
+        "        for destination in (0, 1):\n"
+        "            self.medium.send(MessageStub(self.index, destination))\n"
+        "        self.medium.wait_for_message()\n"
+        "        assert self.index, 'device 0 gives up'\n"
+        "        self.medium.wait_for_message()\n"
+    )
+    call(f"--file {program} --algorithm Twice --devices 2 --seed 1 --record {file}")
+    status, said, _ = call(f"--replay {file} --file {program} --type stepping --no-gui", "")
+    assert status == 1
+    assert "device 0 gives up" in said.partition("Standing at the failure, step 5;")[0]
+
+
 def test_a_remote_needs_keys(call):
     said = call(f"{STEPS} --remote").out
     assert "--remote: a remote works where keys do, in a terminal or a window" in said
