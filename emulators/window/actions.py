@@ -38,6 +38,20 @@ class ActionEntry:
     begins_on: bool = False
     arguments: tuple[Any, ...] = ()
 
+    def is_offered(self, is_story: bool) -> bool:
+        """Return whether the action can do something in a story, or in a run of a program."""
+        is_of_program = self.id in _OF_PROGRAMS or (self.menu == "Network" and self.id != "queue")
+        return not is_of_program if is_story else self.id not in _OF_STORIES
+
+
+_OF_PROGRAMS = frozenset(
+    {
+        *("round", "until", "avoid", "restart", "new-seed"),
+        *("history", "breakpoints", "output", "open", "save", "side"),
+    }
+)
+_OF_STORIES = frozenset({"single", "single-back"})
+
 
 def _theme(name: str, number: int) -> ActionEntry:
     title = themes.theme(name).title
@@ -50,10 +64,29 @@ def _theme(name: str, number: int) -> ActionEntry:
 
 # fmt: off
 ACTIONS: tuple[ActionEntry, ...] = (
-    ActionEntry("step", "Next message", ("Space",),
-          "One step: a message is sent or received", "session.step", "Run"),
-    ActionEntry("back", "Step back", ("B",),
-          "Go one step back: before the last message was sent or received", "session.back", "Run"),
+    ActionEntry("step", "Next", ("Space",),
+          "One step: a message is sent or received. In a run with captions: the next one",
+          "session.step", "Run"),
+    ActionEntry("back", "Back", ("B",),
+          "Go back as far as Next goes on", "session.back", "Run"),
+    ActionEntry("single", "One step", (".",),
+          "Go one step on, also between two captions", "session.request", "Run",
+          arguments=("single", True)),
+    ActionEntry("single-back", "One step back", (",",),
+          "Go one step back, also between two captions", "session.request", "Run",
+          arguments=("single", False)),
+    ActionEntry("change", "Next change", ("C",),
+          "Go on to the next step that changes what a device shows", "session.request", "Run",
+          arguments=("change", True)),
+    ActionEntry("change-back", "Previous change", ("Shift+C",),
+          "Go back to the last step that changes what a device shows", "session.request", "Run",
+          arguments=("change", False)),
+    ActionEntry("broadcasts", "A broadcast is one step", ("K",),
+          "Tell the messages that a device sends to several others as one step",
+          "session.join_broadcasts", "Run", checked=True),
+    ActionEntry("only", "Only the selected device", ("D",),
+          "Stop only at messages from or to the selected device; again: at all",
+          "session.follow_device", "Run"),
     ActionEntry("round", "Next round", ("Shift+Space",),
           "Go on to the first message of the next round", "session.request", "Run",
           arguments=("next_round",)),
@@ -70,7 +103,7 @@ ACTIONS: tuple[ActionEntry, ...] = (
           "Go to the end of the run", "session.request", "Run", arguments=("finish",)),
     ActionEntry("until", "Run until …", ("U",),
           "Write a condition: a message type, a round, an expression over the devices",
-          "footer.until.setFocus", "Run"),
+          "footer.ask_until", "Run"),
     ActionEntry("avoid", "A run without the violation", ("W",),
           "Look for a message that only has to come later, and compare both runs",
           "session.request", "Run",
@@ -153,11 +186,11 @@ ACTIONS: tuple[ActionEntry, ...] = (
     ActionEntry("panel", "Next panel", ("F6",),
           "Move the keyboard to the next panel", "next_panel", "View"),
     ActionEntry("side", "State and code", ("F7",),
-          "Show or hide the state of a device and its line of code", "inspector.setVisible", "View",
+          "Show or hide the state of a device and its line of code", "show_side", "View",
           checked=True, begins_on=True),
     ActionEntry("bottom", "Lists", ("F8",),
           "Show or hide events, messages in transit, history, output and more",
-          "panels.setVisible", "View", checked=True),
+          "lists.setVisible", "View", checked=True),
     ActionEntry("controls", "All keys", ("F1",),
           "Show all actions and their keys", "show_panel", "Help", arguments=("Keys",)),
     *(_theme(name, number) for number, name in enumerate(themes.NAMES, start=1)),
@@ -176,9 +209,13 @@ def shortcut_text(entry: ActionEntry) -> str:
 class Actions(QObject):
     """Creates the actions of one window from the table."""
 
-    def __init__(self, call: Callable[[ActionEntry, bool], None], parent: QObject) -> None:
+    def __init__(
+        self, call: Callable[[ActionEntry, bool], None], parent: QObject, is_story: bool = False
+    ) -> None:
         super().__init__(parent)
         self._made: dict[str, QAction] = {entry.id: self._make(entry, call) for entry in ACTIONS}
+        for entry, action in self:
+            action.setVisible(entry.is_offered(is_story))
 
     def _make(self, entry: ActionEntry, call: Callable[[ActionEntry, bool], None]) -> QAction:
         action = QAction(entry.text, self)
@@ -190,7 +227,7 @@ class Actions(QObject):
         action.setStatusTip(entry.tip)
         action.setCheckable(entry.checked)
         action.setChecked(entry.begins_on)
-        action.setAutoRepeat(entry.id in ("step", "back"))
+        action.setAutoRepeat(entry.id in ("step", "back", *_OF_STORIES))
         if entry.checked:
             action.toggled.connect(lambda on: call(entry, on))
         else:
@@ -204,12 +241,13 @@ class Actions(QObject):
         return ((entry, self._made[entry.id]) for entry in ACTIONS)
 
 
-def controls_as_html(theme: Theme) -> str:
+def controls_as_html(theme: Theme, is_story: bool = False) -> str:
     """Return the page that explains all controls, as HTML."""
     rows = "".join(
         f"<tr><td><b>{shortcut_text(entry)}</b>&nbsp;&nbsp;</td><td>{entry.text}</td>"
         f"<td><span style='color:{theme.muted}'>&nbsp;&nbsp;{entry.tip}</span></td></tr>"
         for entry in ACTIONS
+        if entry.is_offered(is_story)
     )
     return f"<table cellspacing='2'>{rows}</table>"
 
@@ -228,7 +266,12 @@ def device_menu(session: Session, view: DeviceView, parent: QWidget) -> QMenu:
     """Return the entries of the menu for a device, such as to crash it."""
     menu, index = QMenu(parent), view.index
     menu.setTitle(view.name or f"device {index}")
-    menu.addAction("&Inspect", lambda: session.select_device(index))
+    menu.addAction("&Select", lambda: session.select_device(index))
+    menu.addAction(
+        "&Only its steps", lambda: session.set_filter(session.step_filter._replace(device=index))
+    )
+    if session.story is not None:
+        return menu
     menu.addSeparator()
     crash = menu.addAction("&Crash", lambda: session.request("act", "crash", index))
     assert crash is not None
@@ -240,6 +283,8 @@ def device_menu(session: Session, view: DeviceView, parent: QWidget) -> QMenu:
 def message_menu(session: Session, messages: Sequence[MessageInTransit], parent: QWidget) -> QMenu:
     """Return the entries of the menu for messages, such as to drop one."""
     menu = QMenu(parent)
+    if session.story is not None:
+        return menu
     if len(messages) == 1:
         _fill(menu, session, messages[0].serial)
         return menu
@@ -262,6 +307,9 @@ def _fill(menu: QMenu, session: Session, serial: int) -> None:
 
 
 def open_menu(menu: QMenu, place: QPoint) -> None:
-    """Show a menu at a point of the screen."""
+    """Show a menu at a point of the screen, unless it has nothing to offer."""
     menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-    menu.popup(place)
+    if menu.isEmpty():
+        menu.deleteLater()
+    else:
+        menu.popup(place)

@@ -4,150 +4,99 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from html import escape
+from math import ceil
 
-from PyQt6.QtCore import QRectF, QSize, Qt
-from PyQt6.QtGui import QFontMetricsF, QPainter, QPainterPath, QPaintEvent
+from PyQt6.QtCore import QEvent, Qt
+from PyQt6.QtGui import QFontMetricsF, QPainter, QPaintEvent, QResizeEvent
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QToolTip, QWidget
 
 from emulators.check.judgement import BAD, OPEN
-from emulators.picture.description import Light, Part
-from emulators.picture.shapes import short_texts
+from emulators.picture.description import Light, Part, Step
+from emulators.picture.sentences import plain
 from emulators.window.session import Session
-from emulators.window.snapshot import Snapshot
-from emulators.window.theme import color, sized
+from emulators.window.text_block import Span, TextBlock, fitted, spans_of
+from emulators.window.theme import LEAST_TYPE, MARGIN, sized
 
-_SILENT = frozenset({"round"})
 _SMALLER = 0.62
-_LEAST = 0.6
-_MOST_LETTERS = 72
-_MOST_TOLD = 3
-_ASKS = "{device} asks {to} to let it enter: {message}"
-_AVOID, _NAMES = "avoid", "names"
+_LINE = 1.32
+"""Height of a line, in sizes of its letters."""
+_NAMES = "names"
+_LOADING = Step(0, 0, sentence=(Part("Loading …"),))
+_NO_RUN = Step(
+    0, 0, sentence=(Part("The run cannot begin"),), detail="mend it and press Space", tone=BAD
+)
 
 
 class Headline(QWidget):
-    """One large sentence that says what happens, in the colors of the devices."""
+    """One large sentence that says what happens, and a smaller line above it.
+
+    Long sentences get smaller type, then more lines. The height stays as long as they fit.
+    """
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self._session = session
-        self._parts: list[Part] = [Part("Loading …")]
-        self._before: list[Part] = []
-        self._detail = ""
-        self._ink = ""
-        self._states_rule = False
-        self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
-        session.moved.connect(self._on_moved)
-        session.failed.connect(self._on_failed)
-        session.theme_changed.connect(lambda theme: self.updateGeometry())
+        self._step = _LOADING
+        self.blocks: list[TextBlock] = []
+        session.moved.connect(lambda snapshot: self._show(snapshot.step))
+        session.failed.connect(lambda text: session.snapshot or self._show(_NO_RUN))
+        session.theme_changed.connect(lambda theme: self._lay_out())
 
     @property
     def text(self) -> str:
         """The sentence as plain text."""
-        return "".join(part.text for part in self._parts)
+        return plain(self._sentence)
 
-    def _on_failed(self, text: str) -> None:
-        """Say that there is no run yet, where the exercise file could not be loaded."""
-        if self._session.snapshot is None:
-            self._parts, self._ink = [Part("The run cannot begin")], BAD
-            self._detail = "mend it and press Space"
-            self.update()
+    @property
+    def _sentence(self) -> Sequence[Part]:
+        broadcast = self._session.step_filter.broadcasts and self._step.broadcast
+        return (broadcast or self._step).sentence
 
-    def _on_moved(self, snapshot: Snapshot) -> None:
-        step = snapshot.step
-        self._parts, self._before = list(step.sentence), list(step.above)
-        self._ink, self._detail, self._states_rule = step.tone, step.detail, step.is_rule
-        self.setToolTip(escape(self._detail) if step.is_end else "")
+    def _show(self, step: Step) -> None:
+        self._step = step
         self.setAccessibleName(self.text)
-        self.setAccessibleDescription("".join(part.text for part in self._before))
+        self.setAccessibleDescription(plain(step.above))
+        self._lay_out()
+
+    def _lay_out(self) -> None:
+        step, theme, width = self._step, self._session.theme, self.width() - 2.0 * MARGIN
+        large = min(64.0, max(24.0, 0.029 * self.width()))
+        small = max(LEAST_TYPE, _SMALLER * large)
+        height = _LINE * (large + small)
+        ink = theme.muted if step.is_rule else theme.text
+
+        def above(size: float) -> list[Span]:
+            return spans_of(step.above, theme, size, ink)
+
+        def headline(size: float) -> list[Span]:
+            detail = Span(f"   {step.detail}", max(LEAST_TYPE, _SMALLER * size), theme.muted)
+            spans = spans_of(self._sentence, theme, size, theme.of_tone(step.tone), bold=True)
+            return [*spans, detail] if step.detail else spans
+
+        self.blocks = (
+            [fitted(above, small, self.font(), width, _LINE * small)] if step.above else []
+        )
+        taken = sum(block.height for block in self.blocks)
+        room = max(height - taken, _LINE * 0.75 * large)
+        below = fitted(headline, large, self.font(), width, room)
+        if below.spans and below.spans[0].size < small:  # it would be no headline any more
+            below = fitted(headline, small, self.font(), width, 3 * _LINE * small)
+        self.blocks.append(below)
+        self.setFixedHeight(ceil(max(height, taken + below.height)))
         self.update()
 
-    def _large(self) -> float:
-        """Return the size of the large letters: they grow with the window."""
-        window = self.window()
-        width = self.width() if window is None else window.width()
-        return min(64.0, max(22.0, 0.029 * width))
-
-    def sizeHint(self) -> QSize:  # noqa: N802
-        """Return the height of both lines."""
-        return QSize(400, round(self._large() * (1.5 + 1.5 * _SMALLER)))
-
-    def resizeEvent(self, event: object) -> None:  # noqa: N802
-        """Adapt the height to the size of the letters."""
-        self.updateGeometry()
+    def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
+        """Adapt the letters to the width."""
+        self._lay_out()
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint the headline and the smaller line above it."""
-        size, width = self._large(), self.width() - 40.0
-        small = size * _SMALLER
+        """Paint the line above and the headline, with even room around them."""
+        gap = (self.height() - sum(block.height for block in self.blocks)) / (len(self.blocks) + 1)
+        top = gap
         with QPainter(self) as painter:
-            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            if len(self._parts) == 1 and self._is_long(size, width):
-                self._wrap(painter, size)
-                return
-            self._write(painter, self._before, QRectF(20, 0, width, 1.5 * small), small, False)
-            area = QRectF(20, 1.4 * small, width, 1.5 * size)
-            end = self._write(painter, self._parts, area, size, True)
-            painter.setFont(sized(self.font(), small))
-            theme = self._session.theme
-            painter.setPen(color(theme.muted))
-            rest = QRectF(end + 0.6 * size, area.y() + 0.1 * size, 20 + width - end, area.height())
-            metrics = QFontMetricsF(painter.font())
-            room = rest.width() - 0.6 * size
-            text = metrics.elidedText(self._detail, Qt.TextElideMode.ElideRight, room)
-            painter.drawText(rest, _MIDDLE, text if text == self._detail or room > 8 * size else "")
-
-    def _is_long(self, size: float, width: float) -> bool:
-        metrics = QFontMetricsF(sized(self.font(), size, bold=True))
-        return metrics.horizontalAdvance(self.text) > width
-
-    def _wrap(self, painter: QPainter, size: float) -> None:
-        """Write a long verdict over both lines; a violation with what is said beside it."""
-        has_note = self._ink == BAD and bool(self._detail)
-        text = f"{self.text}; {self._detail}" if has_note else self.text
-        painter.setFont(sized(self.font(), (_SMALLER if has_note else 0.75) * size, bold=True))
-        painter.setPen(color(self._session.theme.of_tone(self._ink)))
-        area = QRectF(self.rect()).adjusted(20, 0, -20, 0)
-        painter.drawText(area, int(_MIDDLE | Qt.TextFlag.TextWordWrap), text)
-
-    def _write(
-        self, painter: QPainter, parts: Sequence[Part], area: QRectF, size: float, bold: bool
-    ) -> float:
-        """Paint the colored parts of a sentence in one line; return the x coordinate of its end."""
-        theme = self._session.theme
-        texts = [
-            f" {short_texts(part.text, 44, len)[0]} " if part.is_message else part.text
-            for part in parts
-        ]
-        whole = "".join(texts)
-        metrics = QFontMetricsF(sized(self.font(), size, bold))
-        shrunk = 0.97 * area.width() / max(1.0, metrics.horizontalAdvance(whole))
-        painter.setFont(sized(self.font(), size * min(1.0, max(_LEAST, shrunk)), bold))
-        metrics, x = QFontMetricsF(painter.font()), area.x()
-        over = metrics.horizontalAdvance(whole) - area.width()
-        longest = max(texts, key=len, default="")
-        plain = theme.of_tone(self._ink) if bold else theme.text
-        plain = theme.muted if self._states_rule and not bold else plain
-        for text, part in zip(texts, parts, strict=True):
-            room = area.right() - x
-            if over > 0 and text is longest:
-                room = min(room, max(8 * size, metrics.horizontalAdvance(text) - over - size))
-            shown = metrics.elidedText(text, Qt.TextElideMode.ElideRight, room)
-            painter.setPen(color(plain if part.device < 0 else theme.device(part.device)))
-            if part.is_message:
-                ground = QPainterPath()
-                top, high = area.center().y() - metrics.height() / 2, metrics.height()
-                ground.addRoundedRect(
-                    x, top, metrics.horizontalAdvance(shown), high, high / 5, high / 5
-                )
-                painter.fillPath(ground, painter.pen().color())
-                painter.setPen(color(theme.on_color))
-            painter.drawText(QRectF(x, area.y(), room + 4, area.height()), _MIDDLE, shown)
-            x += metrics.horizontalAdvance(shown)
-        return x
-
-
-_MIDDLE = Qt.AlignmentFlag.AlignVCenter | Qt.AlignmentFlag.AlignLeft
+            for block in self.blocks:
+                block.paint(painter, MARGIN, top)
+                top += block.height + gap
 
 
 class Header(QWidget):
@@ -156,16 +105,17 @@ class Header(QWidget):
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self._session = session
+        self._shown: object = None
         self.title, self.lights = QLabel(self), QLabel(self)
         for label in (self.title, self.lights):
             label.setTextFormat(Qt.TextFormat.RichText)
         self.title.setAccessibleName("Run")
         self.lights.setAccessibleName("Properties")
-        self.title.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
+        self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
         self.lights.setFocusPolicy(Qt.FocusPolicy.NoFocus)
         self.lights.linkActivated.connect(self._on_link)
         layout = QHBoxLayout(self)
-        layout.setContentsMargins(20, 6, 20, 0)
+        layout.setContentsMargins(MARGIN, 6, MARGIN, 2)
         layout.addWidget(self.title, 1)
         layout.addWidget(self.lights)
         session.moved.connect(lambda snapshot: self.refresh())
@@ -175,53 +125,70 @@ class Header(QWidget):
         if link == _NAMES:
             below = self.lights.mapToGlobal(self.lights.rect().bottomLeft())
             QToolTip.showText(below, self.lights.toolTip(), self.lights)
-        elif link == _AVOID:
-            self._session.request("avoid")
         else:
             self._session.request("go_to", int(link))
 
+    def event(self, event: QEvent | None) -> bool:
+        """Show as much as there is room for, when the width or the type changes."""
+        if event is not None and event.type() in (QEvent.Type.Resize, QEvent.Type.FontChange):
+            self.refresh()
+        return super().event(event)
+
     def refresh(self) -> None:
-        """Show the run and its verdicts so far."""
+        """Show the run and its verdicts so far; the lights get their room first."""
         snapshot, theme = self._session.snapshot, self._session.theme
         if snapshot is None:
             return
+        shown = (snapshot.title, snapshot.about, snapshot.lights, snapshot.ended, theme)
+        if self._shown == (shown := (*shown, self.width(), self.font())):
+            return
+        self._shown = shown
+        room = self.width() - 2 * MARGIN - self._width(f"{snapshot.title}{_GAP}", bold=True)
+        lights = sorted(snapshot.lights, key=lambda light: light.holds is not False)
+        links, width = self._links(lights, len(lights), snapshot.ended)
+        for named in reversed(range(len(lights))):
+            if width > room:
+                links, width = self._links(lights, named, snapshot.ended)
+        self.lights.setText(links)
+        self.lights.setToolTip(
+            "<br>".join(escape(f"{_label(light)}: {light.text}") for light in lights)
+        )
         about = snapshot.about
+        while about and self._width(about + _GAP) > room - width:
+            about = about[: max(0, about.rfind(" · "), about.rfind(", "))]
         self.title.setText(
-            f"<big><b>{escape(snapshot.title)}</b></big>&nbsp;&nbsp;"
+            f"<b>{escape(snapshot.title)}</b>&nbsp;&nbsp;"
             f"<span style='color:{theme.muted}'>{escape(about)}</span>"
         )
-        broken = [light for light in snapshot.lights if light.holds is False]
-        texts = [_link(light, theme.bad) for light in broken]
-        if broken:
-            texts.append(f"<a style='color:{theme.text}' href='{_AVOID}'>a run without it (W)</a>")
-        others = [light for light in snapshot.lights if light.holds is not False]
-        room = _MOST_LETTERS / theme.font_scale - 40 * len(broken)
-        is_crowded = sum(len(light.title) + 2 for light in others) > room
-        undecided = (
-            (theme.of_tone(OPEN), "not judged") if snapshot.ended else (theme.muted, "to check")
+        self.title.setToolTip(escape(snapshot.about))
+
+    def _links(self, lights: Sequence[Light], named: int, has_ended: bool) -> tuple[str, float]:
+        """Return HTML that names the first lights and counts the others, and its width."""
+        theme, others = self._session.theme, [light.holds for light in lights[named:]]
+        inks = {False: theme.bad, True: theme.good, None: theme.of_tone(OPEN)}
+        inks[None] = inks[None] if has_ended else theme.muted
+        counted = (
+            Light("", f"{others.count(holds)} more", holds, "") for holds in dict.fromkeys(others)
         )
-        for holds, (ink, state) in ((True, (theme.good, "hold")), (None, undecided)):
-            names = [escape(light.title) for light in others if light.holds is holds]
-            if is_crowded and len(names) > 1:
-                names = [f"{len(names)} properties {state}"]
-            style = f"color:{ink}; text-decoration:none"
-            texts += [
-                f"<a style='{style}' href='{_NAMES}'>{_SIGNS[holds]} {name}</a>" for name in names
-            ]
-        self.lights.setText(f"<font size='+2'>{'&nbsp;&nbsp; '.join(texts)}&nbsp;</font>")
-        self.lights.setToolTip(
-            "<br>".join(
-                f"{_SIGNS[light.holds]} {escape(light.title)}: {escape(light.text)}"
-                for light in snapshot.lights
+        links, width = [], 0.0
+        for light in (*lights[:named], *counted):
+            is_bad = light.holds is False
+            style = (
+                f"color:{inks[light.holds]}; text-decoration:none" + "; font-weight:bold" * is_bad
             )
-        )
+            link = light.step if is_bad and light.step >= 0 else _NAMES
+            links.append(f"<a style='{style}' href='{link}'>{escape(_label(light))}</a>")
+            width += self._width(_label(light) + _GAP, is_bad)
+        return _GAP.join(links), width
+
+    def _width(self, text: str, bold: bool = False) -> float:
+        font = sized(self.font(), self.fontInfo().pixelSize(), bold)
+        return QFontMetricsF(font).horizontalAdvance(text)
 
 
+_GAP = "\u00a0" * 4
 _SIGNS = {True: "✓", False: "✗", None: "○"}
 
 
-def _link(light: Light, ink: str) -> str:
-    text = f"<b style='color:{ink}'>✗ {escape(light.name)}</b>"
-    if light.step < 0:
-        return text
-    return f"<a style='color:{ink}' href='{light.step}'>{text}</a>"
+def _label(light: Light) -> str:
+    return f"{_SIGNS[light.holds]} {light.title}"

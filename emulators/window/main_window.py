@@ -32,21 +32,25 @@ from emulators.runs.run import RunConfig
 from emulators.window import theme as themes
 from emulators.window.actions import ActionEntry, Actions
 from emulators.window.block_tree_view import BlockTreeView
+from emulators.window.footer import Footer
 from emulators.window.headline import Header, Headline
 from emulators.window.inspector import Inspector
 from emulators.window.network_view import NetworkView
-from emulators.window.panels import Footer, Panels
+from emulators.window.panels import Panels
 from emulators.window.session import NONE, Session
 from emulators.window.snapshot import Snapshot
 from emulators.window.spacetime_view import CLOCKS, SpaceTimeView
-from emulators.window.theme import LEAST_TYPE, Theme
-from emulators.window.widgets import Banner, takes_return
+from emulators.window.strips import CaptionStrip, FailureStrip
+from emulators.window.theme import LEAST_TYPE, MARGIN, Theme
+from emulators.window.widgets import Banner, Card, takes_return
 
 _LOOK = 700
 """Milliseconds after which the window says what the run is busy with."""
 _CLOSING = 0.4
 _WIDTH, _HEIGHT = 1280, 720
 _MOST_GROWN = 1.125
+_CONTROLS = 0.875
+"""Size of the type of the buttons, which only the one at the keyboard reads."""
 _POINTS_PER_INCH = 72
 
 
@@ -58,9 +62,11 @@ class MainWindow(QMainWindow):
         self.session = session
         session.theme_changed.connect(_dress_application)  # before all views, which measure type
         _dress_application(session.theme)
-        self.actions_table = Actions(self._call, self)
+        self.actions_table = Actions(self._call, self, session.story is not None)
         self.header = Header(session)
         self.headline = Headline(session)
+        self.failure = FailureStrip(session)
+        self.caption = CaptionStrip(session)
         self.banner = Banner()
         self.network = NetworkView(session)
         self.network.animate(True)
@@ -70,6 +76,7 @@ class MainWindow(QMainWindow):
         self.footer = Footer(session, self.actions_table)
         self.panels = Panels(session)
         self._said: tuple[str, ...] = ()
+        self._wants_side = {False: session.story is None, True: False}
         self._hidden: list[QWidget] = []
         self._usual = self.geometry()
         self._clocks = CLOCKS[0]
@@ -83,15 +90,17 @@ class MainWindow(QMainWindow):
         self._on_opened(session.config or session.story)
         self.network.setFocus()
         self.banner.dress(session.theme)
+        self._make_room()
 
     # -- building
 
     def _lay_out(self) -> None:
-        details = [self.spacetime, self.blocks, self.inspector]
-        right = _splitter(Qt.Orientation.Vertical, details, [7, 3, 3])
-        self.pictures = _splitter(Qt.Orientation.Horizontal, [self.network, right], [6, 7])
-        whole = _splitter(Qt.Orientation.Vertical, [self.pictures, self.panels], [2, 1])
-        self.panels.hide()
+        diagrams = _splitter(Qt.Orientation.Vertical, [self.spacetime, self.blocks], [7, 3])
+        self.side, self.lists = Card(self.inspector), Card(self.panels)
+        right = _splitter(Qt.Orientation.Vertical, [Card(diagrams), self.side], [13, 7])
+        self.pictures = _splitter(Qt.Orientation.Horizontal, [Card(self.network), right], [6, 7])
+        whole = _splitter(Qt.Orientation.Vertical, [self.pictures, self.lists], [2, 1])
+        self.lists.hide()
         self.listening = QLabel()
         self.listening.setAccessibleName("Presenter remote")
         self.listening.hide()
@@ -103,12 +112,12 @@ class MainWindow(QMainWindow):
         self.legend.setAccessibleName("What the texts beside the devices mean")
         self.legend.setWordWrap(True)
         self.legend.setContentsMargins(20, 4, 20, 0)
-        whole.setContentsMargins(20, 4, 20, 0)
+        whole.setContentsMargins(MARGIN, 2, MARGIN, 0)
         centre = QWidget()
         layout = QVBoxLayout(centre)
         layout.setContentsMargins(0, 0, 0, 0)
         layout.setSpacing(0)
-        above: list[QWidget] = [self.header, self.headline, self.banner]
+        above: list[QWidget] = [self.header, self.headline, self.failure, self.caption, self.banner]
         below: list[QWidget] = [self.legend, self.busy, self.listening, self.footer]
         for widget in (*above, whole, *below):
             layout.addWidget(widget, int(widget is whole))
@@ -125,6 +134,7 @@ class MainWindow(QMainWindow):
                 assert made is not None
                 self.menus[entry.menu] = made
             self.menus[entry.menu].addAction(action)
+        self.menus["Run"].addMenu(self.footer.filter_menu)
 
     def _connect(self) -> None:
         session = self.session
@@ -150,6 +160,11 @@ class MainWindow(QMainWindow):
         shown = self.panels.isVisible() and self.panels.currentWidget() is panel
         self.panels.setCurrentWidget(panel)
         self.actions_table["bottom"].setChecked(not shown)
+
+    def show_side(self, on: bool) -> None:
+        """Show or hide state and code; the wish is kept for moments with as much room as this."""
+        self._wants_side[self._needs_room] = on
+        self.side.setVisible(on)
 
     def show_queue(self) -> None:
         """Show the list of messages in transit, and give it the keyboard."""
@@ -177,7 +192,7 @@ class MainWindow(QMainWindow):
     def present(self, on: bool) -> None:
         """Switch the presentation on or off: full screen, large type, only the diagrams."""
         if on:
-            parts = (self.menuBar(), self.panels, self.footer.until)
+            parts = (self.menuBar(), self.lists)
             self._hidden = [part for part in parts if part is not None and not part.isHidden()]
         for part in self._hidden:
             part.setVisible(not on)
@@ -268,18 +283,13 @@ class MainWindow(QMainWindow):
             self.setWindowTitle(f"{run.title}: {run.about}")
 
     def _on_moved(self, snapshot: Snapshot) -> None:
-        """Update the legend, and the banner with failures and violations, for a new snapshot."""
+        """Update the legend, and the banner with the errors of the program, for a new snapshot."""
         legend = next((one.legend for one in snapshot.devices if one.legend), "")
         self.legend.setText(f"<big>{escape(legend)}</big>")
         self.legend.setVisible(bool(legend))
         self._make_room()
-        broken = [f"✗ {one.title}: {one.text}" for one in snapshot.lights if one.holds is False]
-        said = (*snapshot.failures, *broken)
+        said = () if snapshot.step.failure else snapshot.failures  # or else the strip tells them
         new = [text for text in said if text not in self._said]
-        if snapshot.ended:  # the headline says the rest
-            new = (
-                [] if snapshot.step.failure else [text for text in new if text in snapshot.failures]
-            )
         if new:
             self.banner.say(new[0], self.session.theme)
         elif len(said) < len(self._said):
@@ -290,11 +300,18 @@ class MainWindow(QMainWindow):
         name = "the selected device" if index == NONE else f"device {index}"
         self.actions_table["next"].setText(f"Next of {name}")
 
+    @property
+    def _needs_room(self) -> bool:
+        """Whether the diagram shows a failure or two branches, or is shown to a hall."""
+        snapshot, is_presented = self.session.snapshot, self.actions_table["present"].isChecked()
+        is_focused = snapshot is not None and snapshot.step.is_focused
+        return is_focused or self.spacetime.is_comparing or is_presented
+
     def _make_room(self) -> None:
-        """Hide state and code while two branches are compared, and in the presentation."""
-        side, present = self.actions_table["side"], self.actions_table["present"]
-        room = self.spacetime.is_comparing or present.isChecked()
-        self.inspector.setVisible(side.isChecked() and not room)
+        """Fold state and code away while the diagram needs their room."""
+        is_wanted = self._wants_side[self._needs_room]
+        self.actions_table["side"].setChecked(is_wanted)
+        self.side.setVisible(is_wanted)
 
     def _on_remote(self, on: bool) -> None:
         """Show whether the keys of a presenter remote are read."""
@@ -317,7 +334,7 @@ class MainWindow(QMainWindow):
         """Show which line of student code is running, when a step takes long."""
         found = self.session.current_line()
         if found is None or self.session.is_running:
-            self.busy.setText("working …")
+            self.busy.setText("working … Escape stops it")
         else:
             device, place = found
             who = "The file" if device is None else f"Device {device}"
@@ -330,13 +347,15 @@ class MainWindow(QMainWindow):
         self._fit_type()
 
     def _fit_type(self) -> None:
-        """Choose type for the last row. It grows little with the window, which shows more instead."""
+        """Choose type for the last row; a larger window shows more, in hardly larger type."""
         font, centre = QApplication.font(), self.centralWidget()
         grown = min(_MOST_GROWN, max(1.0, min(self.width() / _WIDTH, self.height() / _HEIGHT)))
         pixels = round(LEAST_TYPE * grown * self.session.theme.font_scale)
         font.setPointSizeF(max(font.pointSizeF(), pixels * _POINTS_PER_INCH / self.logicalDpiY()))
         if centre is not None and centre.font() != font:
             centre.setFont(font)
+            font.setPointSizeF(_CONTROLS * font.pointSizeF())
+            self.footer.setFont(font)
 
     # -- keys and closing
 
@@ -362,8 +381,10 @@ class MainWindow(QMainWindow):
         super().keyPressEvent(event)
 
     def _escape(self) -> None:
-        """Hide the message, end the presentation mode, or clear the selection, in this order."""
-        if not self.banner.isHidden():
+        """Do the first that applies: stop, hide the message, end the presentation, deselect."""
+        if self.session.is_busy:
+            self.session.pause()
+        elif not self.banner.isHidden():
             self.banner.hide()
         elif self.actions_table["present"].isChecked():
             self.actions_table["present"].setChecked(False)
@@ -395,7 +416,7 @@ def _splitter(
         made.addWidget(widget)
         made.setStretchFactor(number, share)
     made.setSizes([1000 * share for share in shares])
-    made.setHandleWidth(12)
+    made.setHandleWidth(8)
     made.setChildrenCollapsible(False)
     return made
 

@@ -1,34 +1,35 @@
-"""Panels around the diagrams: lists of devices, messages and events, and the line to move by."""
+"""Panels below the diagrams: lists of devices, messages and events, the output, and breakpoints."""
 
 from __future__ import annotations
 
 from PyQt6.QtCore import QModelIndex, Qt
-from PyQt6.QtGui import QAction, QColor, QFont, QPainter, QPaintEvent
 from PyQt6.QtWidgets import (
-    QComboBox,
-    QCompleter,
     QHBoxLayout,
-    QLabel,
     QListWidget,
-    QPushButton,
-    QSlider,
-    QTabWidget,
     QTextBrowser,
     QVBoxLayout,
     QWidget,
 )
 
-from emulators.picture.description import STEPS
-from emulators.window.actions import Actions, controls_as_html, device_menu, message_menu
+from emulators.window.actions import controls_as_html, device_menu, message_menu
 from emulators.window.branch_tree_view import HistoryView
 from emulators.window.session import NONE, Session
 from emulators.window.snapshot import Snapshot
 from emulators.window.tables import DeviceTable, EventView, TransitTable
-from emulators.window.theme import palette_with_edges
-from emulators.window.widgets import Button, LineEdit, OutputText, TableView, describe_widget
+from emulators.window.widgets import (
+    Button,
+    LineEdit,
+    OutputText,
+    TableView,
+    TextTabs,
+    describe_widget,
+)
+
+_OF_PROGRAMS = ("History", "Output", "Breakpoints")
+"""Panels that a story has nothing for."""
 
 
-class Panels(QTabWidget):
+class Panels(TextTabs):
     """All lists below the diagrams: events, messages in transit, devices, history and more."""
 
     def __init__(self, session: Session) -> None:
@@ -43,7 +44,6 @@ class Panels(QTabWidget):
         self.controls = QTextBrowser()
         describe_widget(self.controls, "Keys", "All actions and their keys")
         self.controls.setFrameShape(QTextBrowser.Shape.NoFrame)
-        self.setDocumentMode(True)
         self.panels: dict[str, QWidget] = {
             "In transit": self.transit,
             "Events": self.events,
@@ -54,12 +54,13 @@ class Panels(QTabWidget):
             "Keys": self.controls,
         }
         for title, panel in self.panels.items():
-            self.addTab(panel, title)
+            if session.story is None or title not in _OF_PROGRAMS:
+                self.addTab(panel, title)
         session.theme_changed.connect(lambda theme: self._show_controls())
         self._show_controls()
 
     def _show_controls(self) -> None:
-        self.controls.setHtml(controls_as_html(self.session.theme))
+        self.controls.setHtml(controls_as_html(self.session.theme, self.session.story is not None))
 
 
 class DeviceList(TableView):
@@ -69,7 +70,7 @@ class DeviceList(TableView):
         super().__init__("Devices", "All devices; select one to inspect it")
         self.session = session
         self.table = DeviceTable(session, self)
-        self.show_model(self.table, ("Device", "not started", "10000"))
+        self.show_model(self.table, ("chunkserver 10", "waits to enter", "10000"))
         self.on_select(session.select_device)
         session.device_selected.connect(self._on_selected)
         self.menu_of = lambda row: device_menu(session, self.table.items[row], self)
@@ -90,7 +91,7 @@ class TransitList(TableView):
         )
         self.session = session
         self.table = TransitTable(session, self)
-        self.show_model(self.table, ("10000", "From", "To", "Ready"))
+        self.show_model(self.table, ("10000", "chunkserver 10", "chunkserver 10", "Ready"))
         self.on_select(self._on_row)
         session.message_selected.connect(self._on_selected)
         self.on_enter(
@@ -197,135 +198,3 @@ _CONDITIONS = (
     "Vote  ·  device 3  ·  round 5  ·  time 2.5  ·  failure  ·  device[2].leader == 2\n"
     "any(one.leader == 2 for one in devices)  ·  message.text == 'hello'"
 )
-_SPEEDS = (0.5, 1.0, 2.0, 4.0, 8.0, 15.0, 30.0, 100.0, 300.0, 0.0)
-
-
-_REMARKABLE = {"enter": "inside", "crash": "bad", "fail": "bad", "lose": "bad", "partition": "bad"}
-
-
-_MOST_MARKED = 20_000
-
-
-class Timeline(QSlider):
-    """Slider over the run, with marks where something remarkable has happened."""
-
-    def __init__(self, session: Session, parent: QWidget | None = None) -> None:
-        super().__init__(Qt.Orientation.Horizontal, parent)
-        self._session = session
-
-    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint the slider, and the marks above it."""
-        super().paintEvent(event)
-        theme, steps, places = self._session.theme, 0, {}
-        events = self._session.events
-        for row in events if len(events) <= _MOST_MARKED else ():
-            steps += row.kind in STEPS
-            if row.kind in _REMARKABLE:
-                share = steps / max(1, self.maximum())
-                places[round(6 + share * (self.width() - 12))] = _REMARKABLE[row.kind]
-        with QPainter(self) as painter:
-            for x, name in places.items():
-                painter.fillRect(x - 1, 0, 3, 5, QColor(getattr(theme, name)))
-
-
-class Footer(QWidget):
-    """Line at the bottom: buttons to move, the position in the run, speed and a condition."""
-
-    def __init__(self, session: Session, actions: Actions, parent: QWidget | None = None) -> None:
-        super().__init__(parent)
-        self.session = session
-        self.buttons = {
-            name: _button(actions[name], text)
-            for name, text in (
-                ("back", "◀"),
-                ("step", "Next"),
-                ("round", "Next round"),
-                ("run", "Run"),
-            )
-        }
-        self.slider = Timeline(session, self)
-        describe_widget(self.slider, "Timeline", "The position in this run; drag it to travel")
-        self.slider.setToolTip("Drag through the run")
-        self.slider.setPageStep(10)
-        self.slider.setMaximum(0)
-        self.label = QLabel(self)
-        self.speed = QComboBox(self)
-        for speed in _SPEEDS:
-            self.speed.addItem(f"{speed:g} / s" if speed else "fastest", speed)
-        self.speed.setCurrentIndex(_SPEEDS.index(session.speed))
-        describe_widget(self.speed, "Speed", "How many steps in a second while running")
-        self.speed.setToolTip("Steps in a second while running")
-        self.speed.setFocusPolicy(Qt.FocusPolicy.ClickFocus)
-        self.until = condition_field("Run until")
-        self.until.setCompleter(QCompleter([], self))
-        self._types: set[str] = set()
-        self._ended = False
-        layout = QHBoxLayout(self)
-        layout.setContentsMargins(20, 6, 20, 8)
-        layout.setSpacing(8)
-        for button in self.buttons.values():
-            layout.addWidget(button)
-        layout.addWidget(self.speed)
-        layout.addWidget(self.slider, 3)
-        layout.addWidget(self.label)
-        layout.addWidget(self.until, 1)
-        self.slider.valueChanged.connect(self._on_value)
-        self.speed.activated.connect(lambda index: session.set_speed(_SPEEDS[index]))
-        self.until.returnPressed.connect(self.run_until)
-        session.moved.connect(self._on_moved)
-        session.running.connect(lambda on: self.buttons["run"].setText("Pause" if on else "Run"))
-        session.theme_changed.connect(lambda theme: self.dress())
-        self.dress()
-
-    def dress(self) -> None:
-        """Give the button for the next message the strongest color."""
-        theme, button = self.session.theme, self.buttons["step"]
-        colors, font = button.palette(), QFont()
-        colors.setColor(colors.ColorRole.Button, QColor(theme.text))
-        colors.setColor(colors.ColorRole.ButtonText, QColor(theme.window))
-        button.setPalette(colors)
-        colors = palette_with_edges(theme)
-        colors.setColor(colors.ColorRole.Highlight, QColor(theme.muted))
-        self.slider.setPalette(colors)
-        font.setBold(True)
-        button.setFont(font)
-
-    def run_until(self) -> None:
-        """Run until the typed condition is true, and give the keyboard back to the window."""
-        self.until.clearFocus()
-        self.session.request("run_until", self.until.text())
-
-    def _on_value(self, value: int) -> None:
-        self.session.request("go_to", value)
-        self._say(value)
-
-    def _on_moved(self, snapshot: Snapshot) -> None:
-        self.buttons["round"].setVisible(snapshot.synchronous)
-        seen = {event.type for event in snapshot.events if event.type} - self._types
-        if seen:
-            self._types |= seen
-            self.until.setCompleter(QCompleter(sorted(self._types), self))
-        steps = next(one.steps for one in snapshot.branches if one.number == snapshot.branch)
-        if self.slider.isSliderDown():
-            return
-        self.slider.blockSignals(True)
-        self.slider.setMaximum(max(steps, snapshot.position))
-        self.slider.setValue(snapshot.position)
-        self.slider.blockSignals(False)
-        self._ended = snapshot.ended
-        self._say(snapshot.position)
-
-    def _say(self, position: int) -> None:
-        """Say how many steps there are where that is known: after the end, and after going back."""
-        known = self._ended or position < self.slider.maximum()
-        self.label.setText(f"step {position}" + f" of {self.slider.maximum()}" * known)
-
-
-def _button(action: QAction, text: str) -> QPushButton:
-    """Return a button for an action of the window; it never takes the keyboard."""
-    made = QPushButton(text)
-    made.setToolTip(action.toolTip())
-    made.setAccessibleName(action.text())
-    made.setFocusPolicy(Qt.FocusPolicy.NoFocus)
-    made.clicked.connect(action.trigger)
-    return made

@@ -37,6 +37,7 @@ from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture
 from emulators.course.device_classes import find_algorithms
 from emulators.errors import UsageError
+from emulators.page.captioned_run import captioned_run
 from emulators.runs.run import RunConfig, check
 from emulators.start.file_locations import INSTALLED, ORIGINALS, SCRIPT, command
 from emulators.stdlib.loader import PROJECT
@@ -70,6 +71,7 @@ class StartWindow(QWidget):
         self.lectures.currentItemChanged.connect(lambda item, before: self._on_lecture())
         self.algorithm.activated.connect(lambda index: self._enough_devices())
         self.start_button.clicked.connect(self.start)
+        self.watch_button.clicked.connect(self.watch)
         self.seed_button.clicked.connect(self._new_seed)
         self.folder_button.clicked.connect(self._ask_folder)
         self.theme_box.activated.connect(self._on_theme)
@@ -101,6 +103,7 @@ class StartWindow(QWidget):
             self.theme_box.addItem(themes.theme(name).title, name)
         self.start_button = Button("Start")
         self.start_button.setDefault(True)
+        self.watch_button = Button("Watch a run")
         self.tabs = QTabWidget()
         self.tabs.setTabsClosable(True)
         self.tabs.setDocumentMode(True)
@@ -123,6 +126,7 @@ class StartWindow(QWidget):
         self._row(form, "&Colours", self.theme_box, "The theme of the windows")
         _with_tip(self.lectures, "Lectures", "All lectures with their titles")
         _with_tip(self.start_button, "Start", "Start a run; any number can run at the same time")
+        _with_tip(self.watch_button, "Watch a run", "See a right run of the lecture, with captions")
         _with_tip(self.seed_button, "Draw a seed", "Draw a seed that stays for the next runs")
         _with_tip(self.folder_button, "Another folder", "Take the exercise files of another folder")
         _with_tip(self.tabs, "Runs", "What the runs print")
@@ -133,7 +137,10 @@ class StartWindow(QWidget):
         column.addWidget(heading)
         column.addWidget(self.lectures, 1)
         column.addLayout(form)
-        column.addWidget(self.start_button)
+        buttons = QHBoxLayout()
+        buttons.addWidget(self.start_button, 1)
+        buttons.addWidget(self.watch_button)
+        column.addLayout(buttons)
         self.split = QSplitter()
         self.split.addWidget(left)
         self.split.addWidget(self._right())
@@ -212,6 +219,7 @@ class StartWindow(QWidget):
         self.algorithm.clear()
         lecture = self.lecture
         self.start_button.setEnabled(bool(lecture.file))
+        self.watch_button.setVisible(_has_captioned_run(lecture))
         if not lecture.file:
             self._say(f"Lecture {lecture.number} has no exercise here: {lecture.title}", bad=False)
             return
@@ -257,9 +265,18 @@ class StartWindow(QWidget):
         except UsageError as error:
             self._say(str(error))
             return None
+        return self._open_tab(
+            arguments, f"{self.algorithm.currentText()} {self.type.currentData()}"
+        )
+
+    def watch(self) -> RunView:
+        """Play the captioned run of the chosen lecture, in a window of its own."""
+        number = self.lecture.number
+        return self._open_tab(["watch", "--lecture", str(number)], f"Watch lecture {number}")
+
+    def _open_tab(self, arguments: list[str], title: str) -> RunView:
         self.banner.hide()
         view = RunView(arguments, self.theme, self)
-        title = f"{self.algorithm.currentText()} {self.type.currentData()}"
         self.hint.hide()
         self.tabs.show()
         self.tabs.setCurrentIndex(self.tabs.addTab(view, f"{title} …"))
@@ -366,6 +383,13 @@ def usual_algorithm(path: Path, found: list[str], networks: Collection[str] = ()
         name for name in found if not (name in bases and name.endswith("Device"))
     ]
     return next(iter(whole or found), "")
+
+
+def _has_captioned_run(lecture: Lecture) -> bool:
+    try:
+        return captioned_run(lecture) is not None
+    except UsageError:  # it is damaged, which watching it says
+        return True
 
 
 def _with_tip(widget: QWidget, title: str, tip: str) -> None:

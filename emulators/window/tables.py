@@ -122,7 +122,7 @@ class EventTable(TextTable):
     def cells(self, item: int) -> tuple[str, ...]:
         """Return the texts for an event."""
         event = self.session.events[item]
-        return str(event.row), f"{seconds(event.time):.6g}", words_of(event)
+        return str(event.row), f"{seconds(event.time):.6g}", words_of(event, self.session.names)
 
     def color(self, item: int, theme: Theme) -> str:
         """Return the color for an event: that of its device, unless something is wrong."""
@@ -160,7 +160,8 @@ class EventFilter(QSortFilterProxyModel):
             return False
         if self._type and self._type not in (event.kind, event.type):
             return False
-        return not self._text or self._text in f"{event.type} {words_of(event)}".casefold()
+        words = words_of(event, self._table.session.names) if self._text else ""
+        return self._text in f"{event.type} {words}".casefold()
 
 
 class DeviceTable(TextTable):
@@ -177,7 +178,8 @@ class DeviceTable(TextTable):
         """Return the texts for a device."""
         place = item.place
         where = "" if place is None else str(place.line)
-        state = item.condition or ("running" if place is not None else "not started")
+        is_running = place is not None or self.session.story is not None
+        state = item.condition or ("running" if is_running else "not started")
         return item.name or str(item.index), state, where, item.text
 
     def color(self, item: DeviceView, theme: Theme) -> str:
@@ -198,7 +200,7 @@ class TransitTable(TextTable):
 
     def cells(self, item: MessageInTransit) -> tuple[str, ...]:
         """Return the texts for a message."""
-        ready = "now" if item.ready else "later"
+        ready = "now" if item.ready else "later" if self.session.story is None else ""
         source, to = (item.names.get(end, str(end)) for end in (item.source, item.destination))
         return str(item.serial), source, to, ready, item.text
 
@@ -280,7 +282,8 @@ class EventView(QWidget):
         """Update the lists of devices and kinds in the filter."""
         if self.device.count() != len(snapshot.devices) + 1:
             self.device.clear()
-            self.device.addItems([_ALL, *(str(one.index) for one in snapshot.devices)])
+            names = (view.name or str(view.index) for view in snapshot.devices)
+            self.device.addItems([_ALL, *names])
         for event in snapshot.events:
             for name in (event.kind, event.type):
                 if name and name not in self._kinds:

@@ -20,6 +20,8 @@ from emulators.picture.shapes import Box, Point
 
 LEAST_TYPE = 16
 """Pixels of the smallest letters that the last row has to read."""
+MARGIN = 20
+"""Pixels beside all that the window shows."""
 PRESENTATION = 1.4
 """How much larger the type is in presentation mode."""
 

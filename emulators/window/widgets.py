@@ -11,12 +11,13 @@ from PyQt6.QtCore import (
     QEvent,
     QItemSelection,
     QModelIndex,
+    QRectF,
     QSize,
     Qt,
     QTimer,
     pyqtSignal,
 )
-from PyQt6.QtGui import QColor, QContextMenuEvent, QKeyEvent, QPalette
+from PyQt6.QtGui import QColor, QContextMenuEvent, QFont, QKeyEvent, QPainter, QPaintEvent, QPalette
 from PyQt6.QtWidgets import (
     QAbstractItemView,
     QFrame,
@@ -32,13 +33,15 @@ from PyQt6.QtWidgets import (
     QSizePolicy,
     QStyledItemDelegate,
     QStyleOptionViewItem,
+    QTabBar,
     QTableView,
+    QTabWidget,
     QToolButton,
     QWidget,
 )
 
 from emulators.window.actions import open_menu
-from emulators.window.theme import Theme, blend
+from emulators.window.theme import Theme, blend, pen
 
 
 def describe_widget(widget: QWidget, name: str, description: str) -> None:
@@ -94,6 +97,111 @@ class Button(QPushButton):
             self.click()
         else:
             super().keyPressEvent(event)
+
+
+class FlatButton(QPushButton):
+    """Button with round corners that never takes the keyboard.
+
+    The one that `is_strong` is dark, and one that `is_lit` shows that something is switched on.
+    """
+
+    def __init__(self, text: str, tip: str, parent: QWidget | None = None) -> None:
+        super().__init__(text, parent)
+        self.is_strong = self.is_lit = False
+        self.setToolTip(tip)
+        self.setFocusPolicy(Qt.FocusPolicy.NoFocus)
+
+    def sizeHint(self) -> QSize:  # noqa: N802
+        """Return the size of the text with some room around it."""
+        metrics = self.fontMetrics()
+        width = metrics.horizontalAdvance(self.text()) * (1.15 if self.is_strong else 1)
+        return QSize(
+            round(max(width, 1.2 * metrics.height()) + 1.3 * metrics.height()),
+            metrics.height() + 14,
+        )
+
+    def minimumSizeHint(self) -> QSize:  # noqa: N802
+        """Return the usual size, so that the text is never cut."""
+        return self.sizeHint()
+
+    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
+        """Paint the button in the colors of its palette."""
+        colors, font = self.palette(), QFont(self.font())
+        ground, ink = colors.button().color(), colors.buttonText().color()
+        edge = QColor(blend(ground.name(), ink.name(), 0.35))
+        if self.is_strong:
+            ground, ink, edge = ink, ground, ink
+        elif self.is_lit:
+            ground, ink = colors.highlight().color(), colors.highlightedText().color()
+        font.setBold(self.is_strong)
+        with QPainter(self) as painter:
+            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+            painter.setPen(pen(edge))
+            painter.setBrush(QColor(blend(ground.name(), ink.name(), 0.15 * self.isDown())))
+            painter.drawRoundedRect(QRectF(self.rect()).adjusted(0.5, 0.5, -0.5, -0.5), 6, 6)
+            painter.setPen(ink)
+            painter.setFont(font)
+            painter.drawText(self.rect(), Qt.AlignmentFlag.AlignCenter, self.text())
+
+
+class Card(QWidget):
+    """Sheet with round corners on which a view lies."""
+
+    def __init__(self, view: QWidget) -> None:
+        super().__init__()
+        layout = QHBoxLayout(self)
+        layout.setContentsMargins(4, 4, 4, 4)
+        layout.addWidget(view)
+
+    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
+        """Paint the sheet and its edge."""
+        with QPainter(self) as painter:
+            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+            painter.setPen(pen(self.palette().midlight().color()))
+            painter.setBrush(self.palette().base())
+            painter.drawRoundedRect(QRectF(self.rect()).adjusted(0.5, 0.5, -0.5, -0.5), 10, 10)
+
+
+class TextTabs(QTabWidget):
+    """Pages whose tabs are plain words; that of the shown page is underlined."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.setTabBar(_TextTabBar())
+        self.setDocumentMode(True)
+        self.setUsesScrollButtons(False)
+
+    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
+        """Paint no frame."""
+
+
+class _TextTabBar(QTabBar):
+    def tabSizeHint(self, index: int) -> QSize:  # noqa: N802
+        metrics = self.fontMetrics()
+        return QSize(metrics.horizontalAdvance(self.tabText(index)) + 20, metrics.height() + 5)
+
+    def minimumTabSizeHint(self, index: int) -> QSize:  # noqa: N802
+        return QSize(40, self.tabSizeHint(index).height())
+
+    def tabLayoutChange(self) -> None:  # noqa: N802
+        if self.expanding():
+            self.setExpanding(False)
+
+    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
+        colors = self.palette()
+        with QPainter(self) as painter:
+            for index in range(self.count()):
+                area = self.tabRect(index).adjusted(4, 0, 0, -2)
+                is_chosen = index == self.currentIndex() and self.count() > 1
+                painter.setPen((colors.text() if is_chosen else colors.placeholderText()).color())
+                text = self.fontMetrics().elidedText(
+                    self.tabText(index), Qt.TextElideMode.ElideLeft, area.width()
+                )
+                painter.drawText(area, Qt.AlignmentFlag.AlignVCenter, text)
+                if is_chosen:
+                    line = colors.highlight() if self.hasFocus() else colors.text()
+                    width = self.fontMetrics().horizontalAdvance(text)
+                    painter.fillRect(area.x(), area.bottom(), width, 2, line)
 
 
 class TallRows(QStyledItemDelegate):
@@ -262,7 +370,7 @@ class Banner(QFrame):
         self._bad, self._text = bad, text
         first, newline, rest = escape(text).partition("\n")
         self.label.setText(
-            f"<p style='white-space:pre-wrap'><font size='+2'>{first}</font>{newline}{rest}"
+            f"<p style='white-space:pre-wrap'><font size='+1'>{first}</font>{newline}{rest}"
         )
         self.dress(theme)
         self.show()
