@@ -185,11 +185,6 @@ def rule_of(devices: Iterable[object]) -> str:
     """Return the first sentence of the class of all devices, if there is only one."""
     kinds = {type(device) for device in devices}
     lineage = kinds.pop().__mro__[:-1] if len(kinds) == 1 else ()
-    text = next(
-        (kind.__doc__ for kind in lineage if kind.__doc__ and not is_of_framework(kind)), ""
-    )
-    return (
-        " ".join(inspect.cleandoc(text).partition("\n\n")[0].split())
-        .partition(". ")[0]
-        .removesuffix(".")
-    )
+    texts = (kind.__doc__ for kind in lineage if kind.__doc__ and not is_of_framework(kind))
+    paragraph = inspect.cleandoc(next(texts, "")).partition("\n\n")[0]
+    return " ".join(paragraph.split()).partition(". ")[0].removesuffix(".")
