@@ -299,8 +299,8 @@ class Narrator(Observer):
         with beside_run(self._run.scheduler):
             if step is not None and step.look is not None:
                 seen[actor] = step.look
-            elif running == actor:
-                seen[actor] = scene.look(actor, of_program(stack(sys._getframe())))
+            elif running == actor and (frames := of_program(stack(sys._getframe()))):
+                seen[actor] = scene.look(actor, frames)
             if step is not None and actor != NOBODY:
                 seen[actor] = (seen.get(actor) or scene.look(actor))._replace(place=step.place)
             scene.update(

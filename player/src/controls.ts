@@ -89,6 +89,14 @@ function connectFilters(player: Player): void {
   find("#together").onclick = () => set({ broadcasts: !player.filter.broadcasts });
 }
 
+/** Stop only at the messages of the device at hand; again: at all. */
+function followDevice(player: Player): void {
+  const choice = find<HTMLSelectElement>("#device");
+  choice.value = String(player.filter.device === NOBODY ? player.device?.index ?? NOBODY : NOBODY);
+  unfold("#more", true);
+  choice.dispatchEvent(new Event("change"));
+}
+
 function connectSearch(player: Player): void {
   const field = find<HTMLInputElement>("#search");
   field.onkeydown = ({ key, shiftKey }) => {
@@ -108,17 +116,18 @@ function toggleTheme(): void {
 
 function connectKeys(player: Player): void {
   const click = (selector: string) => () => find(selector).click();
-  const focus = (selector: string) => () => {
+  const search = () => {
     unfold("#more", true);
     player.show();
-    find(selector).focus();
+    find("#search").focus();
   };
-  const actions: Record<string, () => void> = {
+  const actions: Record<string, (isShifted: boolean) => void> = {
     " ": click("#next"), b: click("#back"), ArrowRight: () => player.move(1), ArrowLeft: () => player.move(-1),
     Home: click("#first"), End: () => player.go(player.last), Enter: () => player.go(player.last),
     PageDown: () => player.go(player.at + 10), PageUp: () => player.go(player.at - 10),
-    ".": click("#change"), ",": click("#change-back"), n: () => player.nextOfDevice(), r: click("#play"),
-    k: click("#together"), i: focus("#device"), "/": focus("#search"), c: click("#causes"), m: click("#list"),
+    ".": () => player.move(1), ",": () => player.move(-1),
+    c: (isShifted) => player.move(isShifted ? -1 : 1, { changes: true }), n: () => player.nextOfDevice(), r: click("#play"),
+    k: click("#together"), d: () => followDevice(player), "/": search, p: click("#causes"), m: click("#list"),
     F7: click("#unfold"), t: toggleTheme, "0": () => { player.spacetime.toggleWhole(); player.show(); },
   };
   document.addEventListener("keydown", (press) => {
@@ -128,6 +137,6 @@ function connectKeys(player: Player): void {
     if (!action || ctrlKey || metaKey || altKey || within("#search")) return;
     if (key === "Enter" ? within("a, button, select") : key !== " " && within("select")) return;
     press.preventDefault();
-    action();
+    action(press.shiftKey);
   });
 }

@@ -13,6 +13,7 @@ export function showHeadline(step: Step, together: boolean): void {
   find("#above").className = step.is_rule ? "soft" : "";
   find("#sentence").replaceChildren(...coloured(together && broadcast ? broadcast.sentence : step.sentence));
   find("#sentence").className = step.tone;
+  find("#headline").className = step.is_end ? "end" : "";
   find("#detail").textContent = step.detail;
   find("#failure").hidden = !failure;
   find("#failure").replaceChildren(...failure ? [make("b", "bad", `✗ ${failure.title}:`), " ", ...coloured(failure.sentence)] : []);

@@ -61,7 +61,7 @@ export class Player {
   }
 
   /** The device whose state is shown: the selected one, or the one that this step is about. */
-  private get device(): DeviceView | undefined {
+  get device(): DeviceView | undefined {
     const { actor, devices, failure } = this.step;
     return devices[this.selected] ?? devices[actor] ?? devices[failure?.devices[0] ?? 0];
   }
@@ -175,7 +175,7 @@ export class Player {
   private showPosition(): void {
     const { number, is_end } = this.story.steps[this.last]!;
     const steps = number - Number(is_end);
-    const count = this.step.is_end ? `end, ${steps} step${steps === 1 ? "" : "s"}` : `step ${this.step.number} of ${steps}`;
+    const count = `step ${Math.min(this.step.number, steps)} of ${steps}`;
     find("#count").textContent = count;
     find("#count").style.minWidth = `${7 + 2 * String(steps).length}ch`;
     find<HTMLInputElement>("#position").value = String(this.at);

@@ -19,7 +19,7 @@ const sentence = async () => (await page.textContent("#sentence"))!;
 
 test("a page opens at its failure, where an arrow says that one device waits for another", { skip }, async () => {
   await open(deadlock);
-  assert.match(await count(), /^end/);
+  assert.match(await count(), /^step (\d+) of \1$/);
   assert.match((await page.textContent("#failure"))!, /^✗ .*waits for/);
   assert.ok(await page.locator("#network text", { hasText: "waits for" }).count());
 });
@@ -33,7 +33,7 @@ test("Space, B, Home and End move through the run", { skip }, async () => {
   await press("b");
   assert.equal(await sentence(), first);
   await press("End");
-  assert.match(await count(), /^end/);
+  assert.match(await sentence(), /^Deadlock/);
 });
 
 test("Space is the next step also after a click on a button", { skip }, async () => {
@@ -56,9 +56,9 @@ test("a link leads to its step, and one that names an event to the step of that"
 
 test("Next change and the way back stop where a mark changes", { skip }, async () => {
   const changes = (await story()).steps.filter((told) => told.changes_mark).map((told) => told.number);
-  await press("Home", ".", ".", ".");
+  await press("Home", "c", "c", "c");
   assert.equal(await step(), changes[2]);
-  await press(",");
+  await press("Shift+C");
   assert.equal(await step(), changes[1]);
 });
 

@@ -17,7 +17,7 @@ const told: Record<string, { steps: unknown[]; stops: [StepFilter, boolean[]][] 
 const walked = (steps: number) => page.evaluate((length) => Array.from({ length }, () => {
   const text = (selector: string) => document.querySelector(selector)!.textContent!;
   const seen = {
-    number: /^end|\d+/.exec(text("#count"))![0], above: text("#above"), sentence: text("#sentence"), detail: text("#detail"),
+    count: text("#count"), above: text("#above"), sentence: text("#sentence"), detail: text("#detail"),
     failure: text("#failure"), lights: Array.from(document.querySelectorAll("#lights li"), (light) => light.textContent),
   };
   const lit = document.querySelector("#details:not([hidden]) #code [aria-current]");
@@ -58,7 +58,7 @@ test("a broadcast is one step", { skip }, async () => {
 
 test("a changed leaf of a state is marked with its former value, and in view", { skip }, async () => {
   await open(`${folder}/tree.html#step=0`);
-  while (!await page.locator("#state .was").count()) await press(".");
+  while (!await page.locator("#state .was").count()) await press("c");
   const [leaf, card] = [(await page.locator("#state ins").first().boundingBox())!, (await page.locator("#state").boundingBox())!];
   assert.ok(card.y < leaf.y && leaf.y + leaf.height <= card.y + card.height);
 });

@@ -81,7 +81,7 @@ class greenlet:  # noqa: N801 - its name in the library
         It looks for them itself: where code in C calls a function in Python, the way from one to
         the other lies in memory that is the stack of whoever runs.
         """
-        if self._turn is None:
+        if self._turn is None or self is _current:
             return []
         self._asked = _current
         run_sync(self._turn)

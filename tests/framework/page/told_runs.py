@@ -57,10 +57,10 @@ def words(sentence):
     return "".join(part.text for part in sentence)
 
 
-def _seen(step):
+def _seen(step, last):
     signs = {True: "✓", False: "✗", None: "○"}
     return {
-        "number": "end" if step.is_end else str(step.number),
+        "count": f"step {min(step.number, last)} of {last}",
         "above": words(step.above),
         "sentence": words(step.sentence),
         "detail": step.detail,
@@ -81,7 +81,8 @@ def write(folder):
     for name, config in RUNS.items():
         (folder / f"{name}.html").write_text(page_of(config), encoding="utf-8")
         steps, rows = in_window(config)
-        told[name] = {"steps": [*map(_seen, steps)], "stops": [*_stops(steps, rows)]}
+        seen = [_seen(step, steps[-2].number) for step in steps]
+        told[name] = {"steps": seen, "stops": [*_stops(steps, rows)]}
     (folder / "window.json").write_text(json.dumps(told), encoding="utf-8")
 
 
