@@ -28,7 +28,7 @@ MOST_ARROWS = 1200
 LEAST_COLUMN = 0.125
 """With more messages, or narrower events, a diagram that scrolls shows densities instead."""
 _LEAST_LABELLED = 0.85
-_MOST_LABELS = 8
+_MOST_LABELS = 6
 """Messages that are tried for a label in a diagram that scrolls."""
 _LOST_AT = 0.72
 _REACH = 0.5
@@ -96,6 +96,8 @@ class Diagram:
         self._operations = [
             span for span in spans if span.kind == "operation" and not self.is_dense
         ]
+        for y in (grid.y(device) or 0.0 for device in grid.lanes):
+            self.labels.obstacles.append(Obstacle(Point(0, y), Point(grid.width, y), 0.6))
         self._light(self._focus.decisive if grid.is_fitted else step.event)
         self.shapes += [*ground.times(grid, history), *ground.lanes(grid, spans, choices.device)]
         if self.is_dense:
@@ -238,7 +240,7 @@ class Diagram:
             text = "✗ " * (weight == 3) + self._history.rows[arrow.start].text
             style = {3: _WRONG, 2: Style("on_color", ink, ink, True)}.get(weight)
             ends = [Point(end.x, end.y - line.rise) for end in (line.tail, line.tip)]
-            most = math.inf if weight else 4.4 if is_fitted else 2.4
+            most = math.inf if weight else 2.9 if is_fitted else 0.85
             if arrow.group not in self._said and self.labels.add(
                 text, style or Style(ink, outline=ink), along(*ends), most, arrow.group
             ):
@@ -268,22 +270,8 @@ class Diagram:
             self.labels.taken.append(Box.around(at, 1.3, 1.3))
         elif kind == "crash":
             self._cross(at, 1.4 * size, ink)
-        elif kind in _UNMARKED:
-            pass  # an arrow, a bar or the ground shows it
-        elif relation in (PAST, FUTURE):
-            way = 1.4 * size if relation == FUTURE else -1.4 * size
-            shapes.append(
-                Shape("polygon", (x + way, y, x - way, y - way, x - way, y + way), "", ink)
-            )
-        elif relation == CONCURRENT:
-            shapes.append(Shape("disc", (x, y, 0.8 * size), ink, "surface", opacity=0.5))
-        elif kind in _STROKES:
-            shapes.append(Shape("line", (x, y - 1.7 * size, x, y + 1.7 * size), ink))
-        elif kind in _DIAMONDS:
-            corners = x, y - size, x + size, y, x, y + size, x - size, y
-            shapes.append(Shape("polygon", corners, ink, ink))
-        else:
-            shapes.append(Shape("disc", (x, y, size), fill=ink))
+        elif kind not in _UNMARKED:
+            shapes.append(_mark(kind, relation, at, size, ink))
         is_guilty = row in self._focus.guilty and not is_decisive and row not in self.bars
         if is_guilty or relation == SELECTED:
             ring = "text" if relation == SELECTED else "bad"
@@ -415,6 +403,21 @@ class Diagram:
 
         line = min(self.lines, key=away, default=None)
         return line if line is not None and away(line) <= _REACH else None
+
+
+def _mark(kind: str, relation: str, at: Point, size: float, ink: str) -> Shape:
+    """Return the mark of an event: by what it is to the selected one, or else by its kind."""
+    x, y = at
+    if relation in (PAST, FUTURE):
+        way = 1.4 * size if relation == FUTURE else -1.4 * size
+        return Shape("polygon", (x + way, y, x - way, y - way, x - way, y + way), "", ink)
+    if relation == CONCURRENT:
+        return Shape("disc", (x, y, 0.8 * size), ink, "surface", opacity=0.5)
+    if kind in _STROKES:
+        return Shape("line", (x, y - 1.7 * size, x, y + 1.7 * size), ink)
+    if kind in _DIAMONDS:
+        return Shape("polygon", (x, y - size, x + size, y, x, y + size, x - size, y), ink, ink)
+    return Shape("disc", (x, y, size), fill=ink)
 
 
 def _at(tail: Point, tip: Point, x: float) -> Point:

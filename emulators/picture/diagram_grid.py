@@ -57,9 +57,11 @@ class Grid:
         self.width, self.height, self.first, self.column, _ = viewport
         self.lanes, self.names = lanes, names
         self.strip = [line for text in strip for line in wrapped(text, self.width - 2, 3)]
-        self.left = 1.3 + max((text_width(name, True) for name in names), default=0)
         self.bottom = self.height - (LINE * len(self.strip) + 1 if self.strip else 0.3)
         self.lane = min(_TALLEST, max(0.1, self.bottom - TOP) / max(1, len(lanes)))
+        widest = max((text_width(name, True) for name in names), default=0)
+        self.name_size = 1.3 if self.lane > 2 and widest < 2 else 1.0
+        self.left = 1.3 + self.name_size * widest
         self.rows: Sequence[int] = ()
         self.count, self.is_fitted = 0, False
         self._xs: list[float] = []

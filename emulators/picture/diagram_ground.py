@@ -111,8 +111,9 @@ def margins(grid: Grid, selected: int) -> Iterator[Shape]:
     for device, name in [*zip(grid.lanes, grid.names, strict=True)][::every]:
         y = grid.y(device) or 0.0
         if device == selected != OTHERS:
-            yield Shape("box", (0.2, y - 0.65, grid.left - 0.6, 1.3, 0.3), "text")
-        yield Shape("text", (grid.left - 0.7, y), ink_of(device), "", name, device != OTHERS, "end")
+            yield Shape("box", (0.2, y - 0.75, grid.left - 0.6, 1.5, 0.3), "text")
+        at = grid.left - 0.7, y
+        yield Shape("text", at, ink_of(device), "", name, device != OTHERS, "end", grid.name_size)
     if grid.strip:
         yield from strip(grid.strip, grid.bottom + 0.25, grid.width)
 

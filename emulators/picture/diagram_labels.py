@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterable
+from itertools import product
 from typing import NamedTuple
 
 from emulators.picture.drawing import Shape, text_width
@@ -16,8 +17,9 @@ LINE = 1.2
 """Height of a line of text."""
 _FORMS = ((20.0, 1), (13.0, 2), (8.0, 2), (8.0, 1))
 """Width and lines in which a label is tried, the best first."""
-_CUT = 2.0
-"""A label that is not whole is as bad as one that covers so many arrows."""
+_WRAPPED, _CUT = 0.9, 3.0
+"""A label in two lines, or one that is not whole, is as bad as one that covers so many arrows."""
+_EQUAL = 0.001
 
 Places = Callable[[float, float], Iterable[tuple[Point, float]]]
 """The middles at which a label of some width and height could stand, each with its cost."""
@@ -63,13 +65,13 @@ class Labels:
         area, best, tried = self._area, None, []
         for room, count in forms:
             lines = wrapped(text, min(room, area.width - 1), count, style.bold)
-            extra = 0.3 * len(tried) + _CUT * (" ".join(lines) != " ".join(text.split()))
+            extra = _WRAPPED * (len(lines) > 1) + _CUT * (" ".join(lines) != " ".join(text.split()))
             if not lines or lines in tried or extra >= most:
                 continue
             tried.append(lines)
             width = max(text_width(line, style.bold) for line in lines) + 0.6
             height = LINE * len(lines) + 0.15
-            boxes = [(self._within(at, width, height), cost) for at, cost in places(width, height)]
+            boxes = [self._within(at, width, height, cost) for at, cost in places(width, height)]
             for box, cost in self._costs(boxes, owner, most - extra):
                 best, most = (box, lines), cost + extra
         if best is None:
@@ -82,11 +84,13 @@ class Labels:
             self.shapes.append(Shape("text", at, style.ink, "", line, style.bold, "middle"))
         return box
 
-    def _within(self, middle: Point, width: float, height: float) -> Box:
+    def _within(self, middle: Point, width: float, height: float, cost: float) -> tuple[Box, float]:
+        """Return a box that is moved into the area, and its cost with that of the move."""
         area = self._area
         x = max(area.x, min(middle.x - width / 2, area.x + area.width - width))
         y = max(area.y, min(middle.y - height / 2, area.y + area.height - height))
-        return Box(x, y, width, height)
+        moved = math.hypot(x + width / 2 - middle.x, y + height / 2 - middle.y)
+        return Box(x, y, width, height), cost + moved
 
     def _costs(
         self, boxes: list[tuple[Box, float]], owner: int, most: float
@@ -101,7 +105,7 @@ class Labels:
             if cost >= most or any(map(grown.overlaps, taken)):
                 continue
             covered = (line for line in near if line.owner != owner and _crosses(grown, line))
-            if (total := cost + sum(line.cost for line in covered)) < most:
+            if (total := cost + sum(line.cost for line in covered)) < most - _EQUAL:
                 most = total
                 yield box, total
 
@@ -124,17 +128,15 @@ def along(tail: Point, tip: Point) -> Places:
     length = math.hypot(dx, dy) or 1.0
 
     def places(width: float, height: float) -> Iterable[tuple[Point, float]]:
-        if abs(dy) > height + 1.8 or dx > width + 2.5:
-            for share in (0.5, 0.38, 0.62, 0.26, 0.74, 0.15, 0.85):
+        if abs(dy) > height + 3 or dx > width + 4:
+            for share in (0.5, 0.4, 0.6, 0.3, 0.7, 0.2, 0.8):
                 yield Point(tail.x + share * dx, tail.y + share * dy), 0.0
         away = ((abs(dy) * width + abs(dx) * height) / length / 2 + 0.3) / length
-        for share in (0.5, 0.25, 0.75, 1.0):
-            x, y = tail.x + share * dx, tail.y + share * dy
-            for side in (1, -1):
-                if abs(dy) > dx:
-                    yield Point(x + side * (width / 2 + 0.3 + height / 2 * dx / abs(dy)), y), 0.5
-                else:
-                    yield Point(x + side * away * dy, y - side * away * dx), 0.5
+        right, down = away * dy, -away * dx
+        if abs(dy) > dx:
+            right, down = width / 2 + 0.3 + height / 2 * dx / abs(dy), 0
+        for share, side in product((0.5, 0.3, 0.7, 0.12, 0.88), (1, -1)):
+            yield Point(tail.x + share * dx + side * right, tail.y + share * dy + side * down), 0.5
 
     return places
 

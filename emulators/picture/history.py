@@ -206,7 +206,7 @@ class EventIndex:
 
     @property
     def others(self) -> tuple[str, ...]:
-        """The name of the folded lane of a crowd, and its name while one more device is unfolded."""
+        """The names of the folded lane of a crowd: as usual, and with one more device unfolded."""
         folded = len(self.lanes) - len(_UNFOLDED)
         return (f"{folded} others", f"{folded - 1} others") if len(self.lanes) >= CROWD else ()
 

@@ -35,6 +35,7 @@ export class Diagram {
       start <= grid.rows.at(-1)! && (end !== null && end < step.rows ? end : start) >= grid.rows[0]! - 2);
     const isDense = (grid.column < 0.125 || arrows.length > 1200) && grid.rows.length > 0 && !grid.isFitted;
     this.operations = spans.filter((span) => span.kind === "operation" && !isDense);
+    for (const y of grid.lanes.map((device) => grid.y(device)!)) this.labels.obstacles.push([0, y, grid.width, y, 0.6]);
     const [lit, width] = [grid.isFitted ? focus.decisive : step.event, Math.max(0.4, grid.column)];
     if (grid.has(lit) && grid.x(lit) > grid.left) this.add("box", [grid.x(lit) - width / 2, TOP, width, grid.bottom - TOP, 0.35], "", "lit");
     this.shapes.push(...times(grid, story), ...lanes(grid, spans, choices.device), ...isDense ? densities(grid, story) : []);
@@ -120,11 +121,11 @@ export class Diagram {
     const { isFitted } = this.grid;
     const own = ({ arrow }: Line) => Number([arrow.source, arrow.destination].includes(this.choices.device));
     const lines = all.filter((line) => line.relation !== "concurrent").sort((a, b) => b.weight - a.weight || own(b) - own(a) || b.tip[0] - a.tip[0]);
-    for (const { arrow, weight, tail, tip, rise } of isFitted ? lines : lines.slice(0, 8)) {
+    for (const { arrow, weight, tail, tip, rise } of isFitted ? lines : lines.slice(0, 6)) {
       const [ink, text] = [inkOf(arrow.source), (weight === 3 ? "✗ " : "") + this.story.rows[arrow.start]!.text];
       const style = weight === 3 ? WRONG : weight === 2 ? { ...WRONG, fill: ink, outline: ink } : { ink, outline: ink };
       const places = along([tail[0], tail[1] - rise], [tip[0], tip[1] - rise]);
-      if (!this.said.has(arrow.group) && this.labels.add(text, style, places, weight ? Infinity : isFitted ? 4.4 : 2.4, arrow.group))
+      if (!this.said.has(arrow.group) && this.labels.add(text, style, places, weight ? Infinity : isFitted ? 2.9 : 0.85, arrow.group))
         this.said.add(arrow.group);
     }
   }

@@ -16,6 +16,7 @@ export class Grid {
   readonly left: number;
   readonly bottom: number;
   readonly lane: number;
+  readonly nameSize: number;
   column: number;
   rows: number[] = [];
   count = 0;
@@ -25,9 +26,11 @@ export class Grid {
   constructor(private readonly viewport: Viewport, readonly lanes: number[], readonly names: string[], strip: string[]) {
     ({ width: this.width, column: this.column } = viewport);
     this.strip = strip.flatMap((text) => wrapped(text, viewport.width - 2, 3));
-    this.left = 1.3 + Math.max(0, ...names.map((name) => textWidth(name, true)));
     this.bottom = viewport.height - (strip.length ? LINE * this.strip.length + 1 : 0.3);
     this.lane = Math.min(9, Math.max(0.1, this.bottom - TOP) / Math.max(1, lanes.length));
+    const widest = Math.max(0, ...names.map((name) => textWidth(name, true)));
+    this.nameSize = this.lane > 2 && widest < 2 ? 1.3 : 1;
+    this.left = 1.3 + this.nameSize * widest;
   }
 
   scroll(count: number): this {

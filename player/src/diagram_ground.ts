@@ -80,8 +80,9 @@ export function densities(grid: Grid, story: Story): Shape[] {
 export function* margins(grid: Grid, selected: number): Generator<Shape> {
   for (let place = 0; place < grid.lanes.length; place += Math.ceil(1 / grid.lane)) {
     const device = grid.lanes[place]!, y = grid.y(device)!;
-    if (device === selected && device !== OTHERS) yield { kind: "box", at: [0.2, y - 0.65, grid.left - 0.6, 1.3, 0.3], ink: "text" };
-    yield { kind: "text", at: [grid.left - 0.7, y], ink: inkOf(device), text: grid.names[place], bold: device !== OTHERS, anchor: "end" };
+    if (device === selected && device !== OTHERS) yield { kind: "box", at: [0.2, y - 0.75, grid.left - 0.6, 1.5, 0.3], ink: "text" };
+    yield { kind: "text", at: [grid.left - 0.7, y], ink: inkOf(device), text: grid.names[place], bold: device !== OTHERS, anchor: "end",
+      size: grid.nameSize };
   }
   const top = grid.bottom + 0.25;
   if (grid.strip.length) yield { kind: "box", at: [0.4, top, grid.width - 0.8, LINE * grid.strip.length + 0.4, 0.35], fill: "line", opacity: 0.55 };

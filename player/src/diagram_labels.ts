@@ -24,7 +24,7 @@ export class Labels {
     let best: [Box, string[]] | null = null;
     for (const [room, count] of FORMS) {
       const lines = wrapped(text, Math.min(room, wide - 1), count, bold);
-      const extra = 0.3 * tried.size + (lines.join(" ") === words(text).join(" ") ? 0 : 2);
+      const extra = (lines.length > 1 ? 0.9 : 0) + (lines.join(" ") === words(text).join(" ") ? 0 : 3);
       if (!lines.length || tried.has(lines.join("\n")) || extra >= most) continue;
       tried.add(lines.join("\n"));
       const [width, height] = [Math.max(...lines.map((line) => textWidth(line, bold))) + 0.6, LINE * lines.length + 0.15];
@@ -34,8 +34,9 @@ export class Labels {
         const grown: Box = [x - 0.15, y - 0.05, width + 0.3, height + 0.1];
         if (this.taken.some((box) => overlaps(box, grown))) continue;
         const covered = this.obstacles.filter((line) => line[5] !== owner && crosses(grown, line));
-        const total = cost + covered.reduce((sum, line) => sum + line[4], 0) + extra;
-        if (total < most) [best, most] = [[[x, y, width, height], lines], total];
+        const moved = Math.hypot(x + width / 2 - middleX, y + height / 2 - middleY);
+        const total = cost + moved + covered.reduce((sum, line) => sum + line[4], 0) + extra;
+        if (total < most - 0.001) [best, most] = [[[x, y, width, height], lines], total];
       }
     }
     if (!best) return null;
@@ -62,12 +63,12 @@ export function along([x, y]: Point, [endX, endY]: Point): Places {
   const [dx, dy] = [endX - x, endY - y];
   const [fall, length] = [Math.abs(dy), Math.hypot(dx, dy) || 1];
   return (width, height) => {
-    const on = fall > height + 1.8 || dx > width + 2.5 ? [0.5, 0.38, 0.62, 0.26, 0.74, 0.15, 0.85] : [];
+    const on = fall > height + 3 || dx > width + 4 ? [0.5, 0.4, 0.6, 0.3, 0.7, 0.2, 0.8] : [];
     const away = ((fall * width + dx * height) / length / 2 + 0.3) / length;
     const [right, down] = fall > dx ? [width / 2 + 0.3 + height / 2 * dx / fall, 0] : [away * dy, -away * dx];
     const place = (share: number, side: number): [...Point, number] =>
       [x + share * dx + side * right, y + share * dy + side * down, Math.abs(side) / 2];
-    return [...on.map((share) => place(share, 0)), ...[0.5, 0.25, 0.75, 1].flatMap((share) => [place(share, 1), place(share, -1)])];
+    return [...on.map((share) => place(share, 0)), ...[0.5, 0.3, 0.7, 0.12, 0.88].flatMap((share) => [place(share, 1), place(share, -1)])];
   };
 }
 

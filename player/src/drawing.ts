@@ -32,6 +32,7 @@ export function painted(shape: Shape, em: number): SVGElement {
   }[shape.kind];
   for (const [name, value] of Object.entries({ ...attributes, opacity: shape.opacity }))
     if (value !== undefined) element.setAttribute(name, String(value));
+  element.style.fill = attributes.fill;  // before the rules of the page
   if (shape.text) element.textContent = shape.text;
   return element;
 }
