@@ -30,7 +30,7 @@ class StoryPlayer(QObject):
     """
 
     reported = signal(str, object)
-    _requested = signal(str, object)
+    _requested = signal(int, str, object)
 
     def __init__(self, story: Story) -> None:
         super().__init__()
@@ -47,19 +47,19 @@ class StoryPlayer(QObject):
         self._history = EventIndex()
         self._asked = 0
         self._timer = QTimer(self)
-        self._timer.timeout.connect(lambda: self._do("_play", ()))
+        self._timer.timeout.connect(lambda: self._do(self._asked, "_play", ()))
         self._requested.connect(self._do, Qt.ConnectionType.QueuedConnection)  # type: ignore[call-arg]
 
     # -- what a session asks of its source
 
     def start(self) -> None:
         """Show the step at which the story opens."""
-        self.request("go_to", self._story.start)
+        self._requested.emit(0, "go_to", (self._story.start,))
 
     def request(self, name: str, *arguments: Any) -> int:
         """Do what a method says as soon as the window has time; return the request's number."""
         self._asked += 1
-        self._requested.emit(name, arguments)
+        self._requested.emit(self._asked, name, arguments)
         return self._asked
 
     def acknowledge(self) -> None:
@@ -77,13 +77,13 @@ class StoryPlayer(QObject):
         """Return None: no program runs."""
         return None
 
-    def _do(self, name: str, arguments: tuple[Any, ...]) -> None:
+    def _do(self, number: int, name: str, arguments: tuple[Any, ...]) -> None:
         try:
             getattr(self, name, self._refuse)(*arguments)
         except UsageError as error:
             self.reported.emit("failed", str(error))
         if not self._timer.isActive():
-            self.reported.emit("idle", self._asked)
+            self.reported.emit("idle", number)
 
     def _refuse(self, *arguments: object) -> None:
         self.reported.emit("noted", "This run is recorded: it can be watched, but not changed")

@@ -44,6 +44,15 @@ def test_lectures_have_titles_and_their_algorithms_or_say_that_there_are_none(st
     assert not start.start_button.isEnabled()
 
 
+def test_a_lecture_with_a_captioned_run_offers_to_watch_it(start, monkeypatch):
+    monkeypatch.setattr("emulators.window.start_window.RunView.start", lambda view: None)
+    start.lectures.setCurrentRow(3)
+    assert not start.watch_button.isVisible()
+    start.lectures.setCurrentRow(1)
+    start.watch_button.click()
+    assert start.tabs.currentWidget().arguments == ["watch", "--lecture", "1"]
+
+
 def test_the_choice_becomes_a_command_line_and_is_remembered(own, tmp_path):
     own.type.setCurrentIndex(1)
     own.devices.setValue(7)

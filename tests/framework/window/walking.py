@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from PyQt6.QtCore import QCoreApplication, QEventLoop, QTimer
+from PyQt6.QtTest import QTest
 
 from emulators.runs.run import RunConfig
 from emulators.window.main_window import MainWindow
@@ -100,6 +101,19 @@ def wait(condition: Callable[[], object], *signals: Any, patience: int = PATIENC
     assert condition(), "it did not happen"
 
 
+def press(shown: MainWindow, *keys: Any) -> None:
+    """Press keys in a window, and wait for what each does."""
+    for key in keys:
+        QTest.keyClick(shown, key)
+        settled(shown.session)
+
+
+def go_to(shown: MainWindow, position: int) -> None:
+    """Move the run of a window to a step."""
+    shown.session.request("go_to", position)
+    settled(shown.session)
+
+
 def settled(session: Session, patience: int = PATIENCE) -> None:
     """Wait until a session has done all it was asked for."""
     wait(lambda: not session.is_busy, session.busy, patience=patience)
@@ -122,8 +136,8 @@ def started(made: RunConfig, path: Path | None = None) -> Session:
     return session
 
 
-def window(made: RunConfig) -> MainWindow:
-    """Return a window that shows the beginning of a run."""
+def window(made: Any) -> MainWindow:
+    """Return a window that shows the beginning of a run, or of a story."""
     shown = MainWindow(Session(made))
     shown.show()
     shown.session.start()

@@ -1,0 +1,92 @@
+"""What stands around the diagrams: nothing is cut, and a failure is shown at its step."""
+
+import pytest
+from msgspec.structs import replace
+from PyQt6.QtCore import Qt, QUrl
+from PyQt6.QtTest import QTest
+
+from tests.framework.window.walking import TALK, go_to, press, settled
+
+NESTED = TALK.replace(
+    "self.heard = 0",
+    "self.heard = 0\n        for name in 'abcdefghijklmnopqrst': setattr(self, name, 0)"
+    "\n        self.memory = Memory()",
+).replace("self.heard += 1", "self.memory.count += 1")
+NESTED += "\nclass Memory:\n    def __init__(self): self.name, self.count = 'mine', 0\n"
+
+
+def lines(view):
+    return [" ".join(line.replace("\u200b", "").split()) for line in view.toPlainText().splitlines()]
+
+
+def is_in_view(view, number):
+    area, top = view.area_of(number), view.verticalScrollBar().value()
+    is_across = view.horizontalScrollBar().maximum() == 0
+    return is_across and top <= area.top() + 1 and area.bottom() <= top + view.viewport().height()
+
+
+def test_a_long_sentence_wraps_in_type_that_can_be_read(opened):
+    shown = opened()
+    go_to(shown, 1)
+    headline, step = shown.headline, shown.session.snapshot.step
+    long = (replace(step.sentence[0], text="many words " * 80),)
+    headline._show(replace(step, sentence=long, above=long))
+    assert all(block.lines > 1 for block in headline.blocks)
+    assert min(span.size for block in headline.blocks for span in block.spans) >= 16
+    assert sum(block.height for block in headline.blocks) <= headline.height()
+
+
+def test_only_the_changed_leaf_is_marked_and_it_is_in_view_even_if_folded(opened):
+    shown = opened(NESTED)
+    go_to(shown, 5)
+    state = shown.inspector.state
+    assert "count 1 was 0" in [lines(state)[number] for number in state.marked]
+    assert "▾ memory Memory" in lines(state)
+    assert is_in_view(state, lines(state).index("count 1 was 0"))
+    state.anchorClicked.emit(QUrl(str(lines(state).index("▾ memory Memory"))))
+    assert {"▸ memory Memory", "count 1 was 0"} <= set(lines(state))
+    assert "name 'mine'" not in lines(state)
+
+
+def test_the_lit_line_is_whole_and_a_larger_window_shows_more_lines(app, opened):
+    shown = opened(TALK.replace("number))", f"number))  # {'and so on ' * 12}"))
+    go_to(shown, 1)
+    code, seen = shown.inspector.code, []
+    for size in ((1280, 720), (1920, 1080)):
+        shown.resize(*size)
+        app.processEvents()
+        assert is_in_view(code, code.marked[0])
+        seen.append(sum(is_in_view(code, number) for number in range(len(lines(code)))))
+    assert seen[1] > 1.5 * seen[0]
+
+
+@pytest.fixture
+def failing(opened, tmp_path):
+    """A window at the end of a run in which a property is violated early."""
+    file = tmp_path / "safety.py"
+    file.write_text("def deaf(devices):\n    return devices[1].heard < 2\n", encoding="utf-8")
+    shown = opened(checks=(f"{file}:deaf",))
+    press(shown, Qt.Key.Key_Return)
+    return shown
+
+
+def test_a_failure_has_a_strip_that_leads_to_it_and_gives_the_diagram_room(failing):
+    session, failure = failing.session, failing.session.snapshot.step.failure
+    assert failing.failure.text.startswith(f"✗ {failure.title}: ")
+    QTest.mouseClick(failing.failure, Qt.MouseButton.LeftButton)
+    settled(session)
+    assert session.snapshot.position == failure.step < failing.footer.slider.maximum()
+    assert not failing.inspector.isVisible()
+    failing.footer.side.click()
+    assert failing.inspector.isVisible()
+    press(failing, Qt.Key.Key_B)
+    assert not failing.failure.isVisible()
+    assert failing.footer.slider.failure == failure.step
+
+
+def test_a_recording_opens_at_its_failure(failing, tmp_path):
+    session, step = failing.session, failing.session.snapshot.step.failure.step
+    session.request("save", str(tmp_path / "run.jsonl"))
+    failing.open_run(str(tmp_path / "run.jsonl"))
+    settled(session)
+    assert (session.snapshot.position, session.snapshot.step.is_focused) == (step, True)

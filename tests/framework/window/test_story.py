@@ -1,0 +1,59 @@
+"""A story in the window: from caption to caption, with no program behind it."""
+
+import pytest
+from msgspec.structs import replace
+from PyQt6.QtCore import Qt
+
+from emulators.course.catalog import current_course
+from emulators.page.captioned_run import captioned_run
+from emulators.picture.story import Caption
+from tests.framework.window.walking import press, settled, wait, window
+
+Key = Qt.Key
+CAPTIONS = (Caption(2, "It <b>begins</b>."), Caption(5, "Who is next?", "Device 1."))
+
+
+@pytest.fixture
+def shown():
+    shown = window(replace(captioned_run(current_course()[1]), captions=CAPTIONS))
+    yield shown
+    assert shown.session.close()
+
+
+def told(shown, key):
+    press(shown, key)
+    return shown.session.snapshot.position, shown.caption.text
+
+
+def test_space_goes_from_caption_to_caption_and_tells_an_answer_after_its_question(shown):
+    assert told(shown, Key.Key_Space) == (2, "It <b>begins</b>.")
+    position, question = told(shown, Key.Key_Space)
+    assert (position, "Who is next?" in question, "Device 1" in question) == (5, True, False)
+    assert told(shown, Key.Key_Space) == (5, "Answer: Device 1.")
+    assert told(shown, Key.Key_B) == (5, question)
+    assert told(shown, Key.Key_Comma)[0] == 4
+    assert len(shown.session.events) == shown.session.snapshot.step.rows
+    assert list(shown.footer.slider.marks()) == [2, 5]
+
+
+def test_running_stops_at_a_caption(shown):
+    shown.session.run(0)
+    wait(lambda: shown.session.snapshot.position == 2, shown.session.moved)
+    settled(shown.session)
+    assert (shown.session.snapshot.position, shown.session.is_running) == (2, False)
+
+
+def test_all_that_is_offered_needs_no_program(shown):
+    assert not shown.inspector.isVisible()
+    shown.session.select_device(0)
+    for entry, action in shown.actions_table:
+        if action.isVisible() and entry.id not in ("close", "picture") and entry.menu != "Theme":
+            action.trigger()
+            settled(shown.session)
+            assert "recorded" not in shown.banner.text, entry.id
+
+
+def test_a_story_is_exported_as_a_page_with_its_captions(shown, tmp_path):
+    shown.export(str(tmp_path / "run.html"))
+    settled(shown.session)
+    assert "Who is next?" in (tmp_path / "run.html").read_text(encoding="utf-8")
