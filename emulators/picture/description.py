@@ -74,7 +74,7 @@ class Change(Struct, frozen=True):
 
 
 class Place(Struct, frozen=True):
-    """A line of the program; `file` is a name without a folder."""
+    """A line of the program; `file` names its folder only if that is not the main file's."""
 
     file: str
     line: int

@@ -60,6 +60,7 @@ class Looks:
 
     def __init__(self, layout: Layout, student_calls: StudentCalls) -> None:
         self.files: dict[str, str] = {}
+        self.main_folder = ""
         self.is_shown: Callable[[str], bool] = lambda file: True
         self._layout, self._student_calls = layout, student_calls
         self._legends: dict[type, str] = {}
@@ -92,7 +93,9 @@ class Looks:
         """Return a line of a file as a place, if the file is shown."""
         if not self.is_shown(file):
             return None
-        name = os.path.basename(file)
+        folder, name = os.path.split(file)
+        if folder != self.main_folder:
+            name = f"{os.path.basename(folder)}/{name}".lstrip("/")
         self.files[name] = file
         return Place(name, line)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Callable, Iterable
 from types import FrameType
@@ -99,6 +100,7 @@ class Narrator(Observer):
         self._layout.picture = picture
         self._run, self.scene = run, Scene(run, self._layout, self.looks, self._calls)
         self.main_file, rule = _file_of(run.devices), sentences.rule_of(run.devices)
+        self.looks.main_folder = os.path.dirname(self.main_file)
         self._rule = (Part(rule),) if rule else ()
         forget_programs()
         run.scheduler.after_step.append(self._after_task)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import linecache
-import os
 from collections.abc import Iterable, Mapping, Sequence
 
 from msgspec import Struct
@@ -67,7 +66,7 @@ def story_of(title: str, about: str, narrator: Narrator, findings: Findings) -> 
     return replace(
         story_from(title, about, steps, narrator.rows),
         start=min(max(start, steps[0].number), steps[-1].number),
-        sources=_excerpts(steps, narrator.looks.files, narrator.main_file),
+        sources=_excerpts(steps, narrator.looks.files),
     )
 
 
@@ -93,11 +92,11 @@ def story_from(title: str, about: str, steps: tuple[Step, ...], rows: Sequence[E
     )
 
 
-def _excerpts(steps: Iterable[Step], files: Mapping[str, str], main: str) -> tuple[Excerpt, ...]:
-    """Return the lines at which devices stand, of the files beside the program's main file."""
+def _excerpts(steps: Iterable[Step], files: Mapping[str, str]) -> tuple[Excerpt, ...]:
+    """Return the lines at which devices stand, and some around them."""
     lines: dict[str, set[int]] = {}
     for place in {view.place for step in steps for view in step.devices}:
-        if place is not None and os.path.dirname(files[place.file]) == os.path.dirname(main):
+        if place is not None:
             lines.setdefault(place.file, set()).add(place.line)
     found = []
     for name, seen in sorted(lines.items()):

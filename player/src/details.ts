@@ -7,7 +7,7 @@ import { nameOf, type Run } from "./run";
 const LINES_AROUND = 40;
 const EVENTS_AROUND = 60;
 
-/** Show the state of a device as a tree, with what has changed in view. */
+/** Show the state of a device as a tree, with what has changed in view; if there is room, also what that is part of. */
 export function showState(card: HTMLElement, view: DeviceView): void {
   const name = coloured([{ text: nameOf(view), device: view.index, is_message: false }]);
   card.querySelector("h2")!.replaceChildren("State of ", ...name);
@@ -23,8 +23,12 @@ export function showState(card: HTMLElement, view: DeviceView): void {
   const top = lines.scrollTop;
   lines.replaceChildren(...rows.length ? rows : [make("div", "soft", "Nothing at this step")]);
   lines.scrollTop = top;
-  const changed = view.changed.map(({ line }) => rows[line]!);
-  if (changed.length) bringIntoView(lines, changed[0]!, changed.at(-1)!);
+  const [first, last] = [view.changed[0]?.line, view.changed.at(-1)?.line];
+  if (first === undefined || last === undefined) return;
+  const fits = (row: HTMLElement) => rows[first]!.offsetTop + rows[first]!.offsetHeight - row.offsetTop <= lines.clientHeight;
+  let root = first;
+  while (view.state[root]!.depth) root--;
+  bringIntoView(lines, rows[fits(rows[root]!) ? root : first]!, rows[last]!);
 }
 
 /** Show the lines around the one at which a device stands. Long lines wrap. */

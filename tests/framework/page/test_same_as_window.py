@@ -20,3 +20,10 @@ def test_a_page_has_the_steps_and_events_of_the_window(name, event, fails):
     assert (list(story.steps), list(story.rows)) == (steps, rows)
     assert event in {row.kind for row in rows}
     assert story.start == (steps[-1].failure.step if fails else 0)
+
+
+def test_a_device_stands_at_its_line_though_two_files_have_one_name():
+    story = story_in(page_of(RUNS["rounds"]))
+    place = story.steps[1].devices[0].place
+    (source,) = (source for source in story.sources if source.file == place.file)
+    assert "send(" in source.lines[place.line - source.first]
