@@ -71,7 +71,6 @@ class Looks:
         if device is None:
             return UNSEEN
         kind = type(device)
-        frames = [frame for frame in frames if self.is_shown(frame.f_code.co_filename)]
         own, marks = self._appearance(device)
         if kind not in self._legends:
             self._legends[kind] = _legend(kind)
@@ -133,9 +132,13 @@ class Looks:
             return {"text": legible(f"appearance(): {safe_str(error)}")}, ()
 
     def _tree(self, device: Any, stacks: state.Stacks) -> state.Node:
+        shown = {
+            task: [frame for frame in frames if self.is_shown(frame.f_code.co_filename)]
+            for task, frames in stacks.items()
+        }
         try:
             return self._student_calls.call(
-                type(device), "state", lambda: self._states.of(device, stacks)
+                type(device), "state", lambda: self._states.of(device, shown)
             )
         except (Exception, Unresponsive) as error:
             return state.unreadable(safe_str(error))
