@@ -17,7 +17,7 @@ from emulators.picture.causes import CONCURRENT, FUTURE, PAST, SELECTED
 from emulators.picture.description import NOBODY, Focus, Step
 from emulators.picture.diagram_grid import TOP, Grid, answer_of, operation_text
 from emulators.picture.diagram_ground import ink_of, stretch
-from emulators.picture.diagram_labels import Labels, Obstacle, Style, along, around
+from emulators.picture.diagram_labels import WIDEST, Labels, Obstacle, Style, along, around
 from emulators.picture.drawing import Shape, text_width
 from emulators.picture.history import FLYING, LOST, RECEIVED, Arrow, EventIndex, Span
 from emulators.picture.history import NOBODY as UNDELIVERABLE
@@ -32,6 +32,7 @@ _MOST_LABELS = 6
 """Messages that are tried for a label in a diagram that scrolls."""
 _LOST_AT = 0.72
 _REACH = 0.5
+_MOST_FOR_CLOCK = 8.0
 _UNMARKED = frozenset({"lose", "round", "swap", "partition", "heal", "invoke", "respond"})
 _BAD = frozenset({"fail", "crash", "undeliverable", "corrupt"})
 _STROKES = frozenset({"ask", "enter", "leave", "end"})
@@ -230,19 +231,20 @@ class Diagram:
         """Say what messages are, the weighty and the latest first; those of a group only once."""
         device, is_fitted = self._choices.device, self.grid.is_fitted
 
-        def order(line: Line) -> tuple[int, bool, float]:
+        def order(line: Line) -> tuple[int, bool, bool, float]:
             is_foreign = device not in (line.arrow.source, line.arrow.destination)
-            return -line.weight, is_foreign, -line.tip.x
+            return -line.weight, is_foreign, line.rise > 0, -line.tip.x
 
         lines = sorted((line for line in lines if line.relation != CONCURRENT), key=order)
         for line in lines if is_fitted else lines[:_MOST_LABELS]:
             arrow, weight, ink = line.arrow, line.weight, ink_of(line.arrow.source)
             text = "✗ " * (weight == 3) + self._history.rows[arrow.start].text
             style = {3: _WRONG, 2: Style("on_color", ink, ink, True)}.get(weight)
-            ends = [Point(end.x, end.y - line.rise) for end in (line.tail, line.tip)]
+            arc = Box(*line.top, 0, line.rise)
+            places = around(arc, 0.15) if line.rise else along(line.tail, line.tip)
             most = math.inf if weight else 2.9 if is_fitted else 0.85
             if arrow.group not in self._said and self.labels.add(
-                text, style or Style(ink, outline=ink), along(*ends), most, arrow.group
+                text, style or Style(ink, outline=ink), places, most, arrow.group
             ):
                 self._said.add(arrow.group)
 
@@ -264,6 +266,7 @@ class Diagram:
             return
         self.spots[row], (x, y) = at, at
         ink, relation = "bad" if kind in _BAD else ink_of(device), self._relation(row)
+        is_guilty = row in self._focus.guilty and not is_decisive and row not in self.bars
         if is_decisive and row not in self.bars:
             shapes.append(Shape("disc", (x, y, 0.6), "bad", "surface", width=0.17))
             self._cross(at, 0.25, "bad")
@@ -271,8 +274,7 @@ class Diagram:
         elif kind == "crash":
             self._cross(at, 1.4 * size, ink)
         elif kind not in _UNMARKED:
-            shapes.append(_mark(kind, relation, at, size, ink))
-        is_guilty = row in self._focus.guilty and not is_decisive and row not in self.bars
+            shapes.append(_mark("" if is_guilty else kind, relation, at, size, ink))
         if is_guilty or relation == SELECTED:
             ring = "text" if relation == SELECTED else "bad"
             shapes.append(Shape("disc", (x, y, size + 0.28), ring, width=0.13))
@@ -376,13 +378,14 @@ class Diagram:
                     self.labels.add(text, Style("bad"), around(box, 0.2), 3)
 
     def _clocks(self) -> None:
-        """Write the logical clocks, each whole and in one line, or not at all."""
+        """Write the logical clocks, where there is room."""
         clock = self._choices.clock
         if clock is None or self.grid.column < 0.5:
             return
         for row, (x, y) in self.spots.items():
             places = around(Box(x, y, 0, 0), self._radius + 0.1)
-            self.labels.add(clock(row), Style("text"), places, forms=((math.inf, 1),))
+            if text_width(text := clock(row).replace(" ", "·")) <= WIDEST:
+                self.labels.add(text, Style("text"), places, _MOST_FOR_CLOCK)
 
     # -- finding
 

@@ -65,7 +65,8 @@ class Grid:
         self.rows: Sequence[int] = ()
         self.count, self.is_fitted = 0, False
         self._xs: list[float] = []
-        self._ys = {device: TOP + (place + 0.5) * self.lane for place, device in enumerate(lanes)}
+        self._top = (TOP + self.bottom - self.lane * len(lanes)) / 2
+        self._ys = {device: self._top + (at + 0.5) * self.lane for at, device in enumerate(lanes)}
 
     def scroll(self, count: int) -> None:
         """Give each row a column."""
@@ -114,7 +115,7 @@ class Grid:
 
     def device(self, y: float) -> int:
         """Return the device whose own lane is at a height, or `NOBODY`."""
-        place = math.floor((y - TOP) / self.lane)
+        place = math.floor((y - self._top) / self.lane)
         return self.lanes[place] if 0 <= place < len(self.lanes) else NOBODY
 
     def has(self, row: int | None) -> bool:

@@ -15,10 +15,9 @@ from emulators.picture.shapes import Box, Point
 
 LINE = 1.2
 """Height of a line of text."""
-_FORMS = ((20.0, 1), (13.0, 2), (8.0, 2), (8.0, 1))
-"""Width and lines in which a label is tried, the best first."""
-_WRAPPED, _CUT = 0.9, 3.0
-"""A label in two lines, or one that is not whole, is as bad as one that covers so many arrows."""
+WIDEST, _NARROW = 20.0, 8.0
+_WRAPPED, _CUT, _NEEDLESSLY_CUT = 0.9, 2.0, 12.0
+"""A further line of a label, or cutting all of it, is as bad as covering so many arrows."""
 _EQUAL = 0.001
 
 Places = Callable[[float, float], Iterable[tuple[Point, float]]]
@@ -53,22 +52,13 @@ class Labels:
         self._area = area
 
     def add(
-        self,
-        text: str,
-        style: Style,
-        places: Places,
-        most: float = math.inf,
-        owner: int = -2,
-        forms: Iterable[tuple[float, int]] = _FORMS,
+        self, text: str, style: Style, places: Places, most: float = math.inf, owner: int = -2
     ) -> Box | None:
         """Write a text at its cheapest place, if that costs less than `most`; return its box."""
-        area, best, tried = self._area, None, []
-        for room, count in forms:
-            lines = wrapped(text, min(room, area.width - 1), count, style.bold)
-            extra = _WRAPPED * (len(lines) > 1) + _CUT * (" ".join(lines) != " ".join(text.split()))
-            if not lines or lines in tried or extra >= most:
+        best = None
+        for lines, extra in _forms(text, self._area.width - 1, style.bold):
+            if extra >= most:
                 continue
-            tried.append(lines)
             width = max(text_width(line, style.bold) for line in lines) + 0.6
             height = LINE * len(lines) + 0.15
             boxes = [self._within(at, width, height, cost) for at, cost in places(width, height)]
@@ -108,6 +98,23 @@ class Labels:
             if (total := cost + sum(line.cost for line in covered)) < most - _EQUAL:
                 most = total
                 yield box, total
+
+
+def _forms(text: str, room: float, bold: bool) -> list[tuple[list[str], float]]:
+    """Return the lines in which a text can be written, each way with its cost."""
+    text = " ".join(text.split())
+    total = text_width(text, bold)
+    sizes = (WIDEST, 1), (total / 2 + 2, 2), (total / 3 + 2.5, 3), (_NARROW, 1)
+    ways = [wrapped(text, min(width, WIDEST, room), count, bold) for width, count in sizes]
+    can_be_whole = any(" ".join(lines) == text for lines in ways)
+    forms = []
+    for place, lines in enumerate(ways):
+        if lines and lines not in ways[:place]:
+            said = " ".join(lines)
+            cut = _CUT * max(0.0, 1 - len(said) / len(text))
+            cut += _NEEDLESSLY_CUT * (can_be_whole and said != text)
+            forms.append((lines, _WRAPPED * (len(lines) - 1) + cut))
+    return forms
 
 
 def _crosses(box: Box, line: Obstacle) -> bool:

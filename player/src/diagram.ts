@@ -120,11 +120,12 @@ export class Diagram {
   private messageLabels(all: Line[]): void {
     const { isFitted } = this.grid;
     const own = ({ arrow }: Line) => Number([arrow.source, arrow.destination].includes(this.choices.device));
-    const lines = all.filter((line) => line.relation !== "concurrent").sort((a, b) => b.weight - a.weight || own(b) - own(a) || b.tip[0] - a.tip[0]);
+    const lines = all.filter((line) => line.relation !== "concurrent").sort((a, b) => b.weight - a.weight || own(b) - own(a) ||
+      Math.sign(a.rise) - Math.sign(b.rise) || b.tip[0] - a.tip[0]);
     for (const { arrow, weight, tail, tip, rise } of isFitted ? lines : lines.slice(0, 6)) {
       const [ink, text] = [inkOf(arrow.source), (weight === 3 ? "✗ " : "") + this.story.rows[arrow.start]!.text];
       const style = weight === 3 ? WRONG : weight === 2 ? { ...WRONG, fill: ink, outline: ink } : { ink, outline: ink };
-      const places = along([tail[0], tail[1] - rise], [tip[0], tip[1] - rise]);
+      const places = rise ? around([(tail[0] + tip[0]) / 2, tail[1] - rise, 0, rise], 0.15) : along(tail, tip);
       if (!this.said.has(arrow.group) && this.labels.add(text, style, places, weight ? Infinity : isFitted ? 2.9 : 0.85, arrow.group))
         this.said.add(arrow.group);
     }
@@ -145,6 +146,7 @@ export class Diagram {
     this.spots.set(row, spot);
     const [x, y] = spot, relation = this.choices.relation?.(row);
     const ink = ["fail", "crash", "undeliverable", "corrupt"].includes(kind) ? "bad" : inkOf(device);
+    const isGuilty = this.focus.guilty.includes(row) && !isDecisive && !this.bars.has(row);
     const way = relation === "future" ? 1.4 * size : -1.4 * size;
     if (isDecisive && !this.bars.has(row)) {
       this.add("disc", [x, y, 0.6], "bad", "surface", { width: 0.17 });
@@ -154,10 +156,9 @@ export class Diagram {
     else if (UNMARKED.includes(kind)) { /* an arrow, a bar or the ground shows it */ }
     else if (relation === "past" || relation === "future") this.add("polygon", [x + way, y, x - way, y - way, x - way, y + way], "", ink);
     else if (relation === "concurrent") this.add("disc", [x, y, 0.8 * size], ink, "surface", { opacity: 0.5 });
-    else if (["ask", "enter", "leave", "end"].includes(kind)) this.add("line", [x, y - 1.7 * size, x, y + 1.7 * size], ink);
-    else if (["pick", "delay", "duplicate", "corrupt"].includes(kind)) this.add("polygon", [x, y - size, x + size, y, x, y + size, x - size, y], ink, ink);
+    else if (!isGuilty && ["ask", "enter", "leave", "end"].includes(kind)) this.add("line", [x, y - 1.7 * size, x, y + 1.7 * size], ink);
+    else if (!isGuilty && ["pick", "delay", "duplicate", "corrupt"].includes(kind)) this.add("polygon", [x, y - size, x + size, y, x, y + size, x - size, y], ink, ink);
     else this.add("disc", [x, y, size], "", ink);
-    const isGuilty = this.focus.guilty.includes(row) && !isDecisive && !this.bars.has(row);
     if (isGuilty || relation === "selected") this.add("disc", [x, y, size + 0.28], relation === "selected" ? "text" : "bad", "", { width: 0.13 });
     this.labels.obstacles.push([x, y - size, x, y + size, isGuilty ? 8 : 2]);
   }

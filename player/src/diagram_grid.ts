@@ -72,7 +72,7 @@ export class Grid {
 
   y(device: number | null): number | null {
     const place = device === null ? -1 : this.lanes.indexOf(this.lanes.includes(device) ? device : OTHERS);
-    return place < 0 ? null : TOP + (place + 0.5) * this.lane;
+    return place < 0 ? null : (TOP + this.bottom - this.lane * this.lanes.length) / 2 + (place + 0.5) * this.lane;
   }
 
   has(row: number | null): boolean {

@@ -3,7 +3,6 @@
 import { type Shape, textWidth } from "./drawing";
 
 export const LINE = 1.2;
-const FORMS = [[20, 1], [13, 2], [8, 2], [8, 1]] as const;
 
 export type Point = [x: number, y: number];
 export type Box = [x: number, y: number, width: number, height: number];
@@ -20,13 +19,8 @@ export class Labels {
 
   add(text: string, { ink, fill = "surface", outline, bold }: Style, places: Places, most = Infinity, owner = -2): Box | null {
     const [left, top, wide, high] = this.area;
-    const tried = new Set<string>();
     let best: [Box, string[]] | null = null;
-    for (const [room, count] of FORMS) {
-      const lines = wrapped(text, Math.min(room, wide - 1), count, bold);
-      const extra = (lines.length > 1 ? 0.9 : 0) + (lines.join(" ") === words(text).join(" ") ? 0 : 3);
-      if (!lines.length || tried.has(lines.join("\n")) || extra >= most) continue;
-      tried.add(lines.join("\n"));
+    for (const [lines, extra] of forms(text, wide - 1, bold)) {
       const [width, height] = [Math.max(...lines.map((line) => textWidth(line, bold))) + 0.6, LINE * lines.length + 0.15];
       for (const [middleX, middleY, cost] of places(width, height)) {
         const x = Math.max(left, Math.min(middleX - width / 2, left + wide - width));
@@ -46,6 +40,15 @@ export class Labels {
       ({ kind: "text", at: [box[0] + box[2] / 2, box[1] + 0.075 + LINE * (number + 0.5)], ink, text: line, bold, anchor: "middle" })));
     return box;
   }
+}
+
+function forms(given: string, room: number, bold?: boolean): [string[], number][] {
+  const text = words(given).join(" "), total = textWidth(text, bold);
+  const ways = ([[20, 1], [total / 2 + 2, 2], [total / 3 + 2.5, 3], [8, 1]] as const)
+    .map(([width, count]) => wrapped(text, Math.min(width, 20, room), count, bold));
+  const canBeWhole = ways.some((lines) => lines.join(" ") === text);
+  return ways.filter((lines) => lines.length).map((lines) => [lines, 0.9 * (lines.length - 1) +
+    2 * Math.max(0, 1 - lines.join(" ").length / text.length) + (canBeWhole && lines.join(" ") !== text ? 12 : 0)]);
 }
 
 function overlaps([x, y, width, height]: Box, [left, top, wide, high]: Box): boolean {

@@ -43,7 +43,7 @@ export class SpaceTimeView {
     const em = this.em = parseFloat(getComputedStyle(this.svg).fontSize);
     this.shown = [step, selected, causes, together];
     this.isUnfolded &&= !!focus;
-    const relation = causes ? this.relationTo(step.event) : null;
+    const relation = causes ? relationTo(this.run, step.event) : null;
     const viewport = { width: width / em, height: height / em, first: step.rows, column: COLUMN, is_unfolded: this.isUnfolded };
     const room = Math.max(1, viewport.width - gridOf(story, step, viewport, selected, !!relation).left - AFTER);
     if (this.isWhole) viewport.column = Math.min(COLUMN, room / step.rows);
@@ -52,12 +52,11 @@ export class SpaceTimeView {
     this.diagram = new Diagram(story, step, grid, { device: selected, together, relation });
     this.svg.replaceChildren(...this.diagram.shapes.map((shape) => painted(shape, em)));
   }
+}
 
-  /** Return a function that says what any event is to this one, if its causal past is known. */
-  private relationTo(event: number): ((row: number) => string) | null {
-    const { run } = this;
-    if (!run.story.pasts[event]?.length) return null;
-    return (row) => row === event ? "selected" : !run.story.pasts[row]?.length ? "" :
-      run.isBefore(row, event) ? "past" : run.isBefore(event, row) ? "future" : "concurrent";
-  }
+/** Return a function that says what any event is to this one, if its causal past is known. */
+export function relationTo(run: Run, event: number): ((row: number) => string) | null {
+  if (!run.story.pasts[event]?.length) return null;
+  return (row) => row === event ? "selected" : !run.story.pasts[row]?.length ? "" :
+    run.isBefore(row, event) ? "past" : run.isBefore(event, row) ? "future" : "concurrent";
 }
