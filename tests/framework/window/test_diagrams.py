@@ -2,17 +2,14 @@
 
 import itertools
 import math
-from dataclasses import replace
 
 import pytest
 from PyQt6.QtCore import QPoint, QPointF, Qt, QVariantAnimation
-from PyQt6.QtGui import QContextMenuEvent, QWheelEvent
+from PyQt6.QtGui import QContextMenuEvent
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QApplication, QMenu
 
 from emulators.network.scenario import Network
-from emulators.runs.run import prepared
-from emulators.trace.causality import concurrent, happened_before, lamport_clocks, vector_clocks
 from tests.framework.window.pictures import compare, set_font
 from tests.framework.window.walking import sending, settled
 
@@ -231,230 +228,8 @@ def test_only_single_steps_are_seen_moving(at):
     assert seen == [True, False, False]
 
 
-# -- the space-time diagram
-
-
-def painted(shown):
-    shown.spacetime.grab()
-    return shown.spacetime.picture
-
-
-def relations(shown):
-    return {mark.row: mark.relation for mark in painted(shown).marks}
-
-
-def place_of(shown, row):
-    (mark,) = (one for one in painted(shown).marks if one.row == row)
-    return point(mark.center)
-
-
-def test_messages_are_arrows_with_their_fates(at):
-    network = Network.parse({"corrupt": [{"probability": 1}]})
-    shown = at(3, sending((0, 1, "a"), (1, 2, "b"), (2, 0, "c")), 3, network=network)
-    shown.session.request("act", "drop", 2)
-    shown.session.request("act", "pick", 1)
-    shown.session.step()
-    settled(shown.session)
-    picture, view = painted(shown), shown.spacetime.view()
-    fates = {line.arrow.message: line.arrow.fate for line in picture.lines}
-    assert fates == {1: "received", 2: "lost", 3: "flying"}
-    lines = {line.arrow.message: line for line in picture.lines}
-    assert (lines[1].tail.y, lines[1].tip.y) == (view.y(0), view.y(1))
-    assert view.y(1) < lines[2].tip.y < view.y(2)  # a lost one ends between the lanes
-    assert [mark.device for mark in picture.marks if mark.kind == "corrupt"] == [0, 1, 2]
-
-
-def test_clocks_past_and_future_are_those_of_the_trace(at):
-    shown = at(90)
-    with prepared(replace(shown.session.config, type="sync"), quiet=True, trace=True) as run:
-        run.go()
-    rows = shown.session.events
-    trace = list(run.trace)[: len(rows)]
-    clocks = list(vector_clocks(trace))
-    assert [shown.session.history.clock("vector", row.row) for row in rows] == clocks
-    lamport = [shown.session.history.clock("lamport", row.row) for row in rows]
-    assert lamport == list(lamport_clocks(trace))
-    shown.spacetime.show_all()
-    for selected in (70, 30, 80):
-        shown.session.select(selected)
-        for row, relation in relations(shown).items():
-            one, other = clocks[row], clocks[selected]
-            expected = {
-                "selected": row == selected,
-                "past": happened_before(one, other),
-                "future": happened_before(other, one),
-                "concurrent": row != selected and concurrent(one, other),
-            }
-            assert [name for name, holds in expected.items() if holds] == [relation]
-
-
-def test_what_a_person_does_is_in_nobodys_past(at):
-    shown = at(3)
-    for kind in ("pick", "drop"):
-        shown.session.request("act", kind, 1)
-    settled(shown.session)
-    last = len(shown.session.events) - 1
-    shown.session.select(last)
-    assert [shown.session.history.clock("lamport", row) for row in (last - 1, last)] == [0, 0]
-    assert set(relations(shown).values()) == {""}
-
-
-TIMES = [("split", None), ("rounds", None), ("crashed", 0), ("ended", 0)]
-"""What lasts for a while, of the network or of a device."""
-
-
-def test_wherever_one_goes_the_diagram_is_the_same_as_when_one_came_by(at):
-    shown = at(0, network=Network.load("chaos"))
-    places, seen = (20, 45, 70, 30, 70, 20, 45), {}
-    for place in places:
-        go(shown, place)
-        history, rows = shown.session.history, range(len(shown.session.events))
-        clocks = [history.clock("vector", row) for row in rows]
-        spans = [history.times(*what, 0, 999) for what in TIMES]
-        now = repr((history.rows, history.arrows, clocks, spans))
-        assert seen.setdefault(place, now) == now
-        assert len(rows) - 5 <= max(relations(shown))
-    assert shown.spacetime.follow
-
-
-def test_all_arrows_in_sight_are_there(at):
-    shown = at(115)
-    view = shown.spacetime
-    for left in (0, 300, 900):
-        view.horizontalScrollBar().setValue(left)
-        seen = view.view()
-        first, last = seen.row(seen.gutter), seen.row(seen.width)
-        found = {line.arrow.message for line in painted(shown).lines}
-        for arrow in shown.session.history.arrows:
-            end = arrow.start if arrow.end is None else arrow.end
-            assert arrow.message in found or arrow.start > last or end < first
-
-
-def test_a_click_selects_an_event_or_a_device_and_nothing_deselects(at):
-    shown = at(60)
-    session, view = shown.session, shown.spacetime
-    row = painted(shown).marks[-4].row
-    QTest.mouseClick(view.viewport(), LEFT, pos=place_of(shown, row))
-    assert session.selected_row == row
-    beside = QPoint(view.viewport().width() - 2, round(view.view().header) + 1)
-    QTest.mouseClick(view.viewport(), LEFT, pos=beside)
-    assert (session.selected_row, set(relations(shown).values())) == (-1, {""})
-    QTest.mouseClick(view.viewport(), LEFT, pos=QPoint(6, round(view.view().y(3))))
-    assert session.selected_device == 3
-
-
-def test_selecting_elsewhere_brings_an_event_into_sight(at):
-    source = sending((90, 95, "far"), *((n % 9, 1, "") for n in range(60)))
-    shown = at(100, source, 100)
-    row = next(row for row in shown.session.events if row.device == 90)
-    shown.session.select(row.row)
-    assert row.row in relations(shown)
-    assert 90 in painted(shown).devices
-    assert not shown.spacetime.follow
-    assert row.text in shown.spacetime.accessibleDescription()
-
-
-def test_the_keyboard_goes_from_event_to_event(at):
-    shown = at(3, sending((0, 2, ""), (1, 0, ""), (2, 0, "")), 3)
-    for key, row in ((Key.Key_Left, 3), (Key.Key_Left, 2), (Key.Key_Down, 3), (Key.Key_Up, 2)):
-        press(shown.spacetime, key)
-        assert shown.session.selected_row == row
-
-
-def test_zooming_keeps_what_is_under_the_mouse(at):
-    view = at(110).spacetime
-    view.horizontalScrollBar().setValue(700)
-    before, place = view.view().row(400), QPointF(400, 100)
-    for turned in (120, 240, -120, -240):
-        event = QWheelEvent(
-            place, view.mapToGlobal(place), QPoint(), QPoint(0, turned), Qt.MouseButton.NoButton,
-            Qt.KeyboardModifier.ControlModifier, Qt.ScrollPhase.NoScrollPhase, False,
-        )  # fmt: skip
-        QApplication.sendEvent(view.viewport(), event)
-        assert view.view().row(400) == pytest.approx(before, abs=0.2)
-
-
-def test_zooming_out_shows_everything_and_too_many_arrows_as_densities(at):
-    shown = at(2400, sending(*((n % 5, (n + 1) % 5, "") for n in range(1200))), 5)
-    press(shown.spacetime, Key.Key_0)
-    assert painted(shown).dense
-    assert shown.spacetime.horizontalScrollBar().maximum() <= 1
-    shown.session.select(40)
-    assert [mark.row for mark in painted(shown).marks] == [40]
-    press(shown.spacetime, *[Key.Key_Plus] * 20)
-    assert not painted(shown).dense
-
-
-def test_dragging_pans_and_who_looks_elsewhere_is_left_alone(at):
-    shown = at(80)
-    view = shown.spacetime
-    bar, before = view.horizontalScrollBar(), view.horizontalScrollBar().value()
-    QTest.mousePress(view.viewport(), LEFT, pos=QPoint(300, 200))
-    QTest.mouseMove(view.viewport(), QPoint(420, 200))
-    QTest.mouseRelease(view.viewport(), LEFT, pos=QPoint(420, 200))
-    assert (bar.value(), view.follow) == (before - 120, False)
-    go(shown, 100)
-    assert bar.value() == before - 120
-    view.set_follow(True)
-    assert bar.value() == bar.maximum()
-
-
-def test_a_double_click_goes_to_the_event(at):
-    shown = at(80)
-    row = next(mark.row for mark in painted(shown).marks if mark.kind == "receive")
-    QTest.mouseDClick(shown.spacetime.viewport(), LEFT, pos=place_of(shown, row))
-    settled(shown.session)
-    assert shown.session.events[-1].row == row
-
-
-def test_hovering_and_clocks_tell_more_of_an_event(at):
-    shown = at(2, sending((0, 1, "x" * 200)), 2)
-    view = shown.spacetime
-    tip = view.tip_at(QPointF(place_of(shown, 1)))
-    assert "x" * 200 in tip
-    assert "Lamport clock 1" in tip
-    assert view.tip_at(QPointF(700, 300)) == ""
-    view.zoom(3)
-    view.horizontalScrollBar().setValue(0)
-    for kind, labels in (("none", ["", ""]), ("lamport", ["1", "2"]), ("vector", ["1 0", "1 1"])):
-        view.show_clocks(kind)
-        assert [mark.label for mark in painted(shown).marks] == labels
-    with pytest.raises(ValueError, match="there are no 'physical' clocks"):
-        view.show_clocks("physical")
-
-
-def test_what_messages_say_covers_no_clock_and_no_other_message(at):
-    shown = at(100)
-    shown.spacetime.show_clocks("lamport")
-    picture = painted(shown)
-    labels = [box for _, box, _ in picture.labels(-1, shown.session.last_message.message)]
-    boxes = labels + [mark.box for mark in picture.marks if mark.box]
-    assert labels
-    assert not any(one.overlaps(other) for one in labels for other in boxes if one is not other)
-
-
-def test_the_diagram_and_the_banner_grow_with_the_window(at):
-    shown = at(5)
-    before = shown.spacetime.view().column
-    shown.resize(1920, 1080)
-    assert shown.spacetime.view().column > 1.2 * before
-    assert shown.banner.label.font().pointSizeF() == shown.spacetime.font().pointSizeF()
-
-
-def test_clocks_do_not_overlap(at):
-    shown = at(100)
-    shown.spacetime.show_clocks("vector")
-    ends: dict[tuple[int, bool], float] = {}
-    width = shown.spacetime.fontMetrics().averageCharWidth() / 2
-    for mark in painted(shown).marks:
-        if mark.label:
-            assert ends.get((mark.device, mark.below), 0) <= mark.center.x
-            ends[mark.device, mark.below] = mark.center.x + width * len(mark.label)
-    assert ends
-
-
 @pytest.mark.parametrize("name", ["light", "dark"])
-@pytest.mark.parametrize("diagram", ["network", "spacetime"])
+@pytest.mark.parametrize("diagram", ["network"])
 def test_it_looks_as_it_did(at, name, diagram, tmp_path):
     shown = at(90)
     view = getattr(shown, diagram)
@@ -463,7 +238,5 @@ def test_it_looks_as_it_did(at, name, diagram, tmp_path):
     view.resize(800, 500)
     shown.session.set_theme(name)
     shown.session.select(70)
-    if diagram == "spacetime":
-        view.show_clocks("lamport")
     view.show()
     compare(view, f"{diagram}-{name}", tmp_path)

@@ -263,7 +263,10 @@ def test_a_failure_unfolds_at_its_place_by_a_click_or_a_key_and_folds_again(at):
     )
     session.snapshot = replace(session.snapshot, step=step)
     strip = QPoint(100, view.viewport().height() - 15)
-    for unfold in (lambda: press(view, Key.Key_0), lambda: QTest.mouseClick(view.viewport(), LEFT, pos=strip)):
+    for unfold in (
+        lambda: press(view, Key.Key_0),
+        lambda: QTest.mouseClick(view.viewport(), LEFT, pos=strip),
+    ):
         assert painted(shown).grid.is_fitted
         unfold()
         assert not painted(shown).grid.is_fitted
