@@ -8,7 +8,7 @@ that crashes.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Hashable, Mapping
+from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
 from types import MethodType
 from typing import TYPE_CHECKING, Any
 
@@ -17,7 +17,7 @@ from emulators.check.property import Property, frozen
 from emulators.check.readers import is_a, required_field
 from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
-from emulators.trace.events import RawEvent
+from emulators.trace.events import CALL, RawEvent
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -136,9 +136,11 @@ class Consensus(Property):
         ends = [event for device, event in self._ends.items() if lies and device in deciders]
         return [*lies[-_MOST_LIES:], *decided, *ends]
 
-    def violated(self, reason: str, *events: RawEvent, hint: str = "") -> None:
+    def violated(
+        self, reason: str, *events: RawEvent, hint: str = "", notes: Sequence[str] = ()
+    ) -> None:
         """Store a violation. If something was decided that is no value, that is its cause."""
-        super().violated(reason, *events, hint=self._slip or hint)
+        super().violated(reason, *events, hint=self._slip or hint, notes=notes or _notes(events))
 
     def judge(self, decided: list[tuple[int, Hashable]]) -> None:
         """Check all decisions of correct devices. Subclasses override this."""
@@ -149,6 +151,12 @@ class Consensus(Property):
             value = self._decided(device) if self._decided else None
             if value is not None:
                 self._decide(device._id, frozen(value))
+
+
+def _notes(events: Sequence[RawEvent]) -> list[str]:
+    """Return for each event what is decided in it, or an empty text."""
+    calls = (subject if kind == CALL else ("", None) for kind, _, _, subject in events)
+    return [f"decides {frozen(value)!r}" * (name == "consensus_reached") for name, value in calls]
 
 
 def _slip(decision: object) -> str:
@@ -364,8 +372,15 @@ class OneChosen(Property):
                     *self._events[number, value],
                     hint="a proposer has to take over the newest value that its majority accepted, "
                     "and an acceptor keeps its promise",
+                    notes=[*self._notes(before, other), *self._notes(number, value)],
                 )
         self.chosen.append((number, value))
+
+    def _notes(self, number: Hashable, value: Hashable) -> list[str]:
+        """Return a note for each acceptance of a proposal: the one that makes a majority chooses."""
+        majority = len(self._acceptors or range(self.number_of_devices)) // 2
+        places = range(len(self._events[number, value]))
+        return [f"{value!r} is chosen" * (place == majority) for place in places]
 
 
 class OwnNumbers(Property):
@@ -392,6 +407,7 @@ class OwnNumbers(Property):
                 f"device {device} proposes under number {number}, which device {owner} has used",
                 self._events[number],
                 event,
+                notes=[f"uses {number}", f"uses {number}, too"],
                 hint="let the number say whose it is, as in round * number_of_devices + index",
             )
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import sys
 from collections.abc import Callable, Collection, Iterable, Iterator
 from types import CodeType, FrameType
@@ -85,6 +86,41 @@ def describe_message(envelope: Any) -> str:
     return safe_str(open_envelope(envelope))
 
 
+_MOST_OF_LABEL = 300
+_ROUTE = re.compile(
+    r"^(?P<type>[^:]*?)\W*\b\d+\s*(?:->|→|to)\s*\d+\b[\s:,;]*(?P<content>.*)$", re.DOTALL
+)
+
+_ONE_FIELD = re.compile(r"^\w+=([^\s,]*)$")
+
+
+def message_label(envelope: Any) -> str:
+    """Return a short label for a message: its text without sender and destination."""
+    text = safe_str(open_envelope(envelope))
+    route = _ROUTE.match(text)
+    if route is not None:
+        content, name = route["content"].strip(), route["type"].strip()
+        content = _ONE_FIELD.sub(r"\1", content)
+        if not content:
+            text = name.removesuffix("Message")
+        else:
+            says = name.endswith("Message") and not content.startswith("(")
+            text = content if says else f"{name.removesuffix('Message')} {content}"
+    text = text.strip() or envelope[4].__name__
+    return text if len(text) <= _MOST_OF_LABEL else f"{text[: _MOST_OF_LABEL - 1]}…"
+
+
+DEVICES = re.compile(r"\b[Dd]evices \d+(?:, \d+)* and \d+\b(?: more)?")
+"""Several devices in a sentence, as `devices` writes them."""
+_ANY_DEVICES = re.compile(rf"\b[Dd]evice \d+\b|{DEVICES.pattern}")
+
+
+def mentioned(sentence: str) -> list[int]:
+    """Return the devices that a sentence names, as in ``device 3`` or ``devices 0 and 1``."""
+    named = " ".join(_ANY_DEVICES.findall(sentence))
+    return [int(number) for number in re.findall(r"\d+\b(?! more)", named)]
+
+
 Seen = tuple[int, tuple[tuple[CodeType, int], ...]]
 """The round of an event, and the calls that led to it: each as its code and its instruction."""
 _MOST_CALLS = 8
@@ -106,7 +142,7 @@ class SourceLocations(Observer):
         self.is_complete = True
         for kind in _OF_CODE:
             setattr(self, f"on_{kind}", self._listener())
-        self.on_end = self._remember_round
+        self.on_end = self.on_invoke = self.on_respond = self._remember_round
 
     def _listener(self) -> Callable[[RawEvent], None]:
         """Return what is to be told the events of one kind."""

@@ -25,6 +25,7 @@ from emulators.check.judgement import (
     Judgement,
 )
 from emulators.check.mistakes import RAISED, PropertyMistake, blamed, is_outside, mistake_in
+from emulators.check.setbacks import Setbacks
 from emulators.check.violation import CannotTell
 from emulators.errors import Unresponsive, UsageError, describe, listed
 from emulators.kernel.this_thread import in_this_thread
@@ -223,7 +224,10 @@ class SafeProperty(Observer):
                 judge.awaits_quiet = False
             if copies and event[3] is not None:
                 event = (*event[:3], private_subject(event[3], self._translate))
+            before = judge.violation
             ask(judge, method, self._devices(), tuple.__new__(Event, event))
+            if kind == CHANGE and judge.violation is not before and judge.violation is not None:
+                judge.violation = replace(judge.violation, changed=event[2])
 
         return asking
 
@@ -242,6 +246,7 @@ class SafeProperty(Observer):
     def attach_to(self, run: Simulation) -> SafeProperty:
         """Let the property see the devices of a run; return what is to be told of the run."""
         self._run = run
+        Setbacks.of(run)
         if follows_devices(self.judge):
             run.scheduler.after_step.append(_Ear(self, self._watcher.after_step).hear)
         return self

@@ -5,15 +5,18 @@ from __future__ import annotations
 import contextlib
 import reprlib
 from collections.abc import Callable
+from enum import Enum
 from typing import Any
 
 from emulators.check.mistakes import mistake_in
 from emulators.check.property import Property
-from emulators.trace.events import RawEvent
+from emulators.trace.events import CHANGE, RawEvent
 
 Predicate = Callable[[list[Any]], object]
 _MOST_SHOWN = 5
 """Devices, and attributes of each, in the reason of a violation."""
+_MOST_IN_SENTENCE = 2
+_MOST_RIVALS = 100
 
 
 class Invariant(Property):
@@ -29,19 +32,44 @@ class Invariant(Property):
             what = "None" if holds is None else "a generator (is all(…) missing?)"
             raise mistake_in(f"it returns {what}, not True or False", type(self).function)
         if not holds:
-            self.violated(f"it is false {self.when(event)}{moment}{self._what_was_read()}")
+            self.violated(self._reason(event, moment))
 
-    def _what_was_read(self) -> str:
-        """Return the attributes that the function reads, in words."""
+    def _reason(self, event: RawEvent, moment: str) -> str:
+        """Return a sentence on the devices that matter most, and a line with all that was read."""
+        changed = [event[2], *self._rival_of(event[2])] if event[0] == CHANGE else []
+        read = self._what_was_read()
+        first = [index for index in changed or read if index in read][:_MOST_IN_SENTENCE]
+        facts = " and ".join(_has(index, read[index], _MOST_IN_SENTENCE) for index in first)
+        if facts and changed:
+            sentence = f"it is false when {facts}"
+        elif changed:
+            sentence = f"it is false after a change of device {event[2]}"
+        else:
+            sentence = f"it is false {moment}{f': {facts}' if facts else ''}"
+        lines = [_has(index, read[index], _MOST_SHOWN) for index in sorted(read)]
+        lines[_MOST_SHOWN:] = ["…"] * (len(lines) > _MOST_SHOWN)
+        return f"{sentence}\n  {self.when(event)}{': ' * bool(lines)}{'; '.join(lines)}"
+
+    def _rival_of(self, index: int) -> list[int]:
+        """Return a device with which alone another one makes the function false, if there is one."""
+        function, device = type(self).function, self.device
+        with contextlib.suppress(Exception):  # it may need all devices
+            for other in [*device][:_MOST_RIVALS] if function([device[index]]) else ():
+                pair = [device[at] for at in sorted({index, other})]
+                if function([device[other]]) and not function(pair):
+                    return [other]
+        return []
+
+    def _what_was_read(self) -> dict[int, dict[str, str]]:
+        """Return for each device the attributes that the function reads."""
         read: dict[int, dict[str, str]] = {}
         with contextlib.suppress(Exception):  # the verdict stands, whatever it makes of these
             type(self).function([_noting(device, read) for device in self.devices])
-        lines = [
-            f"device {index} has {', '.join(map(' '.join, [*values.items()][:_MOST_SHOWN]))}"
-            for index, values in sorted(read.items())
-        ]
-        more = ["…"] if len(lines) > _MOST_SHOWN else []
-        return f": {'; '.join([*lines[:_MOST_SHOWN], *more])}" if lines else ""
+        return read
+
+
+def _has(index: int, values: dict[str, str], most: int) -> str:
+    return f"device {index} has {', '.join(map(' '.join, [*values.items()][:most]))}"
 
 
 def _noting(device: Any, read: dict[int, dict[str, str]]) -> Any:
@@ -50,7 +78,9 @@ def _noting(device: Any, read: dict[int, dict[str, str]]) -> Any:
     def look(self: Any, name: str) -> Any:
         value = kind.__getattribute__(self, name)
         if name in kind.__getattribute__(self, "__dict__"):
-            read.setdefault(index, {})[name] = _short.repr(value)
+            read.setdefault(index, {})[name] = (
+                value.name if isinstance(value, Enum) else _short.repr(value)
+            )
         return value
 
     kind: Any = type(device)
@@ -72,11 +102,11 @@ def _on_change(self: Invariant, event: RawEvent) -> None:
 
 
 def _on_crash(self: Invariant, event: RawEvent) -> None:
-    self._require(event, f", after device {event[2]} has crashed")
+    self._require(event, f"after device {event[2]} has crashed")
 
 
 def _on_quiet(self: Invariant, event: RawEvent) -> None:
-    self._require(event, ", when the network is quiet")
+    self._require(event, "when the network is quiet")
 
 
 def invariant(function: Predicate) -> type[Invariant]:

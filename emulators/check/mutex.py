@@ -42,11 +42,11 @@ class MutualExclusion(Property):
         device = event[2]
         for other in sorted(self.inside - {device}):
             self.violated(
-                f"device {device} enters the critical section {self.when(event)} "
-                f"while device {other} is inside",
+                f"device {device} enters the critical section while device {other} is inside",
                 self._entered[other],
                 event,
                 hint=f"see what allowed device {device} to enter before device {other} had left",
+                notes=["enters", "enters, too"],
             )
         self._entries += 1
         self.inside.add(device)
@@ -142,7 +142,7 @@ class EveryoneEnters(Waiting):
         """Report a violation if the device has waited too long."""
         asked = self._asked.get(event[2])
         if asked is not None:
-            self._judge(asked, event[1], f"enters only {self.when(event)}", event)
+            self._judge(asked, event[1], "enters it only", event)
         super().on_enter(event)
 
     def end(self, run: Simulation) -> None:
@@ -152,7 +152,7 @@ class EveryoneEnters(Waiting):
             if run.deadlocked:
                 reason = f"device {asked[2]} asks for the critical section and waits for ever"
                 self.violated(reason, asked, hint="see the report of the deadlock")
-            self._judge(asked, run.scheduler.now, "is not inside when the run ends")
+            self._judge(asked, run.scheduler.now, "is not inside when the run ends,")
 
     def looked_at(self) -> str:
         """Return how many requests were granted, and how many may still be."""
@@ -166,7 +166,7 @@ class EveryoneEnters(Waiting):
             allowed, since = turn * self.number_of_devices + 50, max(since, self._lost_at)
         if now - since > allowed * ROUND:
             self.violated(
-                f"device {asked[2]} asks for the critical section and {what}, "
+                f"device {asked[2]} asks for the critical section and {what} "
                 f"{(now - asked[1]) / ROUND:.0f} rounds later; {allowed} are allowed",
                 asked,
                 *more,
@@ -232,6 +232,7 @@ class Fairness(Waiting):
                     self._asked[waiting],
                     event,
                     hint=f"see why the request of device {waiting} is passed over",
+                    notes=["asks", f"enters {entered[device]} times"],
                 )
 
     def on_end(self, event: RawEvent) -> None:
@@ -306,12 +307,13 @@ class EntryOrder(Waiting):
         for other in self.asked:
             if known >> self._bit(other) & 1:
                 self.violated(
-                    f"device {device} enters {self.when(event)} before device {other}, "
-                    f"although it knew of the request of device {other} when it asked itself",
+                    f"device {device} enters before device {other}, "
+                    "although it knew of that request when it asked itself",
                     self._asked[other],
                     self._asked[device],
                     event,
                     hint=f"see who let device {device} go before device {other}",
+                    notes=["asks first", "asks later", "enters first"],
                 )
         super().on_enter(event)
 

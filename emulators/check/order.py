@@ -254,7 +254,7 @@ class Fifo(Ordered):
             return
         self.violated(
             f"device {device} {self._view.verb} {self.show(content)} of device {sender} "
-            f"{self.when(event)}, after {self.show(later)}, which device {sender} sent later",
+            f"after {self.show(later)}, which device {sender} sent later",
             self._sends[content],
             self._sends[later],
             self._gets[device, later],
@@ -312,7 +312,7 @@ class Causal(Ordered):
         )
         self.violated(
             f"device {device} {self._view.verb} {self.show(content)} of device {sender} "
-            f"{self.when(event)}, after {self.show(effect)} of device {self.stamps[effect][0]}, "
+            f"after {self.show(effect)} of device {self.stamps[effect][0]}, "
             "which it could have caused",
             self._sends[content],
             self._sends[effect],

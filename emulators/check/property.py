@@ -8,7 +8,7 @@ the author of a property needs can be imported from here.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Hashable, Mapping
+from collections.abc import Callable, Hashable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from emulators.check.device_copies import shown_devices
@@ -162,13 +162,27 @@ class Property(Observer):
     def end(self, run: Simulation) -> None:
         """Check what can only be decided at the end of a run, such as liveness."""
 
-    def violated(self, reason: str, *events: RawEvent, hint: str = "") -> None:
-        """Store a violation, unless there is one already."""
+    def violated(
+        self, reason: str, *events: RawEvent, hint: str = "", notes: Sequence[str] = ()
+    ) -> None:
+        """Store a violation, unless there is one already.
+
+        A picture shows the first line of the `reason`, and writes the `notes` beside the events.
+        """
         if not all(map(_is_event, events)):
             raise TypeError("violated takes a reason, and then only events")
+        if isinstance(notes, str):
+            raise TypeError("notes is a list, with a text for each event")
         if self.violation is None:
-            guilty = tuple(event for event in events if event[0] not in (CHANGE, QUIET))
-            self.violation = Violation(self.name, self.sentence, str(reason), guilty, str(hint))
+            shown = [at for at, event in enumerate(events) if event[0] not in (CHANGE, QUIET)]
+            self.violation = Violation(
+                self.name,
+                self.sentence,
+                str(reason),
+                tuple(events[at] for at in shown),
+                str(hint),
+                notes=tuple(str(notes[at]) for at in shown if at < len(notes)),
+            )
 
     def not_judged(self) -> str:
         """Return why there was nothing to judge, as in ``nothing was delivered``, or an empty

@@ -179,7 +179,7 @@ class Integrity(Multicast):
         elif self.given.get(content, []).count(device) >= self.times[content]:
             again = "a second time" if self.times[content] == 1 else "more often than it was sent"
             self.violated(
-                f"{self._delivers(device, content)} {again} {self.when(event)}",
+                f"{self._delivers(device, content)} {again}",
                 self._events[content, -1],
                 self._events[content, device],
                 event,

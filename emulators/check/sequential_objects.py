@@ -8,12 +8,11 @@ with. Its objects have no state of their own: a state goes in and a state comes 
 from __future__ import annotations
 
 import copy
-from collections.abc import Callable, Hashable, Sequence
+from collections.abc import Hashable
 from typing import Any, NamedTuple
 
 from emulators.check.mistakes import mistake_in, mistakes_of
 from emulators.check.violation import CannotTell
-from emulators.kernel.time_units import ROUND
 from emulators.trace.events import Observer, RawEvent, is_of_framework
 
 
@@ -334,42 +333,3 @@ def _plain(value: Any) -> Any:
     except TypeError:
         return _Equal(value)
     return value
-
-
-_WIDTH = 3
-
-
-def timeline(
-    operations: Sequence[Operation], when: Callable[[Operation], str] | None = None
-) -> str:
-    """Return a picture, as lines of text, that shows when operations begin and end.
-
-    Distances mean nothing. `when` says the times of an operation in words; by default in rounds.
-    """
-    when = when or _in_rounds
-    places = sorted({place for one in operations for place in (one.start, one.end) if place})
-    columns = {place: _WIDTH * number for number, place in enumerate(places)}
-    width = _WIDTH * len(places)
-    rows = [
-        (f"client {one.client}", str(one), _bar(one, columns, width), when(one))
-        for one in sorted(operations, key=lambda one: one.start)
-    ]
-    widths = [max((len(row[part]) for row in rows), default=0) for part in range(3)]
-    return "\n".join(
-        "  ".join([*(text.ljust(wide) for text, wide in zip(row, widths, strict=False)), row[3]])
-        for row in rows
-    )
-
-
-def _bar(one: Operation, columns: dict[int, int], width: int) -> str:
-    first = columns[one.start]
-    if one.end is None:
-        return " " * first + "|" + "-" * (width - first - 1) + ">"
-    return " " * first + "|" + "-" * (columns[one.end] - first - 1) + "|"
-
-
-def _in_rounds(one: Operation) -> str:
-    began = f"{one.invoked / ROUND:.1f}"
-    if one.returned is None:
-        return f"rounds {began} to ?"
-    return f"rounds {began} to {one.returned / ROUND:.1f}"

@@ -80,15 +80,16 @@ class RunRecorder(Observer):
         judgement = Judgement(wrong.property, wrong.sentence, VIOLATED, wrong.reason, "", wrong)
         reason = wrong.reason.partition("\n")[0]
         notes = [wrong.hint] if wrong.hint else []
-        return self.data(
-            self._result, Verdict(BAD, reason[:1].upper() + reason[1:], notes, [judgement])
-        )
+        own = verdict_of(self._result)
+        others = [other for other in own.judgements if other.name != wrong.property]
+        headline, ending = reason[:1].upper() + reason[1:], own.ending or "The run is over"
+        return self.data(self._result, Verdict(BAD, headline, notes, [judgement, *others], ending))
 
 
 def data_of(story: Story) -> dict[str, Any]:
     """Return a story as JSON values: packed for the player, and as a table with its verdict."""
     end = story.steps[-1]
-    text = "".join(part.text for part in end.sentence)
+    text = end.verdict or "".join(part.text for part in end.sentence)
     return {
         "title": story.title,
         "about": story.about,

@@ -157,7 +157,7 @@ class Focus(Struct, frozen=True):
     """What the diagram of a failure shows: some `rows` in some `lanes`.
 
     `guilty` rows show the failure, and the `decisive` one completes it. `folded` counts the rest.
-    The decisive row is the receipt of a message, or the answer to an operation. `notes` are
+    The decisive row is the receipt or loss of a message, or the answer to an operation. `notes` are
     call-outs: each a row, and what happens there in a few words, such as ``fits no order``.
     """
 
@@ -197,6 +197,7 @@ class Step(Struct, frozen=True):
     `above` it is a reason or what has led to it, or else `is_rule`: what the algorithm does.
     `changes_mark` and `is_inner`, which holds within a broadcast, tell where a story stops.
     The `failure` is there from its step on; at that step and at the end the picture `is_focused`.
+    The headline of the end does not repeat it; the `verdict` is the whole sentence, for reports.
     Where nobody has looked at the devices, a sentence says what is `left_out`.
     """
 
@@ -220,3 +221,4 @@ class Step(Struct, frozen=True):
     tone: str = ""
     is_end: bool = False
     left_out: str = ""
+    verdict: str = ""

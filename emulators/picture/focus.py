@@ -1,25 +1,191 @@
-"""Focus of a diagram on a failure: the guilty events, and a count of all that is folded."""
+"""Focus of a diagram on a failure: the guilty events, what has led to them, and a count of the rest."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import re
+from bisect import bisect_left, bisect_right
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import islice
+from typing import NamedTuple
 
 from emulators.picture.description import EventRow, Focus
 
+MOST_ROWS, MOST_LANES = 24, 8
+_DEPTH = 3
+"""Messages in a chain that leads to a guilty event."""
+_MOST_HEARD = 4
+"""Messages of one kind that a device has collected before a guilty event."""
+_MOST_FAULTS = 2
+_MOST_CLASSES = 2
+_OF_ARROW = frozenset({"send", "undeliverable", "duplicate", "corrupt", "receive", "lose"})
+_AT_CHANNELS = frozenset({"lose", "duplicate", "delay", "corrupt", "pick"})
+_BEGINS_ANEW = frozenset({"ask", "leave", "invoke", "restart"})
+"""Events after which a device acts of its own accord, whatever it has received before."""
+_WORD = re.compile(r"[^\W\d]*")
 
-def focus_on(guilty: Sequence[EventRow], events: Sequence[EventRow], step: int) -> Focus | None:
-    """Return what the diagram shows of the events up to a step; None if none of them is guilty."""
-    if not guilty:
+
+class Clue(NamedTuple):
+    """An event that the diagram of a failure shows, and a few words on it."""
+
+    row: EventRow
+    note: str = ""
+
+
+class Past:
+    """The events of a run of so many `devices` up to a step, by device and by message."""
+
+    def __init__(self, rows: Sequence[EventRow], step: int, devices: int) -> None:
+        self.devices = devices
+        self.rows = rows[: bisect_right(rows, step, key=lambda row: row.step)]
+        self.lanes: defaultdict[int | None, list[EventRow]] = defaultdict(list)
+        self._arrows: defaultdict[int, list[EventRow]] = defaultdict(list)
+        for row in self.rows:
+            if row.kind in _OF_ARROW:
+                self._arrows[row.message].append(row)
+            if row.kind not in _AT_CHANNELS:
+                self.lanes[row.device].append(row)
+
+    def has(self, device: int) -> bool:
+        """Return whether there is such a device: a message may be addressed to nobody."""
+        return 0 <= device < self.devices
+
+    def arrow(self, row: EventRow) -> list[EventRow]:
+        """Return an event with the other events of its message, in their order."""
+        return self._arrows.get(row.message) or [row]
+
+    def before(self, device: int | None, row: int) -> Iterator[EventRow]:
+        """Return the events of a device before a row, the latest first."""
+        lane = self.lanes[device]
+        return (lane[at] for at in reversed(range(_place(lane, row))))
+
+    def near(self, device: int, row: int, time: int) -> EventRow | None:
+        """Return the event of a device that stands for what it does at a time, before a row.
+
+        That is what it has just received, or else what it sends at once, or else its last event.
+        """
+        lane = self.lanes[device]
+        at = _place(lane, row)
+        last = lane[max(at - 1, 0) : at]
+        received = [event for event in last if (event.kind, event.time) == ("receive", time)]
+        sent = [event for event in lane[at : at + 1] if (event.kind, event.time) == ("send", time)]
+        return next(iter([*received, *sent, *last]), None)
+
+    def heard(self, row: EventRow) -> Iterator[EventRow]:
+        """Return the last receipt up to an event, and those of its kind from other senders."""
+        receipts: dict[int | None, EventRow] = {}
+        kind = None
+        for event in self.before(row.device, row.row + 1):
+            if event.kind in _BEGINS_ANEW:
+                return
+            if event.kind == "receive" and (kind := kind or _kind(event)) == _kind(event):
+                if receipts.setdefault(event.source, event) is not event:
+                    return
+                yield event
+
+
+def _place(lane: Sequence[EventRow], row: int) -> int:
+    return bisect_left(lane, row, key=lambda event: event.row)
+
+
+def _kind(message: EventRow) -> tuple[str, list[str]]:
+    return message.type, _WORD.findall(message.text)[:1]
+
+
+class _Choice:
+    """The events that are chosen so far. There is room for so many rows and lanes only."""
+
+    def __init__(self, past: Past) -> None:
+        self.past = past
+        self.rows: dict[int, EventRow] = {}
+        self.lanes: set[int] = set()
+
+    def add(self, event: EventRow) -> bool:
+        """Choose an event and the rest of its message, if there is room; return whether."""
+        rows = self.rows | {row.row: row for row in [*self.past.arrow(event), event]}
+        ends = (event.device, event.source, event.destination)
+        lanes = self.lanes | {end for end in ends if end is not None and self.past.has(end)}
+        if len(rows) > MOST_ROWS or len(lanes) > MOST_LANES:
+            return False
+        self.rows, self.lanes = rows, lanes
+        return True
+
+    def add_causes(self, events: Iterable[EventRow]) -> list[EventRow]:
+        """Choose what was received before some events, in turns; return those receipts."""
+        heard = [[*islice(self.past.heard(event), _MOST_HEARD)] for event in events]
+        turns = (row for turn in range(_MOST_HEARD) for rows in heard for row in rows[turn:][:1])
+        return [receipt for receipt in turns if self.add(receipt)]
+
+    def add_triggers(self, receipts: Iterable[EventRow]) -> list[EventRow]:
+        """Choose the receipts that were answered at once with some messages; return them."""
+        sends = [self.past.arrow(receipt)[0] for receipt in receipts]
+        pairs = [(send, next(self.past.heard(send), None)) for send in sends if send.kind == "send"]
+        return [row for send, row in pairs if row and row.time == send.time and self.add(row)]
+
+    def add_faults(self, kinds: tuple[str, ...], devices: set[int | None]) -> None:
+        """Choose the last faults that have hit some devices since the first chosen event."""
+        since = self.past.rows[min(self.rows, default=0) :]
+        hit = [row for row in since if row.kind in kinds and row.device in devices]
+        for row in reversed(hit[-_MOST_FAULTS:]):
+            self.add(row)
+
+
+def focus_on(
+    past: Past, guilty: Sequence[Clue], beside: Sequence[Clue] = (), is_missing: bool = False
+) -> Focus | None:
+    """Return what the diagram shows of a failure; None if nothing has happened.
+
+    The last of the `guilty` events completes it, unless something `is_missing`: then no receipt is
+    decisive. Those `beside` them are shown without blame.
+    Operations of clients are judged by their times and results alone, so they get no messages.
+    """
+    choice = _Choice(past)
+    clues = [*guilty[-1:], *guilty[:1], *reversed(guilty), *beside]
+    decisive = _decisive(past, guilty[-1].row, is_missing) if guilty else None
+    events = [clue.row for clue in clues[:1]] + [decisive] + [clue.row for clue in clues[1:]]
+    chosen = [*{event.row: event for event in events if event and choice.add(event)}.values()]
+    if not chosen:
         return None
-    messages = {event.message for event in guilty} - {0}
-    past = [event for event in events if event.step <= step]
-    kept = [event for event in past if event in guilty or event.message in messages]
-    lanes = {end for event in kept for end in (event.device, event.source, event.destination)}
-    folded = sum(event.kind == "send" and event.message not in messages for event in past)
+    choice.add_faults(("crash", "restart"), {*choice.lanes})
+    if chosen[0].kind != "respond":
+        choice.add_faults(("lose",), {event.device for event in chosen})
+        receipts = choice.add_causes(event for event in chosen if event.kind not in _AT_CHANNELS)
+        for _ in range(_DEPTH - 1):
+            receipts = choice.add_triggers(receipts)
+    notes: defaultdict[int, dict[str, None]] = defaultdict(dict)
+    for row, note in [*guilty, *beside]:
+        if note and row.row in choice.rows:
+            notes[row.row][note] = None
     return Focus(
-        tuple(event.row for event in kept),
-        tuple(sorted(lane for lane in lanes if lane is not None)),
-        tuple(event.row for event in guilty),
-        guilty[-1].row,
-        f"Folded: {folded} messages" if folded else "",
+        tuple(sorted(choice.rows)),
+        tuple(sorted(choice.lanes)),
+        tuple(sorted({clue.row.row for clue in guilty} & choice.rows.keys())),
+        decisive.row if decisive and decisive.row in choice.rows else -1,
+        _folded(past, choice),
+        tuple((row, ", ".join(notes[row])) for row in sorted(notes)),
     )
+
+
+def _decisive(past: Past, last: EventRow, is_missing: bool) -> EventRow | None:
+    """Return the receipt that has led to the last guilty event, unless that is decisive itself."""
+    if last.kind in ("respond", "lose"):
+        return last
+    return None if is_missing else next(past.heard(last), None)
+
+
+def _folded(past: Past, choice: _Choice) -> str:
+    """Return in words what a focus leaves out: messages by class, operations, and devices."""
+    rest = [row for row in past.rows if row.row not in choice.rows]
+    classes = Counter(row.type for row in rest if row.kind in ("send", "undeliverable"))
+    counts = [
+        (count, name.removesuffix("Message") or name)
+        for name, count in classes.most_common(_MOST_CLASSES)
+    ]
+    if others := classes.total() - sum(count for count, _ in counts):
+        counts.append((others, "other"))
+    messages = ", ".join(f"{count:,} {name}" for count, name in counts)
+    parts = [f"{messages} message{'s' * (classes.total() > 1)}"] if counts else []
+    operations = sum(row.kind == "invoke" for row in rest)
+    for count, noun in ((operations, "operation"), (past.devices - len(choice.lanes), "device")):
+        parts += [f"{count:,} {noun}{'s' * (count > 1)}"] if count > 0 else []
+    return f"Folded: {'; '.join(parts)}" if parts else ""

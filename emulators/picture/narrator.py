@@ -32,6 +32,7 @@ from emulators.picture.looks import Look, Looks
 from emulators.picture.reasons import Handling, forget_programs, reason_of
 from emulators.picture.rows import EventRows
 from emulators.picture.scene import Scene
+from emulators.picture.sightings import Sightings
 from emulators.picture.student_calls import StudentCalls, beside_run, of_program, stack
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
@@ -57,7 +58,7 @@ class Narrator(Observer):
     """Describes a run: `rows` has its events, and `steps` those of its steps that are `wanted`.
 
     `watch` gets the run before it begins, and `end` is called after it. A step has neither lights
-    nor a failure yet; `noticed` says at which step each property was first seen violated.
+    nor a failure yet; `sightings` says at which steps properties were seen violated.
     Devices are looked at in the steps that are seen `closely`, and where a property is violated.
     If it `explains`, the program is traced there. The first `skipped` events are only counted, and
     so are all `left_out` after the `most`.
@@ -74,13 +75,13 @@ class Narrator(Observer):
         self.wanted: Callable[[int], bool] = lambda number: True
         self.closely: Callable[[int], bool] = lambda number: True
         self.steps: dict[int, Step] = {}
-        self.noticed: dict[str, int] = {}
         self.count = 0
         self.main_file = ""
         self._calls, self._layout = student_calls or StudentCalls(), Layout(Picture())
         self.looks = Looks(self._layout, self._calls)
         self._rows = EventRows(self._layout, self.looks, self._calls)
         self.rows = self._rows.rows
+        self.sightings = Sightings(self.rows, lambda: self.count + (self._open is None))
         self._explains, self._skipped, self._most = explains, skipped, most
         self.left_out = 0
         self._batch: list[EventRow] = []
@@ -103,6 +104,7 @@ class Narrator(Observer):
         self.looks.main_folder = os.path.dirname(self.main_file)
         self._rule = (Part(rule),) if rule else ()
         forget_programs()
+        self.sightings.watch(run)
         run.scheduler.after_step.append(self._after_task)
         if not self._skipped:
             self._describe(0, None)
@@ -234,11 +236,7 @@ class Narrator(Observer):
         step, self._open = self._open, None
         if step is None or self._run is None:
             return
-        number = step.event.step
-        for guard in self._run.properties:
-            if guard.violation is not None:
-                self.noticed.setdefault(guard.name, number)
-        self._describe(number, step if sends_more else step._replace(look=None))
+        self._describe(step.event.step, step if sends_more else step._replace(look=None))
 
     def _describe(self, number: int, step: _Open | None) -> None:
         run, scene, first = self._run, self.scene, self._told
@@ -248,7 +246,7 @@ class Narrator(Observer):
             return
         event = step.event if step else None
         actor = NOBODY if event is None or event.device is None else event.device
-        is_close = self.closely(number) or number in self.noticed.values()
+        is_close = self.closely(number) or self.sightings.has_violation_at(number)
         draft = Draft(self.rows[first:], scene.names)
         if is_close:
             if self._seen != number - 1:

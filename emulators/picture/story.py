@@ -65,8 +65,8 @@ def story_of(title: str, about: str, narrator: Narrator, findings: Findings) -> 
     start = steps[0].number if findings.failure is None else findings.failure.step
     return replace(
         story_from(title, about, steps, narrator.rows),
-        start=min(max(start, steps[0].number), steps[-1].number),
         sources=_excerpts(steps, narrator.looks.files),
+        start=start if start in narrator.steps else steps[-1].number,
     )
 
 

@@ -6,10 +6,11 @@ The terminal, JSON, the window, the page and the site only show it.
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
+from emulators.check.describe_violations import mentioned
 from emulators.check.judgement import (
     BAD,
     GOOD,
@@ -19,6 +20,7 @@ from emulators.check.judgement import (
     Judgement,
     exempt_in_words,
 )
+from emulators.check.setbacks import Setback, Setbacks
 from emulators.check.violation import Violation
 from emulators.course.unfinished import UNTOUCHED, open_parts
 from emulators.errors import DEADLOCK, UsageError, devices, listed, wait
@@ -40,13 +42,17 @@ _OPTIONS_OF_LIMITS = {
 class Verdict:
     """The verdict of a run: a `headline`, and `notes` on what it rests on.
 
-    Its `tone` is `GOOD` only if something was judged and all holds.
+    Its `tone` is `GOOD` only if something was judged and all holds. `ending` is the part of the
+    headline that says how the run has ended, if it has one. `setbacks` are those of the notes that
+    name losses, crashes and liars.
     """
 
     tone: str
     headline: str
     notes: Sequence[str] = ()
     judgements: Sequence[Judgement] = ()
+    ending: str = ""
+    setbacks: Sequence[str] = ()
 
     def __str__(self) -> str:
         if not self.notes:
@@ -79,22 +85,43 @@ def verdict_of(result: Result) -> Verdict:
         headline = f"Not implemented yet: {'; '.join(todos)}"
         return Verdict(BAD if failed else OPEN, headline, failed, judgements)
     beyond = [*filter(None, [unpromised(config, result.statistics, result.emulator.liars)])]
-    if result.failures:
-        return Verdict(BAD, _failure(result), [*also, *beyond], judgements)
-    if is_stuck(result):
-        return Verdict(BAD, _deadlock(result), beyond, judgements)
+    if result.failures and result.failures[0].problem != DEADLOCK:
+        return Verdict(BAD, _failure(result), [*also, *beyond], judgements, "Failed")
+    if result.failures or is_stuck(result):
+        headline, also = (_failure(result), also) if result.failures else (_deadlock(result), [])
+        hit = _setback_notes(result, result.emulator.standing)
+        return Verdict(BAD, headline, [*hit, *also, *beyond], judgements, "Nobody can go on", hit)
     ending, exempt = _ending(result), [*filter(None, [exempt_in_words(*judgements)])]
+    short = ending.partition(" (")[0]
     if violated:
         first, *others = violated
         word = "and" if ending.startswith("Not") else "but"
         also = [f"also violated: {listed(other.name for other in others)}"] if others else []
-        headline = f"{ending}, {word} {''.join(first.detail.splitlines()[:1])}"
-        return Verdict(BAD, headline, [*also, *exempt, *beyond], judgements)
+        reason = "".join(first.detail.splitlines()[:1])
+        is_missing = first.violation is not None and first.violation.at_end
+        hit = _setback_notes(result, mentioned(reason)) if is_missing else []
+        notes = [*hit, *also, *exempt, *beyond]
+        return Verdict(BAD, f"{ending}, {word} {reason}", notes, judgements, short, hit)
+    hit = _setback_notes(result, result.emulator.standing) if ending.startswith("Not") else []
     if not judgements:
-        return Verdict(OPEN, ending, [f"nothing was checked ({_why_unchecked(config)})"])
+        notes = [*hit, f"nothing was checked ({_why_unchecked(config)})"]
+        return Verdict(OPEN, ending, notes, (), short, hit)
     ordered = sorted(judgements, key=lambda judgement: judgement.tone != GOOD)
     is_good = ordered[-1].tone == GOOD and not (ending.startswith("Not") or _is_cut(result))
-    return Verdict(GOOD if is_good else OPEN, ending, [*map(str, ordered), *exempt], judgements)
+    notes = [*hit, *map(str, ordered), *exempt]
+    return Verdict(GOOD if is_good else OPEN, ending, notes, judgements, short, hit)
+
+
+def setbacks_of(result: Result, waiting: Collection[int]) -> list[Setback]:
+    """Return the crashes and losses of a run in which some devices are left `waiting`."""
+    seen = Setbacks.of(result.emulator)
+    return [*filter(None, [seen.crash(), seen.loss(waiting)])]
+
+
+def _setback_notes(result: Result, waiting: Collection[int]) -> list[str]:
+    notes = [setback.text for setback in setbacks_of(result, waiting)]
+    liars = result.emulator.liars
+    return [*notes, f"{devices(liars)} may lie"] if liars else notes
 
 
 def judgements_of(result: Result, todos: Sequence[str]) -> list[Judgement]:

@@ -127,8 +127,8 @@ class NothingInvented(Property):
         invented = unheard - {self.own.get(device)}
         if invented:
             self.violated(
-                f"device {device} passes on {listed(sorted(map(repr, invented)))} "
-                f"{self.when(event)}, and has not heard of it",
+                f"device {device} passes on {listed(sorted(map(repr, invented)))}, "
+                "and has not heard of it",
                 event,
                 hint="a message carries what its sender knows at that moment, and no more",
             )

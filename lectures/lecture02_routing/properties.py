@@ -488,8 +488,7 @@ class NoLoops(Property):
             self.equal[key] += 1
         if self.passed[passed] > 2 * self.equal[key]:
             self.violated(
-                f"device {event[2]} sends the same message to device {event[3][3]} a third time "
-                f"{self.when(event)}",
+                f"device {event[2]} sends the same message to device {event[3][3]} a third time",
                 self._events[passed],
                 event,
                 hint="who is the next hop of whom? Replace a route only by a newer or shorter one",

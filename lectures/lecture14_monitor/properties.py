@@ -31,7 +31,7 @@ class OneToken(Property):
         if device != self.holder:
             where = "on its way" if self.holder is None else f"at device {self.holder}"
             self.violated(
-                f"device {device} sends the token {self.when(event)}, and it is {where}",
+                f"device {device} sends the token, and it is {where}",
                 *self._last,
                 event,
                 hint="who has sent the token has it no more, until it comes back",
@@ -186,7 +186,7 @@ class StateOfAll(Property):
             wrong = self.wrong(state)
             if wrong:
                 self.violated(
-                    f"device {event[2]} sends the token {self.when(event)}, and {wrong}",
+                    f"device {event[2]} sends the token, and {wrong}",
                     event,
                     hint="the state must be made from the token's bytes whenever the token comes",
                 )

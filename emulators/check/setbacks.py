@@ -1,0 +1,78 @@
+"""Setbacks of a run: its losses and crashes, to name them where it does not come to its goal."""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Collection
+from typing import TYPE_CHECKING, NamedTuple
+
+from emulators.check.describe_violations import message_label
+from emulators.errors import devices
+from emulators.trace.events import Observer, RawEvent
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+_MOST_OF_LABEL = 40
+
+
+class Setback(NamedTuple):
+    """Something that has happened to a run, as in ``device 2 crashed``, and its events."""
+
+    text: str
+    events: tuple[RawEvent, ...]
+
+
+class Setbacks(Observer):
+    """Observer that keeps the last crash of each device, and the last loss of each channel."""
+
+    def __init__(self) -> None:
+        self._losses: dict[tuple[int, int], tuple[int, RawEvent]] = {}
+        self._crashes: dict[int, RawEvent] = {}
+        self._down: set[int] = set()
+
+    @classmethod
+    def of(cls, run: Simulation) -> Setbacks:
+        """Return the observer of a run. It hears of the events from the first such call on."""
+        for observer in run.observers:
+            if isinstance(observer, cls):
+                return observer
+        run.observe(setbacks := cls())
+        return setbacks
+
+    def on_lose(self, event: RawEvent) -> None:
+        """Count a loss; the channel of the latest one is the last."""
+        channel = event[3][2], event[2]
+        count, _ = self._losses.pop(channel, (0, None))
+        self._losses[channel] = count + 1, event
+
+    def on_crash(self, event: RawEvent) -> None:
+        """Note that a device is down."""
+        self._crashes[event[2]] = event
+        self._down.add(event[2])
+
+    def on_restart(self, event: RawEvent) -> None:
+        """Note that a device is back."""
+        self._down.discard(event[2])
+
+    def crash(self) -> Setback | None:
+        """Return the crashes of the devices that are still down, or else of those that are back."""
+        crashed = sorted(self._down or self._crashes)
+        if not crashed:
+            return None
+        text = f"{devices(crashed)} crashed{'' if self._down else ' and started again'}"
+        return Setback(text, tuple(self._crashes[device] for device in crashed))
+
+    def loss(self, waiting: Collection[int]) -> Setback | None:
+        """Return the losses, and name the last one for a device that is `waiting`, or else from one.
+
+        What was sent to a device that is down belongs to its crash.
+        """
+        channels = [channel for channel in reversed(self._losses) if channel[1] not in self._down]
+        if not channels:
+            return None
+        sender, to = max(channels, key=lambda ends: (ends[1] in waiting, ends[0] in waiting))
+        event, count = self._losses[sender, to][1], sum(self._losses[ends][0] for ends in channels)
+        label = textwrap.shorten(message_label(event[3]), _MOST_OF_LABEL, placeholder=" …")
+        others = f"and {count - 1:,} other message{'s' * (count > 2)} were" if count > 1 else "was"
+        return Setback(f"{label} from device {sender} to device {to} {others} lost", (event,))
