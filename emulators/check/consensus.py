@@ -377,7 +377,7 @@ class OneChosen(Property):
         self.chosen.append((number, value))
 
     def _notes(self, number: Hashable, value: Hashable) -> list[str]:
-        """Return a note for each acceptance of a proposal: the one that makes a majority chooses."""
+        """Return a note for each acceptance of a proposal; only that of a majority has a text."""
         majority = len(self._acceptors or range(self.number_of_devices)) // 2
         places = range(len(self._events[number, value]))
         return [f"{value!r} is chosen" * (place == majority) for place in places]

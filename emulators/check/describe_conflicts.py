@@ -84,11 +84,18 @@ def timeline(
     Distances mean nothing. `when` says the times of an operation in words; by default in rounds.
     """
     when = when or _times
-    places = sorted({place for operation in operations for place in (operation.start, operation.end) if place})
+    places = sorted(
+        {place for operation in operations for place in (operation.start, operation.end) if place}
+    )
     columns = {place: _WIDTH * number for number, place in enumerate(places)}
     width = _WIDTH * len(places)
     rows = [
-        (f"client {operation.client}", str(operation), _bar(operation, columns, width), when(operation))
+        (
+            f"client {operation.client}",
+            str(operation),
+            _bar(operation, columns, width),
+            when(operation),
+        )
         for operation in sorted(operations, key=lambda operation: operation.start)
     ]
     widths = [max((len(row[part]) for row in rows), default=0) for part in range(3)]

@@ -51,7 +51,7 @@ class Invariant(Property):
         return f"{sentence}\n  {self.when(event)}{': ' * bool(lines)}{'; '.join(lines)}"
 
     def _rival_of(self, index: int) -> list[int]:
-        """Return a device with which alone another one makes the function false, if there is one."""
+        """Return a device that makes the function false together with another, if one does."""
         function, device = type(self).function, self.device
         with contextlib.suppress(Exception):  # it may need all devices
             for other in [*device][:_MOST_RIVALS] if function([device[index]]) else ():

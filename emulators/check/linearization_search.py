@@ -2,8 +2,8 @@
 
 The search of Wing and Gong (1993): take an operation that no other one precedes, see whether its
 result fits, go on with the rest, else take it back. Lowe (2017) remembers pairs of what was taken
-and the state, so that no situation is searched twice. A register whose values are written once needs
-no search (Gibbons and Korach 1997).
+and the state, so that no situation is searched twice. A register whose values are written once
+needs no search (Gibbons and Korach 1997).
 
 An operation that was never answered may have taken effect at any time after its invocation, or not
 at all. The fewer of them a situation uses, the more is possible in it, so a situation that uses

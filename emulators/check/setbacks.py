@@ -64,7 +64,7 @@ class Setbacks(Observer):
         return Setback(text, tuple(self._crashes[device] for device in crashed))
 
     def loss(self, waiting: Collection[int]) -> Setback | None:
-        """Return the losses, and name the last one for a device that is `waiting`, or else from one.
+        """Return the losses, and name the last to a device that is `waiting`, or else from one.
 
         What was sent to a device that is down belongs to its crash.
         """

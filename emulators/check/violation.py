@@ -13,8 +13,8 @@ class Violation:
 
     `events` are copies of the events that show it, the last one completes it; `sentence` is what
     should have held. `hint` says what to look at, or nothing. `at_end`: something is missing, which
-    only the end of the run shows. `notes` say in a few words what happens in each of the events, for
-    a picture. `changed` is the device whose new attributes have completed it, if any.
+    only the end of the run shows. `notes` say in a few words what happens in each of the events,
+    for a picture. `changed` is the device whose new attributes have completed it, if any.
     """
 
     property: str

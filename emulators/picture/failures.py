@@ -7,7 +7,7 @@ import re
 import reprlib
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import zip_longest
+from itertools import islice, zip_longest
 
 from emulators import errors
 from emulators.check.describe_violations import DEVICES, mentioned
@@ -31,20 +31,21 @@ _NOTES = {
     "enter": "enters",
     "leave": "leaves",
     "cut": "records",
-    "end": "ends",
     "fail": "fails",
     "crash": "crashes",
     "lose": "lost",
 }
+_NUMBERED = re.compile(r"\b\w+ \d+\b")
 _MOST_FOLLOWED = 4
 """Guilty devices whose last events are shown, where a failure has no events of its own."""
+_MOST_BY_NAME = 3
 _MOST_WAITS = 6
 _MOST_OF_ERROR = 120
 
 
 def title_of(name: str) -> str:
-    """Return the name of a property as a picture has it."""
-    return name if ".py" in name else name.replace("_", " ")
+    """Return the name of a property as a picture has it: in words, and without its file."""
+    return name.rpartition(".py:")[2].replace("_", " ")
 
 
 class Failures:
@@ -64,7 +65,7 @@ class Failures:
             return self.last
         if sighting := self._sightings.of_violation(violation):
             return sighting.step
-        return max(map(self._step_of_event, violation.events), default=self.last)
+        return max(map(self._step_of_event, violation.events), default=0) or self.last
 
     def _step_of_event(self, event: RawEvent) -> int:
         found = self._sightings.of_call(event) if event[0] == CALL else row_of(self._rows, event)
@@ -78,7 +79,8 @@ class Failures:
 
     def of_violation(self, title: str, violation: Violation, step: int) -> Failure:
         """Return the failure of a property. The events that it names are guilty."""
-        past, text = self._past(step), violation.reason.partition("\n")[0]
+        past, line = self._past(step), violation.reason.partition("\n")[0]
+        text = _by_numbers(line, self._names)
         pairs = zip_longest(violation.events, violation.notes[: len(violation.events)])
         guilty = [clue for event, note in pairs if (clue := self._clue(past, event, note))]
         guilty.sort(key=lambda clue: clue.row.row)
@@ -86,13 +88,11 @@ class Failures:
         if violation.changed is not None and sighting and not guilty:
             last = next(past.before(violation.changed, sighting.rows), None)
             guilty = [] if last is None else [Clue(last, f"breaks {title}")]
-        blamed = self._among(mentioned(text)) or self._among(
-            [violation.changed, *(event[2] for event in violation.events)]
-        )
+        blamed = self._among(_blamed(violation, mentioned(text)))
         unseen = sorted(set(blamed) - {clue.row.device for clue in guilty})
         beside = self._last_events(past, unseen) if unseen or not guilty else []
         if violation.at_end:
-            setbacks = setbacks_of(self._result, mentioned(text))
+            setbacks = setbacks_of(self._result, mentioned(line))
             text = self._after(text, setbacks)
             focus = self._focus_on_end(past, setbacks, guilty, beside)
         else:
@@ -110,7 +110,7 @@ class Failures:
             note = note or f"{subject[0]} {reprlib.repr(subject[1])}"
         else:
             row = row_of(past.rows, event)
-        return row and Clue(row, shown(note or _NOTES.get(kind, "")))
+        return None if row is None else Clue(row, shown(note or _NOTES.get(kind, "")))
 
     # -- an error
 
@@ -155,7 +155,8 @@ class Failures:
         followed = blamed[:_MOST_FOLLOWED]
         asked = [clue for device in followed for clue in _requests(past, device, chief or waits)]
         guilty = [clue for clue in asked if clue.row.kind == "ask"]
-        last = self._last_events(past, followed, "" if guilty else "waits from here on")
+        last = [clue for device in followed for clue in _last_send(past, device)]
+        last = last if guilty else self._last_events(past, followed, "waits from here on")
         focus = self._focus_on_end(past, setbacks, guilty, [*asked, *last])
         waits = waits if len(waits) <= _MOST_WAITS else (chief or waits)[:_MOST_WAITS]
         sentence = self._sentence(self._after(text, setbacks))
@@ -176,7 +177,7 @@ class Failures:
         lanes = [lane for device, lane in past.lanes.items() if lane and device is not None]
         rows = [lane[-1] for lane in lanes if not indices or lane[-1].device in indices]
         rows.sort(key=lambda row: -row.row)
-        return [Clue(row, _NOTES.get(row.kind, note)) for row in rows[:_MOST_FOLLOWED]]
+        return [Clue(row, "ends" if row.kind == "end" else note) for row in rows[:_MOST_FOLLOWED]]
 
     def _focus_on_end(
         self, past: Past, setbacks: Sequence[Setback], guilty: list[Clue], beside: list[Clue]
@@ -200,6 +201,13 @@ class Failures:
         return _with_all_devices(shown(text), self._names)
 
 
+def _blamed(violation: Violation, named: Iterable[int]) -> set[int | None]:
+    """Return the guilty devices: those that are `named`, as far as the events are theirs, too."""
+    acting = {event[2] for event in violation.events}
+    said = {*named, violation.changed} - {None}
+    return (said if violation.at_end else said & acting) or said or acting
+
+
 def _hit(waits: Iterable[Wait], setbacks: Iterable[Setback]) -> Iterator[Wait]:
     """Return who waits for a device that has crashed, or over a channel that has lost a message."""
     events = [event for setback in setbacks for event in setback.events]
@@ -214,7 +222,7 @@ def _requests(past: Past, device: int, waits: Iterable[Wait]) -> list[Clue]:
     sends: dict[int | None, Clue] = {}
     for row in past.before(device, len(past.rows)):
         if row.kind == "ask":
-            note = f"waits for {listed(others)}" if 0 < len(others) <= 3 else "waits"
+            note = f"waits for {listed(others)}" if 0 < len(others) <= _MOST_BY_NAME else "waits"
             return [Clue(row, note), *sends.values()]
         if row.kind == "enter":
             break
@@ -223,12 +231,25 @@ def _requests(past: Past, device: int, waits: Iterable[Wait]) -> list[Clue]:
     return []
 
 
+def _last_send(past: Past, device: int) -> list[Clue]:
+    sends = (row for row in past.before(device, len(past.rows)) if row.kind == "send")
+    return [Clue(row) for row in islice(sends, 1)]
+
+
+def _by_numbers(text: str, names: Names) -> str:
+    """Return a text in which a device with a name such as ``client 1`` is called by its index."""
+    indices = {name.removesuffix(f" {LIAR}").lower(): index for index, name in names.items()}
+    return _NUMBERED.sub(
+        lambda found: f"device {indices[found[0]]}" if found[0] in indices else found[0], text
+    )
+
+
 def _with_all_devices(text: str, names: Names) -> Sentence:
     """Return a text as a sentence in which lists of devices have names and colors, too."""
 
     def one_by_one(found: re.Match[str]) -> str:
         indices = mentioned(found[0])
-        if names.keys().isdisjoint(indices) or "more" in found[0]:
+        if names.keys().isdisjoint(indices) or len(indices) > _MOST_BY_NAME:
             return found[0]
         return listed(f"device {index}" for index in indices)
 

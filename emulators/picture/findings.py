@@ -36,7 +36,7 @@ def findings_of(result: Result, narrator: Narrator, verdict: Verdict | None = No
     steps = [failures.step_of(found.violation) if found.violation else -1 for found in judgements]
     lights = tuple(map(_light, judgements, steps))
     rules = tuple(
-        Light(light.name, _kept(light.name), None, judgement.sentence)
+        Light(light.name, _kept(light.title), None, judgement.sentence)
         for light, judgement in zip(lights, judgements, strict=True)
     )
     first = min(_ways(result, failures, judgements, steps, verdict), key=_earliest, default=None)
@@ -62,7 +62,7 @@ def _earliest(way: _Way) -> tuple[int, int]:
     return way.step, way.rank
 
 
-_IN_THE_RUN, _ERROR, _STUCK, _MISSING = range(4)
+_IN_THE_RUN, _ERROR, _STUCK, _FOLLOWS = range(4)
 
 
 def _ways(
@@ -78,7 +78,8 @@ def _ways(
     for judgement, step in zip(judgements, steps, strict=True):
         if judgement.violation is not None:
             is_deadlocked |= judgement.name == DEADLOCK
-            rank = _MISSING if judgement.violation.at_end else _IN_THE_RUN
+            is_of_error = any(event[0] == "fail" for event in judgement.violation.events)
+            rank = _FOLLOWS if judgement.violation.at_end or is_of_error else _IN_THE_RUN
             tell = partial(failures.of_violation, title_of(judgement.name), judgement.violation)
             ways.append(_Way(step, rank, judgement.detail, partial(tell, step)))
     for error in [error for error in result.failures if not _is_deadlock(error)][:1]:
@@ -111,8 +112,11 @@ def _with_verdict(end: Step, verdict: Verdict) -> Step:
     """Return the end of a run with a headline that leaves the failure to its own sentence."""
     headline, failure = verdict.ending or verdict.headline, end.failure
     notes = [note for note in verdict.notes if not (failure and note in verdict.setbacks)]
-    if failure and verdict.ending and failure.step < end.number:
-        headline += f"; it went wrong at step {failure.step:,}"
+    if failure and verdict.ending and failure.title != DEADLOCK:
+        notes.insert(0, verdict.ending)
+        headline = "The run has not ended as it should"
+        if failure.step < end.number:
+            headline = f"The run went wrong at step {failure.step:,}"
     end = replace(
         end,
         sentence=(Part(shown(headline)),),
@@ -129,13 +133,14 @@ def _kept(name: str) -> str:
 
 
 def _light(judgement: Judgement, step: int) -> Light:
-    name = title_of(judgement.name)
+    name, title = judgement.name, title_of(judgement.name)
+    name = name if ".py" in name else title
     if judgement.violation is not None:
-        return Light(name, name, False, shown(judgement.detail.partition("\n")[0]), step)
+        return Light(name, title, False, shown(judgement.detail.partition("\n")[0]), step)
     if judgement.outcome == HOLDS:
         of_what = "; ".join(filter(None, [judgement.detail, exempt_in_words(judgement)]))
         text = judgement.sentence + (f" ({of_what})" if of_what else "")
-        return Light(name, _kept(name), True, shown(text))
+        return Light(name, _kept(title), True, shown(text))
     is_open = judgement.detail == NOT_OVER
     text = judgement.sentence if is_open else f"{judgement.outcome}: {judgement.detail}"
-    return Light(name, _kept(name), None, shown(text))
+    return Light(name, _kept(title), None, shown(text))

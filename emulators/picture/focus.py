@@ -1,4 +1,4 @@
-"""Focus of a diagram on a failure: the guilty events, what has led to them, and a count of the rest."""
+"""Focus of a diagram on a failure: the guilty events, their causes, and a count of the rest."""
 
 from __future__ import annotations
 
@@ -150,7 +150,7 @@ def focus_on(
     if chosen[0].kind != "respond":
         choice.add_faults(("lose",), {event.device for event in chosen})
         receipts = choice.add_causes(event for event in chosen if event.kind not in _AT_CHANNELS)
-        for _ in range(_DEPTH - 1):
+        for _ in range(0 if is_missing else _DEPTH - 1):
             receipts = choice.add_triggers(receipts)
     notes: defaultdict[int, dict[str, None]] = defaultdict(dict)
     for row, note in [*guilty, *beside]:

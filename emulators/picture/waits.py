@@ -28,8 +28,8 @@ def waits_of(run: Simulation) -> dict[int, list[int]]:
 
 def circle_in(waits: Mapping[int, Sequence[int]]) -> list[Wait]:
     """Return a short circle of devices of which each waits for the next; empty if there is none."""
-    circles = filter(None, (_circle_from(start, waits) for start in [*waits][:_MOST_TRIED]))
-    return [*pairwise(min(circles, key=len, default=()))]
+    circles = [[*pairwise(_circle_from(start, waits))] for start in [*waits][:_MOST_TRIED]]
+    return min([circle for circle in circles if circle], key=len, default=[])
 
 
 def _circle_from(start: int, waits: Mapping[int, Sequence[int]]) -> tuple[int, ...]:

@@ -86,7 +86,7 @@ def verdict_of(result: Result) -> Verdict:
         return Verdict(BAD if failed else OPEN, headline, failed, judgements)
     beyond = [*filter(None, [unpromised(config, result.statistics, result.emulator.liars)])]
     if result.failures and result.failures[0].problem != DEADLOCK:
-        return Verdict(BAD, _failure(result), [*also, *beyond], judgements, "Failed")
+        return Verdict(BAD, _failure(result), [*also, *beyond], judgements, "Ended with an error")
     if result.failures or is_stuck(result):
         headline, also = (_failure(result), also) if result.failures else (_deadlock(result), [])
         hit = _setback_notes(result, result.emulator.standing)

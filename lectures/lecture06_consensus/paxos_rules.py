@@ -30,6 +30,11 @@ def _newest(promises: Sequence[RawEvent]) -> tuple[Any, Any] | None:
     return max(filter(None, map(_told, promises)), key=lambda told: told[0], default=None)
 
 
+def _news(promise: RawEvent) -> str:
+    told = _told(promise)
+    return "" if told is None else f"is told of {told[1]}"
+
+
 class ProposerRules(Property):
     """Property that a proposer asks for one value, the newest that a majority has told it of."""
 
@@ -70,6 +75,7 @@ class ProposerRules(Property):
                 *self._events[attempt],
                 event,
                 hint="promises that come after the majority change nothing: ask once",
+                notes=[f"proposes {self.proposed[attempt]}", f"proposes {value}"],
             )
 
     def _judge(self, event: RawEvent, value: Any, promises: Sequence[RawEvent]) -> None:
@@ -82,6 +88,7 @@ class ProposerRules(Property):
                 *promises,
                 event,
                 hint="count each acceptor once, and only its promise for the present number",
+                notes=[*[""] * len(promises), "has no majority"],
             )
         allowed = [_newest(promises[:count]) for count in range(majority, len(promises) + 1)]
         if allowed and allowed[-1] and all(told and told[1] != value for told in allowed):
@@ -91,6 +98,7 @@ class ProposerRules(Property):
                 *promises,
                 event,
                 hint="after a majority of promises: whose value has to be proposed?",
+                notes=[*map(_news, promises), f"proposes {value}"],
             )
 
 
@@ -124,6 +132,7 @@ class AcceptorRules(Property):
                 before,
                 event,
                 hint="who promises or accepts a number ignores all below it from then on",
+                notes=[f"has {deed} {_uid(before)}", f"accepts {uid}"],
             )
         if accepts:
             self.accepted[device], self._accepted[device] = frozen(uid), event
@@ -134,4 +143,5 @@ class AcceptorRules(Property):
                 self._accepted[device],
                 event,
                 hint="keep the number and the value that were accepted, and tell both",
+                notes=[f"accepts {_uid(self._accepted[device])}", "does not tell it"],
             )

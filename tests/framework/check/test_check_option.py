@@ -30,7 +30,7 @@ def test_a_violation_says_why_and_where_and_how_to_see_it_again(greedy, monkeypa
     assert status == 1
     assert out.partition("Properties\n")[2].splitlines() == [
         "\tmutual_exclusion is violated: At most one device is in the critical section.",
-        "\t  device 1 enters the critical section in round 1 while device 0 is inside",
+        "\t  device 1 enters the critical section while device 0 is inside",
         "\t    round 1: device 0 enters the critical section  (demo.py, line 8)",
         "\t    round 1: device 1 enters the critical section  (demo.py, line 8)",
         "\t  try: see what allowed device 1 to enter before device 0 had left",

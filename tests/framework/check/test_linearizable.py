@@ -17,7 +17,6 @@ from emulators.check.sequential_objects import (
     Queue,
     Register,
     Stack,
-    timeline,
 )
 from emulators.Device import Device
 from emulators.operations import invoke, respond
@@ -203,11 +202,33 @@ def test_an_illegal_key_is_found_beside_one_that_takes_too_long():
 
 
 def test_a_timeline_shows_what_was_before_what():
-    text = timeline(history("1 write 5; 2 read; 1 ->; 2 -> 5"), str)
-    assert text.splitlines() == [
-        "client 1  write 5    |-----|     write 5",
-        "client 2  read -> 5     |-----|  read -> 5",
+    text = explain(history("1 write 5; 2 read; 1 ->; 2 -> 6"), in_rounds=False)
+    assert text.splitlines()[2:] == [
+        "    client 1  write 5    |-----|     0.00 s to 0.00 s",
+        "    client 2  read -> 6     |-----|  0.00 s to 0.00 s",
     ]
+
+
+@pytest.mark.parametrize(
+    ("operations", "sentence"),
+    [
+        ("1 read; 1 -> 6", "device 1 reads 6, which nobody has written"),
+        (
+            "1 write 5; 1 ->; 2 write 6; 3 read; 3 -> 6; 1 read; 1 -> 5",
+            "device 1 reads 5 after device 3 has read the newer 6",
+        ),
+        (
+            "1 write 5; 1 ->; 1 write 6; 1 ->; 1 read; 1 -> 5",
+            "device 1 reads 5 after it has written the newer 6",
+        ),
+        (
+            "1 write 5; 1 ->; 1 write 5; 1 ->; 1 write 6; 1 ->; 1 read; 1 -> 5",
+            "no order of these 4 operations agrees with their times and results",
+        ),
+    ],
+)
+def test_the_first_line_calls_a_value_newer_only_where_that_is_certain(operations, sentence):
+    assert explain(linearize(history(operations)).conflict).splitlines()[0] == sentence
 
 
 class Stale(Device):
@@ -231,8 +252,8 @@ def test_a_run_with_a_stale_read_violates_the_property():
     emulator.run()
     seen.end(emulator)
     assert seen.violation is not None
-    assert seen.violation.reason.startswith("read -> None of client 1 does not fit")
-    assert "write 7" in seen.violation.reason
+    assert seen.violation.reason.startswith("device 1 reads None after device 0 has written")
+    assert [event[0] for event in seen.violation.events] == ["invoke", "respond"] * 2
 
 
 @pytest.mark.parametrize(

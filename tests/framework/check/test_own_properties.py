@@ -182,7 +182,9 @@ def test_every_command_tells_a_right_program_from_a_wrong_one(ask, way):
 def test_a_false_function_shows_what_it_has_read(ask):
     (verdict,) = json.loads(ask("run --json", "Wrong", "safety.py:one_leader").out)["properties"]
     assert verdict["sentence"] == "At most one device leads."
-    assert verdict["reason"].startswith("it is false in round 3: device 0 has role <Role.LEADER")
+    sentence, all_read = verdict["reason"].splitlines()
+    assert sentence == "it is false when device 1 has role LEADER and device 0 has role LEADER"
+    assert all_read.startswith("  in round 3: device 0 has role LEADER")
 
 
 def test_a_counterexample_has_a_page_a_schedule_and_a_recording_without_the_file(ask, tmp_path):

@@ -94,33 +94,33 @@ Deadlock(): ask 0; ask 1; send 0 1 1 |
 """
 VIOLATED = """
 MutualExclusion(): round 1; enter 0*; round 2; enter 2*
-    device 2 enters the critical section in round 2 while device 0 is inside
+    device 2 enters the critical section while device 0 is inside
 MutualExclusion(): enter 0*; enter 2*
-    device 2 enters the critical section at 0.1 virtual seconds while device 0 is inside
+    device 2 enters the critical section while device 0 is inside
 EveryoneEnters(rounds=10): ask 1*; VISIT VISIT VISIT VISIT VISIT enter 1*
-    device 1 asks for the critical section and enters only at 1.1 virtual seconds,
+    device 1 asks for the critical section and enters it only
     11 rounds later; 10 are allowed
 Fairness(most=1): ask 1*; send 1 0 1; VISIT receive 1 0 1; VISIT enter 0*
     device 0 enters 2 times while device 1 waits
 Fairness(most=2): ask 1*; VISIT VISIT enter 0*
     device 0 enters 3 times while device 1 waits; 2 times are allowed
 EntryOrder(): ask 0*; send 0 1 1; receive 0 1 1; ask 1*; enter 1*
-    device 1 enters at 0.4 virtual seconds before device 0,
-    although it knew of the request of device 0 when it asked itself
+    device 1 enters before device 0,
+    although it knew of that request when it asked itself
 EntryOrder(): ask 0*; send 0 2 1; receive 0 2 1; send 2 1 2; receive 2 1 2; ask 1*; enter 1*
     device 1 enters
 Fifo(): send 0 1 1*; send 0 1 2*; receive 0 1 2*; receive 0 1 1*
-    device 1 receives message 1 of device 0 at 0.3 virtual seconds,
+    device 1 receives message 1 of device 0
     after message 2, which device 0 sent later
 asked('causal', 5): say 0 why*; deliver 1 why; say 1 so*; deliver 2 so*; deliver 2 why*
-    device 2 delivers 'why' of device 0 at 0.4 virtual seconds,
+    device 2 delivers 'why' of device 0
     after 'so' of device 1, which it could have caused
 asked('total_order', 5): say 0 a; say 1 b; deliver 0 a*; deliver 0 b*; deliver 1 b*; deliver 1 a*
     device 1 delivers 'b' before 'a', and device 0 the other way round
 asked('total_order', 5): TWICE deliver 0 0 a; deliver 0 b; deliver 1 a; deliver 1 b; deliver 1 a |
     device 0 delivers 'a' (number 2) before 'b', and device 1 the other way round
 Integrity(): say 0 a*; deliver 1 a*; deliver 2 a; deliver 1 a*
-    device 1 delivers 'a' a second time at 0.3 virtual seconds
+    device 1 delivers 'a' a second time
 Integrity(): say 0 a; deliver 1 b*
     device 1 delivers 'b', which nobody has sent
 Integrity(): say 0 1 hi; deliver 2 2 2 hi

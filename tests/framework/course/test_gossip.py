@@ -69,7 +69,5 @@ def test_a_bare_number_in_a_message_is_no_invented_secret():
 def test_a_secret_that_nobody_told_is_named():
     one = asked("no_secret_invented", 1)
     history = [tell("send", 0, 1, 0), tell("send", 1, 2, 0, 1, 2)]
-    assert reason(one, history) == (
-        "device 1 passes on 0 and 2 at 0.1 virtual seconds, and has not heard of it"
-    )
+    assert reason(one, history) == ("device 1 passes on 0 and 2, and has not heard of it")
     assert guilty(one) == ["send 1"]

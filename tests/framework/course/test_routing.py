@@ -85,9 +85,7 @@ def test_equal_messages_are_in_a_loop_only_if_one_goes_around():
 def test_a_message_that_takes_one_link_three_times_is_in_a_loop():
     one = asked("no_loops", 12)
     history = hops((0, 1) * 3)
-    assert reason(one, history) == (
-        "device 0 sends the same message to device 1 a third time at 0.8 virtual seconds"
-    )
+    assert reason(one, history) == ("device 0 sends the same message to device 1 a third time")
     assert guilty(one) == ["send 0", "send 0"]
     assert not verdict(asked("no_loops", 12), hops((0, 1, 0, 2)), line())  # the route has changed
 
