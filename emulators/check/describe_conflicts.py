@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import textwrap
 from collections import defaultdict
-from collections.abc import Callable, Hashable, Sequence
-from functools import partial
+from collections.abc import Hashable, Sequence
 
 from emulators.check.linearization_search import is_plain_register
 from emulators.check.sequential_objects import (
@@ -39,7 +38,7 @@ def explain(
     plainly = _wrong_read(last, conflict, specification.initial) if is_read else ""
     sentence, misfit = (plainly, f"{misfit}: {why}") if plainly else (why, misfit)
     misfit += "" if is_whole else f"; the last {len(shown)} operations"
-    picture = timeline(shown, partial(_times, in_rounds=in_rounds))
+    picture = _timeline(shown, in_rounds)
     return f"{sentence}\n  {misfit}\n{textwrap.indent(picture, '    ')}"
 
 
@@ -76,12 +75,10 @@ def _writes(operations: Sequence[Operation]) -> int:
     return sum(operation.name == "write" for operation in operations)
 
 
-def timeline(
-    operations: Sequence[Operation], when: Callable[[Operation], str] | None = None
-) -> str:
+def _timeline(operations: Sequence[Operation], in_rounds: bool) -> str:
     """Return a picture, as lines of text, that shows when operations begin and end.
 
-    Distances mean nothing. `when` says the times of an operation in words; by default in rounds.
+    Distances mean nothing.
     """
     when = when or _times
     places = sorted(
@@ -112,7 +109,7 @@ def _bar(operation: Operation, columns: dict[int, int], width: int) -> str:
     return " " * first + "|" + "-" * (columns[operation.end] - first - 1) + "|"
 
 
-def _times(operation: Operation, in_rounds: bool = True) -> str:
+def _times(operation: Operation, in_rounds: bool) -> str:
     began, ended = (
         "?" if time is None else f"{time / ROUND:.1f}" if in_rounds else f"{seconds(time):.2f} s"
         for time in (operation.invoked, operation.returned)
