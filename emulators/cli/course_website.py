@@ -169,7 +169,8 @@ def _python_with(given: Mapping[str, bytes], python: Path) -> dict[str, bytes]:
 def _is_needed(name: str) -> bool:
     """Return whether a run in the browser can need a file of a handout."""
     is_to_read = name.startswith("docs/") and name.endswith((".md", ".png", ".svg"))
-    return not is_to_read and not name.startswith(_NOT_IN_A_BROWSER)
+    is_to_watch = name.endswith(("watch.toml", "watch.json"))
+    return not is_to_read and not is_to_watch and not name.startswith(_NOT_IN_A_BROWSER)
 
 
 def _fetch_python(folder: Path) -> Path:
