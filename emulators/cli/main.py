@@ -212,9 +212,7 @@ def _show_the_way() -> int:
         "Try all orders of messages": command("explore", *task),
         "Lectures and algorithms": command("--list"),
     }
-    if task[1].isdecimal() and current_course().has_captioned_run(int(task[1])):
-        ways = {"See it before you write it": command("watch", *task[:2]), **ways}
-    print(f"{current_course().title or 'Distributed algorithms in a simulated network'}\n")
+    print(f"{current_course().title or 'Distributed algorithms in a simulated network'}")
     for what, typed in ways.items():
         print(f"  {what:<28}{typed}")
     print(f"\nCommands (for the options of one: {command('run', '--help')}):")

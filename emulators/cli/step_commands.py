@@ -52,7 +52,7 @@ class Walk:
     def step(self, to_change: bool = False) -> bool:
         """Go to the next step that is told, or `to_change`; return False at the end of the run."""
         stepper = self.stepper
-        if stepper.ended:
+        if self.stepper.ended:
             print(f"{OVER}; back (b) goes back, exit (c) shows the results")
             return False
         if to_change or self._is_filtered:

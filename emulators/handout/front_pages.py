@@ -18,6 +18,7 @@ MANUAL = {
     "watching": "what does a right run look like?",
     "stepping": "what happened just before it went wrong?",
     "window": "the same with diagrams, branches and breakpoints",
+    "pictures": "what do the marks mean? how do I show my own?",
     "pages": "how do I show a run to others?",
     "networks": "what if messages are lost and devices crash?",
     "real-networks": "does it work in real processes, on several machines?",

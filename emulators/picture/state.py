@@ -233,7 +233,7 @@ class States:
 
 def _form_of(kind: type) -> str:
     """Return how the values of a class are shown. Locks, threads and the like are not."""
-    if issubclass(kind, (Enum, BaseException, *_PLAIN)):
+    if issubclass(kind, (Enum, BaseException, int, float, str, bytes)):
         return VALUE
     if issubclass(kind, tuple):
         return RECORD if hasattr(kind, "_fields") else TUPLE

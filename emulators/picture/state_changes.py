@@ -75,8 +75,8 @@ def _of_lists(before: Node, now: Node) -> Iterator[Pair]:
     while same < min(len(old), len(new)) and not _differs(old[same][1], new[same][1]):
         same += 1
     old, new = old[same:], new[same:]
-    texts = ([part.text for _, part in entries] for entries in (old, new))
-    for _, begin, end, start, stop in SequenceMatcher(None, *texts).get_opcodes():
+    former, texts = ([part.text for _, part in entries] for entries in (old, new))
+    for _, begin, end, start, stop in SequenceMatcher(None, former, texts).get_opcodes():
         both = min(end - begin, stop - start)
         for (_, was), (name, part) in zip(old[begin : begin + both], new[start:], strict=False):
             if _differs(was, part):

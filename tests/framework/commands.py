@@ -20,6 +20,7 @@ PING = ("--lecture", "0", "--algorithm", "PingPong", "--seed", "1")
 COMMANDS = (
     *(
         "run",
+        "watch",
         "grade",
         "explore",
         "stress",

@@ -5,6 +5,8 @@ import io
 import re
 import sys
 
+import pytest
+
 from emulators.cli import main as command_line
 from emulators.cli.step_commands import COMMANDS, KEYS
 from emulators.runs.breakpoints import NAMES, parse_condition
@@ -12,18 +14,20 @@ from emulators.stdlib.loader import PROJECT
 from tests.framework.walking import stepper
 
 TEXT = (PROJECT / "docs" / "stepping.md").read_text(encoding="utf-8")
-SHOWN = re.findall(r"^```text\n(.*?)^```$", TEXT, re.MULTILINE | re.DOTALL)[0]
+SHOWN = re.findall(r"^```text\n(.*?)^```$", TEXT, re.MULTILINE | re.DOTALL)
 TYPED = re.compile(r"^printf '(.*)' \| python3 exercise_runner\.py (.*)$", re.MULTILINE)
 
 
-def test_the_typed_example_prints_what_the_page_shows(monkeypatch):
-    ((typed, command),) = TYPED.findall(TEXT)
+@pytest.mark.parametrize("example", range(len(TYPED.findall(TEXT))))
+def test_a_typed_example_prints_what_the_page_shows(monkeypatch, example):
+    typed, command = TYPED.findall(TEXT)[example]
     monkeypatch.chdir(PROJECT)
     monkeypatch.setattr(sys, "stdin", io.StringIO(typed.replace("\\n", "\n")))
     printed = io.StringIO()
     with contextlib.redirect_stdout(printed):
         assert command_line.main(command.split()) == 0
-    assert printed.getvalue().expandtabs(4).startswith(SHOWN.removesuffix("…\n"))
+    shown = ".*".join(map(re.escape, SHOWN[example].split("…\n")))
+    assert re.match(shown, printed.getvalue().expandtabs(4), re.DOTALL)
 
 
 def test_every_key_command_and_name_of_conditions_is_in_the_page():
