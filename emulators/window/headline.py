@@ -18,7 +18,9 @@ from emulators.window.text_block import Span, TextBlock, fitted, spans_of
 from emulators.window.theme import LEAST_TYPE, MARGIN, sized
 
 _SMALLER = 0.62
-_LINE = 1.32
+_ONE_LINE = 0.7
+"""Share of its size down to which the headline stays in one line."""
+_LINE = 1.35
 """Height of a line, in sizes of its letters."""
 _NAMES = "names"
 _LOADING = Step(0, 0, sentence=(Part("Loading …"),))
@@ -74,12 +76,13 @@ class Headline(QWidget):
             return [*spans, detail] if step.detail else spans
 
         self.blocks = (
-            [fitted(above, small, self.font(), width, _LINE * small)] if step.above else []
+            [fitted(above, small, self.font(), width)] if step.above else []
         )
         taken = sum(block.height for block in self.blocks)
-        room = max(height - taken, _LINE * 0.75 * large)
-        below = fitted(headline, large, self.font(), width, room)
-        if below.spans and below.spans[0].size < small:  # it would be no headline any more
+        below = fitted(headline, large, self.font(), width)
+        if below.size < _ONE_LINE * large:
+            below = fitted(headline, large, self.font(), width, height - taken)
+        if below.size < small:  # it would be no headline any more
             below = fitted(headline, small, self.font(), width, 3 * _LINE * small)
         self.blocks.append(below)
         self.setFixedHeight(ceil(max(height, taken + below.height)))

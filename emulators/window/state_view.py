@@ -17,7 +17,7 @@ from emulators.window.widgets import describe_widget
 
 Branch = tuple[str, ...]
 """The names that lead to a line of a state."""
-_LEAST_AROUND = 5
+_LEAST_AROUND = 3
 _NUMBERED = 46
 """Letters in a line from which on there is room for its number."""
 _MOST_NEEDED = 12
@@ -29,7 +29,10 @@ _JOINTS = re.compile(r"(?<=[(\[{=])(?=\w)|(?<=[^\d\s.])(?=\.\w)")
 
 
 class Lines(QTextBrowser):
-    """Text that wraps, with a paragraph for each line, of which some are kept in view."""
+    """Text that wraps, with a paragraph for each line, of which some are kept in view.
+
+    The top line says to what the paragraph below it belongs, if that has one of the `headings`.
+    """
 
     def __init__(self, name: str, description: str) -> None:
         super().__init__()
@@ -40,8 +43,9 @@ class Lines(QTextBrowser):
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self._html = ""
         self.marked: Sequence[int] = ()
+        self.headings: Sequence[str] = ()
 
-    def show_html(self, html: str, marked: Sequence[int] = ()) -> None:
+    def show_html(self, html: str, marked: Sequence[int] = (), headings: Sequence[str] = ()) -> None:
         """Show a text with its `marked` paragraphs in view; else stay where it was scrolled to."""
         bar = self.verticalScrollBar()
         assert bar is not None
@@ -50,7 +54,7 @@ class Lines(QTextBrowser):
             self.setHtml(html)
             self.area_of(-1)  # lays it out, so that the bar has its range
             bar.setValue(before)
-        self.marked = marked
+        self.marked, self.headings = marked, headings
         self._bring_into_view()
 
     def area_of(self, number: int) -> QRectF:
@@ -66,15 +70,16 @@ class Lines(QTextBrowser):
         bar, port = self.verticalScrollBar(), self.viewport()
         if not self.marked or bar is None or port is None:
             return
-        first, height = self.marked[0], port.height()
+        covered = self.fontMetrics().lineSpacing() * any(self.headings)
+        first, height = self.marked[0], port.height() - covered
         top = self.area_of(first).top()
         bottoms = [self.area_of(number).bottom() for number in self.marked]
         bottom = max((end for end in bottoms if end - top <= height), default=bottoms[0])
-        if self._is_seen(top - bar.value(), bottom - bar.value(), height):
+        if self._is_seen(top - bar.value() - covered, bottom - bar.value() - covered, height):
             return
         while first and top - self.area_of(first - 1).top() <= (height - bottom + top) / 2:
             first -= 1
-        bar.setValue(round(self.area_of(first).top()) if first else 0)
+        bar.setValue(round(self.area_of(first).top()) - covered if first else 0)
 
     def _is_seen(self, top: float, bottom: float, height: int) -> bool:
         return top >= 0 and bottom <= height
@@ -85,7 +90,7 @@ class Lines(QTextBrowser):
         self._bring_into_view()
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint only whole lines."""
+        """Paint only whole lines, and the heading of the first ones."""
         super().paintEvent(event)
         port = self.viewport()
         assert port is not None
@@ -94,6 +99,24 @@ class Lines(QTextBrowser):
                 line = self.cursorRect(self.cursorForPosition(QPoint(port.width() // 2, edge)))
                 if line.top() < -2 or line.bottom() > port.height() + 1:
                     painter.fillRect(0, line.y(), port.width(), line.height(), self.palette().base())
+            self._paint_heading(painter, port.width())
+
+    def _paint_heading(self, painter: QPainter, width: int) -> None:
+        metrics, bar = self.fontMetrics(), self.verticalScrollBar()
+        below = self.cursorForPosition(QPoint(width // 2, metrics.lineSpacing() * 3 // 2))
+        number, bottom = below.blockNumber(), self.cursorRect(below).top()
+        if bar is not None and bar.value() and number < len(self.headings) and self.headings[number]:
+            painter.fillRect(0, 0, width, bottom, self.palette().alternateBase())
+            painter.setPen(self.palette().placeholderText().color())
+            text = metrics.elidedText(self.headings[number], Qt.TextElideMode.ElideLeft, width - 4)
+            painter.drawText(4, 0, width, bottom, Qt.AlignmentFlag.AlignVCenter, text)
+
+    def scrollContentsBy(self, dx: int, dy: int) -> None:  # noqa: N802
+        """Paint all anew, since the edges do not move with the text."""
+        super().scrollContentsBy(dx, dy)
+        port = self.viewport()
+        if port is not None:
+            port.update()
 
     def createMimeDataFromSelection(self) -> QMimeData:  # noqa: N802
         """Return the selected text without the signs that only serve to wrap it."""
@@ -123,7 +146,9 @@ class StateView(Lines):
         wanted = {
             branches[line][: depth + 1] for line in before for depth in range(lines[line].depth + 1)
         }
-        em, rows, marked = self.fontInfo().pixelSize(), [], []
+        em = self.fontInfo().pixelSize()
+        rows: list[str] = []
+        marked, headings = [], []
         for number, (line, branch) in enumerate(zip(lines, branches, strict=True)):
             is_hidden = any(branch[:depth] in self._folded for depth in range(1, len(branch)))
             if is_hidden and branch not in wanted:
@@ -135,9 +160,10 @@ class StateView(Lines):
                 name = f"<a href='{number}' style='{style}'>{sign} {name}</a>"
             if number in before:
                 marked.append(len(rows))
+            headings.append(" ▸ ".join(branch[:-1]))
             value = _value(line.text, before.get(number), theme)
             rows.append(_row(f"<span style='{style}'>{name}</span>  {value}", line.depth * em, em))
-        self.show_html("".join(rows) or "Nothing to show", marked)
+        self.show_html("".join(rows) or "Nothing to show", marked, headings)
 
     def _fold(self, link: QUrl) -> None:
         if self._shown is not None:
@@ -180,7 +206,7 @@ class CodeView(Lines):
         """Show a line of a file. Indentation is halved, to leave room for the words."""
         metrics = self.fontMetrics()
         letter, high = metrics.horizontalAdvance("0"), metrics.lineSpacing()
-        around = max(_LEAST_AROUND, self.height() // high // 2 + 2)
+        around = max(_LEAST_AROUND, self.height() // high // 2 + 1)
         first = max(1, here - around)
         lines = [
             line.expandtabs(4).rstrip()
@@ -191,13 +217,13 @@ class CodeView(Lines):
             (indent for indent, line in zip(indents, lines, strict=True) if line), default=0
         )
         digits = len(str(here + around)) if self.width() >= _NUMBERED * letter else 0
-        rows = []
+        rows, even = [], f"line-height:{high}px; -qt-line-height-type:fixed"
         for number, (line, indent) in enumerate(zip(lines, indents, strict=True), start=first):
             sign, lit = ("▸", f"background:{theme.lit}") if number == here else (" ", "")
             gutter = f"{number:{digits}}{sign}" if digits else sign
             gutter = (gutter + " " * (max(0, indent - least) // 2)).replace(" ", "\u00a0")
             html = f"<span style='color:{theme.muted}'>{gutter}</span>{_breakable(line.lstrip())}"
-            rows.append(_row(html, 0, (len(gutter) + 2) * letter, lit))
+            rows.append(_row(html, 0, (len(gutter) + 2) * letter, f"{even}; {lit}"))
         marked = [here - first] if here - first < len(rows) else []
         self.show_html("".join(rows), marked)
         needed = max((self.area_of(number).height() for number in marked), default=0)

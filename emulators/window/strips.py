@@ -138,8 +138,8 @@ class CaptionStrip(Strip):
             title = Span("Answer: ", size, theme.inside, bold=True)
             return [title, Span(caption.answer, size, theme.text)]
         title = Span("Guess first: ", size, theme.inside, bold=True)
-        hint = "   Space shows the answer".replace(" ", "\u00a0")
-        return [title, Span(f"{caption.text} ", size, theme.text), Span(hint, small, theme.muted)]
+        hint = "Space shows the answer".replace(" ", "\u00a0")
+        return [title, Span(f"{caption.text}  ", size, theme.text), Span(hint, small, theme.muted)]
 
     def ground(self, theme: Theme) -> str:
         """Return a pale violet."""

@@ -48,10 +48,11 @@ def spans_of(
 
 
 class TextBlock:
-    """Spans in lines of at most a width; they need a `height` for their `lines`."""
+    """Spans in lines of at most a width; they need a `height`. `size` is that of the largest."""
 
     def __init__(self, spans: Sequence[Span], font: QFont, width: float) -> None:
         self.spans, self._font = spans, font
+        self.size = max((span.size for span in spans), default=LEAST_TYPE)
         self._starts = [0, *accumulate(_length(span.text) for span in spans)]
         least = sized(font, min((span.size for span in spans), default=LEAST_TYPE))
         layout = self._layout = QTextLayout("".join(span.text for span in spans), least)
@@ -99,16 +100,16 @@ class TextBlock:
 
 
 def fitted(
-    spans: Callable[[float], Sequence[Span]], size: float, font: QFont, width: float, height: float
+    spans: Callable[[float], Sequence[Span]], size: float, font: QFont, width: float, height: float = 0
 ) -> TextBlock:
-    """Return a text in the largest type up to `size` with which it fits into a box.
+    """Return a text in the largest type up to `size` with which it fits into a box or a line.
 
     `spans` makes it for a size. If it does not fit in the least type, it is higher than the box.
     """
     while True:
         size = max(size, LEAST_TYPE)
         block = TextBlock(spans(size), font, width)
-        if block.height <= height or size == LEAST_TYPE:
+        if block.lines <= 1 or block.height <= height or size == LEAST_TYPE:
             return block
         size *= _SMALLER
 
