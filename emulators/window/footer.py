@@ -24,7 +24,7 @@ from emulators.window.panels import condition_field
 from emulators.window.session import Session
 from emulators.window.snapshot import Snapshot
 from emulators.window.theme import MARGIN, color, draw_cross, pen, short
-from emulators.window.widgets import FlatButton, describe_widget
+from emulators.window.widgets import FlatButton, changes_room, describe_widget
 
 _SPEEDS = (0.5, 1.0, 2.0, 4.0, 8.0, 15.0, 30.0, 100.0, 300.0, 0.0)
 _REMARKABLE = {"enter": "inside", "crash": "bad", "fail": "bad", "lose": "bad", "partition": "bad"}
@@ -34,8 +34,13 @@ _MOST_OFFERED = 30
 """Devices in the menu of the filter; any other can be selected first."""
 _LEAST_SLIDER, _LEAST_WIDTH, _GAP = 170, 720, 8
 _BUTTONS = {
-    "back": "◀", "step": "Next", "single": "One step", "change": "Next change",
-    "round": "Next round", "run": "Run", "avoid": "A run without it (W)",
+    "back": "◀",
+    "step": "Next",
+    "single": "One step",
+    "change": "Next change",
+    "round": "Next round",
+    "run": "Run",
+    "avoid": "A run without it (W)",
 }
 
 
@@ -278,7 +283,7 @@ class Footer(QWidget):
 
     def event(self, event: QEvent | None) -> bool:
         """Show what there is room for, when the width or the type changes."""
-        if event is not None and event.type() in (QEvent.Type.Resize, QEvent.Type.FontChange):
+        if changes_room(event):
             self._fit()
         return super().event(event)
 

@@ -7,7 +7,7 @@ from html import escape
 from math import ceil
 
 from PyQt6.QtCore import QEvent, Qt
-from PyQt6.QtGui import QFontMetricsF, QPainter, QPaintEvent, QResizeEvent
+from PyQt6.QtGui import QFontMetricsF, QPainter, QPaintEvent
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QToolTip, QWidget
 
 from emulators.check.judgement import BAD, OPEN
@@ -16,6 +16,7 @@ from emulators.picture.sentences import plain
 from emulators.window.session import Session
 from emulators.window.text_block import Span, TextBlock, fitted, spans_of
 from emulators.window.theme import LEAST_TYPE, MARGIN, sized
+from emulators.window.widgets import changes_room
 
 _SMALLER = 0.62
 _ONE_LINE = 0.7
@@ -62,7 +63,7 @@ class Headline(QWidget):
 
     def _lay_out(self) -> None:
         step, theme, width = self._step, self._session.theme, self.width() - 2.0 * MARGIN
-        large = min(64.0, max(24.0, 0.029 * self.width()))
+        large = min(64.0, max(1.5 * self.fontInfo().pixelSize(), 0.029 * self.width()))
         small = max(LEAST_TYPE, _SMALLER * large)
         height = _LINE * (large + small)
         ink = theme.muted if step.is_rule else theme.text
@@ -75,9 +76,7 @@ class Headline(QWidget):
             spans = spans_of(self._sentence, theme, size, theme.of_tone(step.tone), bold=True)
             return [*spans, detail] if step.detail else spans
 
-        self.blocks = (
-            [fitted(above, small, self.font(), width)] if step.above else []
-        )
+        self.blocks = [fitted(above, small, self.font(), width)] if step.above else []
         taken = sum(block.height for block in self.blocks)
         below = fitted(headline, large, self.font(), width)
         if below.size < _ONE_LINE * large:
@@ -88,9 +87,11 @@ class Headline(QWidget):
         self.setFixedHeight(ceil(max(height, taken + below.height)))
         self.update()
 
-    def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
-        """Adapt the letters to the width."""
-        self._lay_out()
+    def event(self, event: QEvent | None) -> bool:
+        """Adapt the letters to another width or type."""
+        if changes_room(event):
+            self._lay_out()
+        return super().event(event)
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
         """Paint the line above and the headline, with even room around them."""
@@ -133,7 +134,7 @@ class Header(QWidget):
 
     def event(self, event: QEvent | None) -> bool:
         """Show as much as there is room for, when the width or the type changes."""
-        if event is not None and event.type() in (QEvent.Type.Resize, QEvent.Type.FontChange):
+        if changes_room(event):
             self.refresh()
         return super().event(event)
 

@@ -11,10 +11,9 @@ from emulators.picture.description import NOBODY
 from emulators.picture.sentences import named
 from emulators.window.session import NONE, Session
 from emulators.window.state_view import CodeView, Lines, StateView, monospaced
-from emulators.window.widgets import TextTabs
+from emulators.window.widgets import TextTabs, changes_room
 
 _MOST_MESSAGES = 200
-_ADAPTED_TO = (QEvent.Type.FontChange, QEvent.Type.Resize, QEvent.Type.Show)
 _RESULTS = "Results\n"
 
 
@@ -56,7 +55,7 @@ class Inspector(QWidget):
     def event(self, event: QEvent | None) -> bool:
         """Adapt the texts to another size of the panel or of its type."""
         result = super().event(event)
-        if event is not None and event.type() in _ADAPTED_TO:
+        if changes_room(event):
             self.refresh()
         return result
 

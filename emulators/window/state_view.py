@@ -45,7 +45,9 @@ class Lines(QTextBrowser):
         self.marked: Sequence[int] = ()
         self.headings: Sequence[str] = ()
 
-    def show_html(self, html: str, marked: Sequence[int] = (), headings: Sequence[str] = ()) -> None:
+    def show_html(
+        self, html: str, marked: Sequence[int] = (), headings: Sequence[str] = ()
+    ) -> None:
         """Show a text with its `marked` paragraphs in view; else stay where it was scrolled to."""
         bar = self.verticalScrollBar()
         assert bar is not None
@@ -98,14 +100,21 @@ class Lines(QTextBrowser):
             for edge in (0, port.height() - 1):
                 line = self.cursorRect(self.cursorForPosition(QPoint(port.width() // 2, edge)))
                 if line.top() < -2 or line.bottom() > port.height() + 1:
-                    painter.fillRect(0, line.y(), port.width(), line.height(), self.palette().base())
+                    painter.fillRect(
+                        0, line.y(), port.width(), line.height(), self.palette().base()
+                    )
             self._paint_heading(painter, port.width())
 
     def _paint_heading(self, painter: QPainter, width: int) -> None:
         metrics, bar = self.fontMetrics(), self.verticalScrollBar()
         below = self.cursorForPosition(QPoint(width // 2, metrics.lineSpacing() * 3 // 2))
         number, bottom = below.blockNumber(), self.cursorRect(below).top()
-        if bar is not None and bar.value() and number < len(self.headings) and self.headings[number]:
+        if (
+            bar is not None
+            and bar.value()
+            and number < len(self.headings)
+            and self.headings[number]
+        ):
             painter.fillRect(0, 0, width, bottom, self.palette().alternateBase())
             painter.setPen(self.palette().placeholderText().color())
             text = metrics.elidedText(self.headings[number], Qt.TextElideMode.ElideLeft, width - 4)

@@ -4,14 +4,15 @@ from __future__ import annotations
 
 from math import ceil
 
-from PyQt6.QtCore import QRectF, Qt
-from PyQt6.QtGui import QMouseEvent, QPainter, QPaintEvent, QResizeEvent
+from PyQt6.QtCore import QEvent, Qt
+from PyQt6.QtGui import QMouseEvent, QPainter, QPaintEvent
 from PyQt6.QtWidgets import QWidget
 
 from emulators.window.session import Session
 from emulators.window.snapshot import Snapshot
 from emulators.window.text_block import Span, TextBlock, fitted, spans_of
 from emulators.window.theme import LEAST_TYPE, MARGIN, Theme, as_tooltip, blend, color
+from emulators.window.widgets import changes_room, paint_strip
 
 _PADDING, _ABOVE, _BELOW = 14, 5, 6
 _LINE = 1.26
@@ -65,18 +66,17 @@ class Strip(QWidget):
             self.update()
         self.setVisible(bool(self._said))
 
-    def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
-        """Wrap the text anew."""
-        self._refresh()
+    def event(self, event: QEvent | None) -> bool:
+        """Wrap the text anew for another width or type."""
+        if changes_room(event) and self._said:
+            self._refresh()
+        return super().event(event)
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
         """Paint the ground and the text."""
-        area = QRectF(self.rect()).adjusted(MARGIN, 0, -MARGIN, -_BELOW)
+        area = self.rect().adjusted(MARGIN, 0, -MARGIN, -_BELOW)
         with QPainter(self) as painter:
-            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            painter.setPen(Qt.PenStyle.NoPen)
-            painter.setBrush(color(self.ground(self._session.theme)))
-            painter.drawRoundedRect(area, 7, 7)
+            paint_strip(painter, area, color(self.ground(self._session.theme)))
             top = 1 + (area.height() - self.block.height) / 2
             self.block.paint(painter, MARGIN + _PADDING, top)
 

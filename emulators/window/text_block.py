@@ -100,7 +100,11 @@ class TextBlock:
 
 
 def fitted(
-    spans: Callable[[float], Sequence[Span]], size: float, font: QFont, width: float, height: float = 0
+    spans: Callable[[float], Sequence[Span]],
+    size: float,
+    font: QFont,
+    width: float,
+    height: float = 0,
 ) -> TextBlock:
     """Return a text in the largest type up to `size` with which it fits into a box or a line.
 

@@ -11,6 +11,7 @@ from PyQt6.QtCore import (
     QEvent,
     QItemSelection,
     QModelIndex,
+    QRect,
     QRectF,
     QSize,
     Qt,
@@ -41,13 +42,19 @@ from PyQt6.QtWidgets import (
 )
 
 from emulators.window.actions import open_menu
-from emulators.window.theme import Theme, blend, pen
+from emulators.window.theme import MARGIN, Theme, blend, pen
 
 
 def describe_widget(widget: QWidget, name: str, description: str) -> None:
     """Tell screen readers what a widget is."""
     widget.setAccessibleName(name)
     widget.setAccessibleDescription(description)
+
+
+def changes_room(event: QEvent | None) -> bool:
+    """Return whether a widget has to lay out its text anew after an event."""
+    kinds = (QEvent.Type.Resize, QEvent.Type.FontChange, QEvent.Type.Show)
+    return event is not None and event.type() in kinds
 
 
 def takes_return(widget: QWidget | None) -> bool:
@@ -338,7 +345,6 @@ class Banner(QFrame):
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         describe_widget(self, "Message", "What went wrong, or a remark")
-        self.setAutoFillBackground(True)
         self.label = QLabel(self)
         self.label.setWordWrap(True)
         self.label.setTextFormat(Qt.TextFormat.RichText)
@@ -351,7 +357,7 @@ class Banner(QFrame):
         button.setToolTip("Put this away (Esc)")
         button.clicked.connect(self.hide)
         layout = QHBoxLayout(self)
-        layout.setContentsMargins(20, 4, 4, 4)
+        layout.setContentsMargins(MARGIN + 14, 4, MARGIN + 4, 8)
         layout.addWidget(self.label, 1)
         layout.addWidget(button, 0, Qt.AlignmentFlag.AlignTop)
         self._bad, self._text = True, ""
@@ -383,8 +389,25 @@ class Banner(QFrame):
         """Set the colors of a theme."""
         color = theme.bad if self._bad else theme.inside
         colors = QPalette()
-        colors.setColor(QPalette.ColorRole.Window, QColor(blend(theme.surface, color, 0.2)))
+        colors.setColor(QPalette.ColorRole.Window, QColor(blend(theme.surface, color, 0.13)))
         self.setPalette(colors)
+
+    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
+        """Paint the colored ground."""
+        with QPainter(self) as painter:
+            paint_strip(
+                painter,
+                self.rect().adjusted(MARGIN, 0, -MARGIN, -4),
+                self.palette().window().color(),
+            )
+
+
+def paint_strip(painter: QPainter, area: QRect, ground: QColor) -> None:
+    """Paint the ground of a remark, with round corners."""
+    painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+    painter.setPen(Qt.PenStyle.NoPen)
+    painter.setBrush(ground)
+    painter.drawRoundedRect(area, 7, 7)
 
 
 def table_of(content: Iterable[Iterable[str | QWidget]], title: str) -> QScrollArea:

@@ -16,7 +16,9 @@ NESTED += "\nclass Memory:\n    def __init__(self): self.name, self.count = 'min
 
 
 def lines(view):
-    return [" ".join(line.replace("\u200b", "").split()) for line in view.toPlainText().splitlines()]
+    return [
+        " ".join(line.replace("\u200b", "").split()) for line in view.toPlainText().splitlines()
+    ]
 
 
 def is_in_view(view, number):
