@@ -82,9 +82,9 @@ def write(window: QWidget, name: str) -> None:
 
 
 @contextmanager
-def window_at(position: int, theme: str) -> Iterator[MainWindow]:
+def window_at(position: int, theme: str, run: RunConfig = RUN) -> Iterator[MainWindow]:
     """Show the run at a position."""
-    window = MainWindow(Session(RUN, theme=theme))
+    window = MainWindow(Session(run, theme=theme))
     window.resize(SIZE)
     window.network.animate(False)
     window.show()
@@ -98,10 +98,8 @@ def window_at(position: int, theme: str) -> Iterator[MainWindow]:
 
 
 def stepping() -> None:
-    """Show a device in the critical section, and the line at which it is."""
+    """Show a step with the state of its device, and the line at which that stands."""
     with window_at(60, "light") as window:
-        window.session.select_device(2)
-        settle(window.session)
         write(window, "window-light")
 
 
@@ -118,6 +116,21 @@ def branches() -> None:
         session.request("compare", 1, 2)
         settle(session)
         write(window, "window-dark")
+
+
+def failure(folder: Path) -> None:
+    """Show a violation, of a program in which a device answers requests while it is inside."""
+    source = (ROOT / "exercises" / "exercise4.py").read_text(encoding="utf-8")
+    wrong = source.replace("if self._state == State.HELD or (", "if (")
+    (folder / "exercise4.py").write_text(wrong, encoding="utf-8")
+    run = RunConfig(4, "RicartAgrawala", "stepping", 3, seed=1, exercises=folder)
+    with window_at(sys.maxsize, "light", run) as window:
+        snapshot = window.session.snapshot
+        if snapshot is None or snapshot.step.failure is None:
+            sys.exit("the run for the picture of a failure does not fail")
+        window.session.request("go_to", snapshot.step.failure.step)
+        settle(window.session)
+        write(window, "window-failure")
 
 
 def start() -> None:
@@ -148,6 +161,7 @@ def main() -> None:
         themes.apply_theme(made, themes.theme("light"))
         start()
         stepping()
+        failure(Path(folder))
         branches()
     destroy_windows()
 

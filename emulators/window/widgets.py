@@ -42,7 +42,7 @@ from PyQt6.QtWidgets import (
 )
 
 from emulators.window.actions import open_menu
-from emulators.window.theme import MARGIN, Theme, blend, pen
+from emulators.window.theme import MARGIN, Theme, as_tooltip, blend, pen
 
 
 def describe_widget(widget: QWidget, name: str, description: str) -> None:
@@ -224,6 +224,8 @@ _ROW = 1.35
 _LEAST_LAST = 3
 """How wide the last column is at least, in lines."""
 _TAB = 4
+_MOST_LINES = 5
+"""Lines of a banner below its first one."""
 _ENDS = (Qt.Key.Key_Home, Qt.Key.Key_End)
 
 
@@ -374,10 +376,14 @@ class Banner(QFrame):
     def say(self, text: str, theme: Theme, bad: bool = True) -> None:
         """Show a text; a remark disappears after some time."""
         self._bad, self._text = bad, text
-        first, newline, rest = escape(text).partition("\n")
-        self.label.setText(
-            f"<p style='white-space:pre-wrap'><font size='+1'>{first}</font>{newline}{rest}"
-        )
+        first, *others = escape(text).split("\n")
+        if len(others) > _MOST_LINES:
+            others[_MOST_LINES - 1 :] = [
+                f"… point here for {len(others) - _MOST_LINES + 1} more lines"
+            ]
+        rest = "".join(f"\n{line}" for line in others)
+        self.label.setToolTip(as_tooltip(text))
+        self.label.setText(f"<p style='white-space:pre-wrap'><font size='+1'>{first}</font>{rest}")
         self.dress(theme)
         self.show()
         if bad:

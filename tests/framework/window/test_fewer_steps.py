@@ -20,6 +20,7 @@ def test_a_broadcast_is_one_step_while_the_switch_is_on(opened):
     assert shown.headline.text == "Device 0 sends Hello hi to device 1"
 
 
+@pytest.mark.slow
 def test_next_back_and_run_stop_only_at_the_messages_of_one_device(begin):
     session, seen = begin(), []
     session.set_filter(StepFilter(device=2))
@@ -35,6 +36,7 @@ def test_next_back_and_run_stop_only_at_the_messages_of_one_device(begin):
     assert seen[-1].step < seen[-2].step < seen[-3].step
 
 
+@pytest.mark.slow
 def test_next_change_goes_to_a_changed_mark_and_says_when_there_is_none(opened):
     shown = opened(TALK + "    def appearance(self): return {'role': str(self.heard > 1)}\n")
     go_to(shown, 1)

@@ -5,7 +5,8 @@ from msgspec.structs import replace
 from PyQt6.QtCore import Qt, QUrl
 from PyQt6.QtTest import QTest
 
-from tests.framework.window.walking import TALK, go_to, press, settled
+from emulators.runs.run import EXERCISES, RunConfig
+from tests.framework.window.walking import TALK, go_to, press, settled, window
 
 NESTED = TALK.replace(
     "self.heard = 0",
@@ -50,6 +51,7 @@ def test_only_the_changed_leaf_is_marked_and_it_is_in_view_even_if_folded(opened
     assert "name 'mine'" not in lines(state)
 
 
+@pytest.mark.slow
 def test_the_lit_line_is_whole_and_a_larger_window_shows_more_lines(app, opened):
     shown = opened(TALK.replace("number))", f"number))  # {'and so on ' * 12}"))
     go_to(shown, 1)
@@ -86,9 +88,25 @@ def test_a_failure_has_a_strip_that_leads_to_it_and_gives_the_diagram_room(faili
     assert failing.footer.slider.failure == failure.step
 
 
+@pytest.mark.slow
 def test_a_recording_opens_at_its_failure(failing, tmp_path):
     session, step = failing.session, failing.session.snapshot.step.failure.step
     session.request("save", str(tmp_path / "run.jsonl"))
     failing.open_run(str(tmp_path / "run.jsonl"))
     settled(session)
     assert (session.snapshot.position, session.snapshot.step.is_focused) == (step, True)
+
+
+@pytest.mark.slow
+def test_a_run_without_a_violation_is_found_from_the_step_of_the_failure(app, tmp_path):
+    source = (EXERCISES / "exercise4.py").read_text(encoding="utf-8")
+    wrong = source.replace("if self._state == State.HELD or (", "if (")  # who is inside grants
+    (tmp_path / "exercise4.py").write_text(wrong, encoding="utf-8")
+    shown = window(RunConfig(4, "RicartAgrawala", "stepping", 3, 1, exercises=tmp_path))
+    press(shown, Qt.Key.Key_Return)
+    step = shown.session.snapshot.failure_step
+    shown.header.lights.linkActivated.emit(str(shown.session.snapshot.step.failure.step))
+    settled(shown.session)
+    press(shown, Qt.Key.Key_W)
+    assert (shown.spacetime.is_comparing, shown.session.snapshot.position) == (True, step)
+    assert shown.session.close()

@@ -9,6 +9,7 @@ from emulators.page.captioned_run import captioned_run
 from emulators.picture.story import Caption
 from tests.framework.window.walking import press, settled, wait, window
 
+pytestmark = pytest.mark.slow
 Key = Qt.Key
 CAPTIONS = (Caption(2, "It <b>begins</b>."), Caption(5, "Who is next?", "Device 1."))
 
