@@ -42,7 +42,7 @@ class Headline(QWidget):
         self._step = _LOADING
         self.blocks: list[TextBlock] = []
         session.moved.connect(lambda snapshot: self._show(snapshot.step))
-        session.failed.connect(lambda text: session.snapshot or self._show(_NO_RUN))
+        session.failed.connect(self._on_failed)
         session.theme_changed.connect(lambda theme: self._lay_out())
 
     @property
@@ -54,6 +54,11 @@ class Headline(QWidget):
     def _sentence(self) -> Sequence[Part]:
         broadcast = self._session.step_filter.broadcasts and self._step.broadcast
         return (broadcast or self._step).sentence
+
+    def _on_failed(self, text: str) -> None:
+        """Say that there is no run yet, where the exercise file could not be loaded."""
+        if self._session.snapshot is None:
+            self._show(_NO_RUN)
 
     def _show(self, step: Step) -> None:
         self._step = step
@@ -143,8 +148,8 @@ class Header(QWidget):
         snapshot, theme = self._session.snapshot, self._session.theme
         if snapshot is None:
             return
-        shown = (snapshot.title, snapshot.about, snapshot.lights, snapshot.ended, theme)
-        if self._shown == (shown := (*shown, self.width(), self.font())):
+        said = (snapshot.title, snapshot.about, snapshot.lights, snapshot.ended)
+        if self._shown == (shown := (said, theme, self.width(), self.font())):
             return
         self._shown = shown
         room = self.width() - 2 * MARGIN - self._width(f"{snapshot.title}{_GAP}", bold=True)

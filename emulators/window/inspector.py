@@ -85,7 +85,7 @@ class Inspector(QWidget):
     def _messages_as_html(self, index: int) -> str:
         events, names = self.session.events, self.session.names
         own = [row for row in events if row.device == index]
-        found = {
+        found: dict[str, list[tuple[str, str, int | None]]] = {
             "In transit to it": [
                 (message.text, "from", message.source)
                 for message in self.session.waiting

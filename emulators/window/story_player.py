@@ -48,7 +48,7 @@ class StoryPlayer(QObject):
         self._asked = 0
         self._timer = QTimer(self)
         self._timer.timeout.connect(lambda: self._do(self._asked, "_play", ()))
-        self._requested.connect(self._do, Qt.ConnectionType.QueuedConnection)  # type: ignore[call-arg]
+        self._requested.connect(self._do, Qt.ConnectionType.QueuedConnection)
 
     # -- what a session asks of its source
 
