@@ -38,11 +38,11 @@ def _chunk_server(device: object) -> Marks:
 
 
 def _client(device: object) -> Marks:
-    stored = whole(kept(device, "records_stored"))
+    stored, servers = whole(kept(device, "records_stored")), _servers(kept(device, "locations"))
     wanted = constant_of(device, "present_record", "RECORDS_PER_CLIENT")
     return {
         "pips": {} if stored is None or wanted is None else {"stored": (stored, wanted)},
-        "points": {"writes to": _servers(kept(device, "locations"))[:1]},
+        "points": {"writes to": servers[0]} if servers else {},
     }
 
 
