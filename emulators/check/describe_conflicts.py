@@ -80,7 +80,6 @@ def _timeline(operations: Sequence[Operation], in_rounds: bool) -> str:
 
     Distances mean nothing.
     """
-    when = when or _times
     places = sorted(
         {place for operation in operations for place in (operation.start, operation.end) if place}
     )
@@ -91,7 +90,7 @@ def _timeline(operations: Sequence[Operation], in_rounds: bool) -> str:
             f"client {operation.client}",
             str(operation),
             _bar(operation, columns, width),
-            when(operation),
+            _times(operation, in_rounds),
         )
         for operation in sorted(operations, key=lambda operation: operation.start)
     ]
