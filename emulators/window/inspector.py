@@ -1,4 +1,4 @@
-"""Details below the diagrams: state, messages and code of a device, and the tree of blocks."""
+"""Details below the diagrams: state, messages and code of a device."""
 
 from __future__ import annotations
 
