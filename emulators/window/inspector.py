@@ -74,7 +74,7 @@ class Inspector(QWidget):
             self.messages.show_html(self._messages_as_html(device.index))
         elif results:
             text = html.escape(snapshot.output.rpartition(_RESULTS)[2])
-            self.state.show_html(f"<p style='white-space:pre-wrap'>{text}</p>")
+            self.state.show_html(f"<pre style='white-space:pre-wrap'>{text}</pre>")
         else:
             self.state.show_state(device, theme)
         if place is not None:
