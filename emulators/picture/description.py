@@ -157,7 +157,7 @@ class Focus(Struct, frozen=True):
     """What the diagram of a failure shows: some `rows` in some `lanes`.
 
     `guilty` rows show the failure, and the `decisive` one completes it. `folded` counts the rest.
-    The decisive row is the receipt or loss of a message, or the answer to an operation. `notes` are
+    The decisive row is an event of a message, or the answer to an operation. `notes` are
     call-outs: each a row, and what happens there in a few words, such as ``fits no order``.
     """
 

@@ -156,7 +156,10 @@ class Failures:
         asked = [clue for device in followed for clue in _requests(past, device, chief or waits)]
         guilty = [clue for clue in asked if clue.row.kind == "ask"]
         last = [clue for device in followed for clue in _last_send(past, device)]
-        last = last if guilty else self._last_events(past, followed, "waits from here on")
+        if not guilty:
+            last = self._last_events(past, followed, "waits from here on")
+        elif setbacks:
+            last = []
         focus = self._focus_on_end(past, setbacks, guilty, [*asked, *last])
         waits = waits if len(waits) <= _MOST_WAITS else (chief or waits)[:_MOST_WAITS]
         sentence = self._sentence(self._after(text, setbacks))

@@ -40,7 +40,7 @@ def findings_of(result: Result, narrator: Narrator, verdict: Verdict | None = No
         for light, judgement in zip(lights, judgements, strict=True)
     )
     first = min(_ways(result, failures, judgements, steps, verdict), key=_earliest, default=None)
-    if first is None:
+    if first is None or (first.step == failures.last and verdict is None):
         return Findings(lights, rules, None, verdict)
     told, key = narrator.sightings.told, (first.step, first.reason)
     failure = told.get(key) or first.describe()
@@ -117,9 +117,11 @@ def _with_verdict(end: Step, verdict: Verdict) -> Step:
         headline = "The run has not ended as it should"
         if failure.step < end.number:
             headline = f"The run went wrong at step {failure.step:,}"
+    is_in_run = any(found.violation and not found.violation.at_end for found in verdict.judgements)
+    completes_it = is_in_run and failure is not None and failure.step == end.number
     end = replace(
         end,
-        sentence=(Part(shown(headline)),),
+        sentence=end.sentence if completes_it and end.sentence else (Part(shown(headline)),),
         detail=shown("; ".join(notes)),
         tone=verdict.tone,
         verdict=shown(verdict.headline),

@@ -16,8 +16,11 @@ _DEPTH = 3
 """Messages in a chain that leads to a guilty event."""
 _MOST_HEARD = 4
 """Messages of one kind that a device has collected before a guilty event."""
+_MOST_TRACED = 2
+"""Clients, and answers to them, up to which the messages behind operations are shown."""
 _MOST_FAULTS = 2
-_MOST_CLASSES = 2
+_MOST_CLASSES, _MOST_LETTERS = 2, 20
+"""Classes of messages that the count of the rest names, and letters of their names together."""
 _OF_ARROW = frozenset({"send", "undeliverable", "duplicate", "corrupt", "receive", "lose"})
 _AT_CHANNELS = frozenset({"lose", "duplicate", "delay", "corrupt", "pick"})
 _BEGINS_ANEW = frozenset({"ask", "leave", "invoke", "restart"})
@@ -122,6 +125,17 @@ class _Choice:
         pairs = [(send, next(self.past.heard(send), None)) for send in sends if send.kind == "send"]
         return [row for send, row in pairs if row and row.time == send.time and self.add(row)]
 
+    def add_way_of(self, answer: EventRow) -> None:
+        """Choose the messages by which an answer has come, up to those that were collected."""
+        calls = (row for row in self.past.before(answer.device, answer.row) if row.kind == "invoke")
+        since, event = next(calls, answer).row, answer
+        for most in (*[1] * (_DEPTH - 1), _MOST_HEARD):
+            sends = [self.past.arrow(row)[0] for row in islice(self.past.heard(event), most)]
+            sends = [send for send in sends if send.row > since and self.add(send)]
+            if not sends:
+                return
+            event = sends[0]
+
     def add_faults(self, kinds: tuple[str, ...], devices: set[int | None]) -> None:
         """Choose the last faults that have hit some devices since the first chosen event."""
         since = self.past.rows[min(self.rows, default=0) :]
@@ -137,7 +151,7 @@ def focus_on(
 
     The last of the `guilty` events completes it, unless something `is_missing`: then no receipt is
     decisive. Those `beside` them are shown without blame.
-    Operations of clients are judged by their times and results alone, so they get no messages.
+    The operations of more than a few clients fill the diagram, and get no messages.
     """
     choice = _Choice(past)
     clues = [*guilty[-1:], *guilty[:1], *reversed(guilty), *beside]
@@ -147,7 +161,11 @@ def focus_on(
     if not chosen:
         return None
     choice.add_faults(("crash", "restart"), {*choice.lanes})
-    if chosen[0].kind != "respond":
+    if chosen[0].kind == "respond":
+        answers = sorted((row for row in chosen if row.kind == "respond"), key=lambda row: -row.row)
+        for answer in answers[:_MOST_TRACED] if len(choice.lanes) <= _MOST_TRACED else ():
+            choice.add_way_of(answer)
+    else:
         choice.add_faults(("lose",), {event.device for event in chosen})
         receipts = choice.add_causes(event for event in chosen if event.kind not in _AT_CHANNELS)
         for _ in range(0 if is_missing else _DEPTH - 1):
@@ -168,9 +186,11 @@ def focus_on(
 
 def _decisive(past: Past, last: EventRow, is_missing: bool) -> EventRow | None:
     """Return the receipt that has led to the last guilty event, unless that is decisive itself."""
-    if last.kind in ("respond", "lose"):
+    if last.kind == "lose":
         return last
-    return None if is_missing else next(past.heard(last), None)
+    if is_missing:
+        return None
+    return last if last.message or last.kind == "respond" else next(past.heard(last), None)
 
 
 def _folded(past: Past, choice: _Choice) -> str:
@@ -181,10 +201,12 @@ def _folded(past: Past, choice: _Choice) -> str:
         (count, name.removesuffix("Message") or name)
         for name, count in classes.most_common(_MOST_CLASSES)
     ]
+    if sum(len(name) for _, name in counts) > _MOST_LETTERS:
+        counts = counts[:1]
     if others := classes.total() - sum(count for count, _ in counts):
         counts.append((others, "other"))
     messages = ", ".join(f"{count:,} {name}" for count, name in counts)
-    parts = [f"{messages} message{'s' * (classes.total() > 1)}"] if counts else []
+    parts = [f"{messages} message{'s' * (counts[-1][0] > 1)}"] if counts else []
     operations = sum(row.kind == "invoke" for row in rest)
     for count, noun in ((operations, "operation"), (past.devices - len(choice.lanes), "device")):
         parts += [f"{count:,} {noun}{'s' * (count > 1)}"] if count > 0 else []

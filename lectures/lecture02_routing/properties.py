@@ -19,6 +19,7 @@ from emulators.check.property import (
     table,
 )
 from emulators.check.readers import class_names
+from emulators.errors import devices
 from emulators.kernel.time_units import seconds
 from emulators.trace.events import RawEnvelope, RawEvent
 
@@ -491,6 +492,7 @@ class NoLoops(Property):
                 f"device {event[2]} sends the same message to device {event[3][3]} a third time",
                 self._events[passed],
                 event,
+                notes=["first time", "third time"],
                 hint="who is the next hop of whom? Replace a route only by a newer or shorter one",
             )
         self._events.setdefault(passed, event)
@@ -521,9 +523,11 @@ class NoLoops(Property):
         while way[-1] != last and last in paths.get(way[-1], {}):
             hop = paths[way[-1]][last]
             if hop in way:
-                circle = " - ".join(map(str, [*way[way.index(hop) :], hop]))
+                members = way[way.index(hop) :]
+                circle = " - ".join(map(str, [*members, hop]))
                 self.violated(
-                    f"the next hops towards device {last} lead in a circle: {circle}",
+                    f"the next hops of {devices(members)} towards device {last} "
+                    f"lead in a circle: {circle}",
                     hint="replace a route only by a newer one, or a shorter one of the same age",
                 )
                 return

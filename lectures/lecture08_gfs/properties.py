@@ -305,7 +305,7 @@ class Acknowledged(Replicas):
         self.answers: dict[tuple[Request, str], str] = {}  # with its wording -> what is in doubt
         self.last_heard: dict[int, str] = {}
         self.refusals = {"fail"}
-        self._told: dict[tuple[Request, str], tuple[RawEvent, str]] = {}
+        self._told: dict[tuple[Request, str], RawEvent] = {}
 
     def asks(self, request: Request) -> None:
         """Note an open request; who asks again took the last answer for a refusal."""
@@ -357,7 +357,7 @@ class Acknowledged(Replicas):
         answer = (request, words)
         if not self.answers.get(answer):
             self.answers[answer] = self._doubt(server, request)
-            self._told[answer] = (event, self.when(event))
+            self._told[answer] = event
         if words in self._ok:
             self._check_moment(answer)
 
@@ -376,13 +376,13 @@ class Acknowledged(Replicas):
     def _check_moment(self, answer: tuple[Request, str]) -> None:
         if doubt := self.answers[answer]:
             client, record, _ = request = answer[0]
-            event, moment = self._told[answer]
+            event = self._told[answer]
             self.violated(
-                f"device {event[2]} tells client {client} ok for {in_one_line(record)} "
-                f"{moment}; {doubt}",
+                f"device {event[2]} tells client {client} ok for {in_one_line(record)}; {doubt}",
                 self._asked[request],
                 event,
                 hint="count the confirmations before the answer; who must confirm?",
+                notes=["asks", "says ok"],
             )
 
     def _promises(self) -> list[tuple[Request, str]]:
@@ -406,7 +406,7 @@ class Acknowledged(Replicas):
                             f"client {client} was told ok for {in_one_line(record)}, "
                             f"but device {server} does not hold it in chunk {handle}",
                             self._asked[answer[0]],
-                            self._told[answer][0],
+                            self._told[answer],
                             hint=f"what did device {server} do when the record reached it?",
                         )
 

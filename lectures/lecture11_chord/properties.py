@@ -251,7 +251,7 @@ class KeysAtOwners(Chord):
         if not places:
             return f"is not saved by any node and ends at device {self._events[guid][2]}"
         if len(set(places)) > 1:
-            return f"is at devices {sorted(set(places))}"
+            return f"is at devices {listed(sorted(set(places)))}"
         return f"is at device {places[0]}" + (f", {len(places)} times" if len(places) > 1 else "")
 
 

@@ -35,6 +35,7 @@ class OneToken(Property):
                 *self._last,
                 event,
                 hint="who has sent the token has it no more, until it comes back",
+                notes=[*[""] * len(self._last), "has no token"],
             )
         self.holder = None
         self._sent += 1

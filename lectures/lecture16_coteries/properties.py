@@ -167,6 +167,7 @@ class OldestFirst(Voting):
                 f"{oldest[0]}",
                 event,
                 hint="the queue of a voter is ordered by (timestamp, index)",
+                notes=[f"passes over {oldest[1]}"],
             )
 
 

@@ -61,7 +61,7 @@ X = (4, "x")
         (put(0, 1), {"d2": {4: "x"}}, ""),
         (put(0, 1), {"d3": [X]}, f"the data for 4 is at device 3; {OWNER}"),
         (put(0, 1), {}, UNSAVED),
-        (put(0, 1), {"d2": [X], "d3": [X]}, f"the data for 4 is at devices [2, 3]; {OWNER}"),
+        (put(0, 1), {"d2": [X], "d3": [X]}, f"the data for 4 is at devices 2 and 3; {OWNER}"),
         (put(0, 1)[:1], {}, ""),  # on its way
         (put(0, 2), {"d2": [X, X]}, f"the data for 4 is at device 2, 2 times; {OWNER}"),
         (put(0, 2) * 2, {"d2": [X, X]}, ""),

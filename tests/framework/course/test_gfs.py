@@ -101,7 +101,7 @@ MORE = both(CLIENT, PRIMARY, 6, {"chunkhandle": 0, "data": "[3.2]"}, RecordAppen
 WHOLE = both(PRIMARY, REPLICA, 3, {"content": "[3.0][3.1]"}, Copy)
 FAILED = both(PRIMARY, CLIENT, 5, {"result": "fail"}, RecordAppendRspMessage)
 BEATS = [("send", sender, MASTER, 7, {}, Pulse) for sender in (REPLICA, REPLICA, PRIMARY)]
-LATE = "device 1 tells client 3 ok for [3.1] at 0.5 virtual seconds; device 2 has not received it"
+LATE = "device 1 tells client 3 ok for [3.1]; device 2 has not received it"
 
 
 @pytest.mark.parametrize(

@@ -106,7 +106,7 @@ def test_next_hops_that_point_at_each_other_are_a_loop():
     paths = [{2: 1}, {2: 0}, {}]
     devices = [device(index, forward_path=path) for index, path in enumerate(paths)]
     assert verdict(asked("no_loops", 12), devices=devices) == (
-        "the next hops towards device 2 lead in a circle: 0 - 1 - 0"
+        "the next hops of devices 0 and 1 towards device 2 lead in a circle: 0 - 1 - 0"
     )
 
 

@@ -1,0 +1,163 @@
+"""Every way to fail has its step, one sentence, and a focus; the window and the page agree."""
+
+import re
+from dataclasses import replace
+
+import pytest
+
+from emulators.network.scenario import Network
+from emulators.runs.run import RunConfig
+from tests.framework.commands import ROOT, command
+from tests.framework.page.told_runs import RUNS, in_window, page_of, story_in, words
+
+PROGRAM = '''
+from emulators.check.property import Property
+from emulators.Device import Device
+from emulators.MessageStub import MessageStub
+from emulators.operations import invoke, respond
+
+
+class Word(MessageStub):
+    def __str__(self):
+        return f"Word {self.source} -> {self.destination}"
+
+
+class Application:
+    def deliver(self, content):
+        pass
+
+
+class Relay(Device):
+    """A word goes round twice."""
+
+    leads = False
+
+    def run(self):
+        if self.index == 0:
+            self.pass_on()
+        for _ in range(2):
+            self.medium.wait_for_message()
+            self.hear()
+            self.pass_on()
+
+    def pass_on(self):
+        self.medium.send(Word(self.index, (self.index + 1) % self.number_of_devices))
+
+    def hear(self):
+        self.leads = self.index > 0
+        Application().deliver(self.index)
+
+    def print_result(self):
+        pass
+
+
+class Clumsy(Relay):
+    def hear(self):
+        return 1 // (self.index - 2)
+
+
+class Stale(Relay):
+    def hear(self):
+        for _ in range(25):
+            invoke(self, "read")
+            respond(self, 7 if self.index == 2 else None)
+
+
+def one_leader(devices):
+    return sum(device.leads for device in devices) <= 1
+
+
+class Odd(Property):
+    """Only odd numbers are delivered."""
+
+    calls = ("deliver",)
+
+    def on_call(self, event):
+        if event.subject[1] % 2 == 0:
+            self.violated(f"device {event.device} delivers an even number\\nin detail", event)
+'''
+
+
+@pytest.fixture
+def relay(tmp_path):
+    file = tmp_path / "relay.py"
+    file.write_text(PROGRAM, encoding="utf-8")
+
+    def config(algorithm, check):
+        check = f"{file}{check}" if check.startswith(":") else check
+        return RunConfig(0, algorithm, "async", 3, 1, file, checks=(check,))
+
+    return config
+
+
+def opened(config):
+    """Return the page of a run, and the failure at which it opens."""
+    story = story_in(page_of(config))
+    assert story.steps[story.start].is_focused
+    return story, story.steps[story.start].failure
+
+
+@pytest.mark.parametrize(
+    ("algorithm", "check", "sentence", "note"),
+    [
+        (
+            "Relay",
+            ":one_leader",
+            "It is false when device 2 has leads True and device 1 has leads True",
+            "breaks one leader",
+        ),
+        ("Relay", ":Odd", "Device 2 delivers an even number", "deliver 2"),
+        ("Clumsy", "none", "Device 2 fails in line 44 of relay.py: ZeroDivisionError", "fails in"),
+        ("Stale", "linearizable", "Device 2 reads 7, which nobody has written", "fits no order"),
+    ],
+)
+def test_a_failure_opens_at_the_receipt_that_leads_to_it(relay, algorithm, check, sentence, note):
+    story, failure = opened(relay(algorithm, check))
+    assert story.words[story.steps[failure.step].event] == "Device 2 gets Word from device 1"
+    assert words(failure.sentence).startswith(sentence)
+    assert 2 in failure.devices
+    assert failure.focus.notes[-1][1].startswith(note)
+    assert words(story.steps[-1].sentence) == f"The run went wrong at step {failure.step}"
+
+
+@pytest.mark.parametrize("check", [":one_leader", ":Odd"])
+def test_a_light_is_there_from_the_beginning_and_turns_red_at_the_failure(relay, check):
+    story, failure = opened(relay("Relay", check))
+    for steps in (story.steps, in_window(relay("Relay", check))[0]):
+        seen = [(step.lights[0].holds, step.failure) for step in steps]
+        assert seen[: failure.step] == [(None, None)] * failure.step
+        assert set(seen[failure.step :]) == {(False, failure)}
+
+
+def test_a_focus_is_small_and_counts_all_that_it_leaves_out():
+    story, failure = opened(replace(RUNS["violation"], devices=12))
+    focus = failure.focus
+    sends = [row.row for row in story.rows if row.kind == "send" and row.step <= failure.step]
+    *messages, devices = map(int, re.findall(r"\d+", focus.folded))
+    assert len(focus.rows) <= 24
+    assert sum(messages) == len(set(sends) - set(focus.rows))
+    assert devices == 12 - len(focus.lanes) >= 4
+
+
+def test_a_run_that_is_stuck_after_a_loss_shows_the_lost_message():
+    config = RunConfig(4, "RicartAgrawala", "async", 2, 1, ROOT / "exercises")
+    story, failure = opened(replace(config, network=Network(loss=0.2)))
+    lost = story.rows[failure.focus.decisive]
+    assert lost.kind == "lose"
+    assert f"for ever, after {lost.text} from device {lost.source} to" in words(failure.sentence)
+
+
+def test_devices_that_wait_for_each_other_are_named_as_a_circle():
+    _, failure = opened(RunConfig(4, "Maekawa", "async", 4, 1, ROOT / "exercises"))
+    waiters, awaited = zip(*failure.waits, strict=True)
+    assert set(failure.devices) <= set(waiters) & set(awaited)
+    assert "each wait for the" in words(failure.sentence)
+
+
+@pytest.mark.parametrize(
+    ("fault", "note"),
+    [(("--crash", "1@1"), "; device 1 crashed"), (("--loss", 1), " other message were lost")],
+)
+def test_the_verdict_of_a_run_that_is_stuck_names_what_has_happened_to_it(fault, note):
+    run = ("--lecture", 4, "--algorithm", "RicartAgrawala", "--devices", 2, "--seed", 1, "--quiet")
+    assert note in command(*run, "--type", "async", *fault).out.splitlines()[-1]
