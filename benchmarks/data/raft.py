@@ -272,11 +272,18 @@ class Server(Device):
         """Print the role and the store."""
         print(f"Server {self.index}: {self.role} in term {self.term}, {self.store}")
 
-    def appearance(self) -> dict[str, str]:
-        """Show the role, the term, the terms in the log, and how much of it is committed."""
-        terms = [entry.term for entry in self.log]
-        text = f"{self.role} in term {self.term}, log {terms}, {self.commit_index} committed"
-        return {"text": text, "color": "green" if self.role == "leader" else "gray"}
+    def appearance(self) -> dict[str, Any]:
+        """Show the role, the term, the log, and how much of it is committed."""
+        entries = [
+            (key if value is None else f"{key}={value}", f"term {term}")
+            for term, (_, _, key, value) in self.log
+        ]
+        return {
+            "role": self.role,
+            "bold": self.role == "leader",
+            "values": {"term": self.term},
+            "cells": {"log": (entries, self.commit_index)},
+        }
 
 
 class Client(Device):
@@ -325,9 +332,9 @@ class Client(Device):
         """Print how many operations are done."""
         print(f"Client {self.index}: {self.done} of {OPERATIONS} operations done")
 
-    def appearance(self) -> dict[str, str]:
+    def appearance(self) -> dict[str, Any]:
         """Show how many operations are done."""
-        return {"text": f"{self.done} done", "shape": "square"}
+        return {"pips": {"done": (self.done, OPERATIONS)}, "shape": "square"}
 
 
 class Raft:

@@ -15,7 +15,7 @@ from emulators.page.event_table import event_table
 from emulators.picture.findings import findings_of
 from emulators.picture.narrator import Narrator
 from emulators.picture.packing import packed
-from emulators.picture.story import Story, story_of
+from emulators.picture.story import illustrated, Story, story_of
 from emulators.runs.config import OWN_CLOCKS
 from emulators.runs.run import Result
 from emulators.runs.verdict import Verdict, verdict_of
@@ -93,7 +93,7 @@ def data_of(story: Story) -> dict[str, Any]:
     return {
         "title": story.title,
         "about": story.about,
-        "story": packed(story),
+        "story": packed(illustrated(story)),
         **event_table(story.rows, len(end.devices)),
         "properties": [
             {"name": light.name, "holds": light.holds, "text": light.text} for light in end.lights

@@ -1,50 +1,32 @@
-"""Layout of the network diagram: where devices stand, and what is written beside and between them.
+"""Layout of the network: puts the board of a step into a frame, so that nothing covers a text.
 
-A message on its way is an arrowhead on its side of the channel, and moves up as those before it
-arrive. Beside it stands a pill with what it says, where that covers nothing.
+player/src/network_layout.ts does the same for the page, with placing.ts and link_layout.ts.
 """
 
 from __future__ import annotations
 
 import itertools
 import math
-from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Mapping, Sequence
+
+from msgspec.structs import replace
 
 from emulators.network.topology import Graph, circle
-from emulators.picture.shapes import (
-    Box,
-    Point,
-    distance_to_line,
-    elided,
-    outline_reach,
-    short_texts,
-)
+from emulators.picture.board import Board
+from emulators.picture.cards import FEW
+from emulators.picture.drawing import Shape
+from emulators.picture.link_layout import Flight, LinkLayout
+from emulators.picture.links import Pill
+from emulators.picture.mark_table import Table
+from emulators.picture.placing import MOST_DISCS, RIM, Side, arranged, beside, sides_of
+from emulators.picture.shapes import Box, Point, distance_to_line
+from emulators.picture.sheet import LEADING, Piece, Sheet
+from emulators.picture.tiles import LINE, Rows, Tile
 
-if TYPE_CHECKING:
-    from typing import Any as MessageInTransit
-
-    from emulators.picture.description import DeviceView
-
-Measure = Callable[[str, float], float]
-"""How wide a text is in letters of a size."""
 LAYOUTS = ("circle", "line", "star", "grid")
 """The layouts there are, the usual one first."""
-_FEW = 12
-"""Up to so many devices every channel is drawn; above, only those of a restricted network."""
-_MOST_WORDS = 24
-_MANY = 200
-"""With more devices there is no room for texts."""
-_MOST_LABELS = 5
-_MOST_DOTS = 2000
-_MOST_OF_ALL = 200
-"""With more messages on their way than this only those of one device are drawn."""
-_USUAL_SIDE = 520.0
-_ASIDE = ((0, 32, -32, 64, -64), (100, -100, 140, -140))
-"""How far from its arrow a message may stand: a shorter text near it is better than one far off."""
-_NEAR_START, _NEAR_END = (0.34, 0.42, 0.5), (0.66, 0.58, 0.5)
+_EDGE, _PANEL, _WIDE_PANEL = 0.3, 3.4, 14
+_ZERO = Tile(2.2, 1.2, (Shape("text", (1.1, 0.6), "muted", "", "id 0", anchor="middle"),))
 
 
 def positions(count: int, layout: str = "circle") -> tuple[tuple[float, float], ...]:
@@ -52,315 +34,212 @@ def positions(count: int, layout: str = "circle") -> tuple[tuple[float, float], 
     return Graph(count, layout, ()).places[:count] or tuple(circle(count))
 
 
-@dataclass(frozen=True)
-class Node:
-    """A device in the diagram, with its words below each other in a box."""
-
-    index: int
-    center: Point
-    radius: float
-    words: tuple[str, ...] = ()
-    box: Box | None = None
+def em_of(width: float, height: float, least: float) -> float:
+    """Return the size of the letters in a frame of so many pixels. They grow more slowly than it."""
+    return max(round(least), math.floor(math.sqrt(16 * min(width / 34, height / 30))))
 
 
-@dataclass(frozen=True)
-class Pill:
-    """A message in the diagram: where it is, and a pill with its text, if there is room.
-
-    `current` is the one that was just sent or received.
-    """
-
-    serial: int
-    source: int
-    destination: int
-    text: str
-    box: Box
-    spot: Box
-    current: bool = False
-
-    @property
-    def center(self) -> Point:
-        """Middle of the pill."""
-        return _middle(self.box)
-
-
-@dataclass(frozen=True)
 class NetworkPicture:
-    """All shapes of a network diagram. `unit` is the size of its letters and lines, 1 as usual."""
+    """The network in a frame: `pieces` from the back to the front, and the devices' `centers`.
 
-    unit: float
-    nodes: tuple[Node, ...]
-    channels: tuple[tuple[int, int], ...]
-    pills: tuple[Pill, ...]
-
-    def node_at(self, point: Point) -> Node | None:
-        """Return the device at a point."""
-        reach = (one for one in self.nodes if math.dist(one.center, point) <= one.radius * 1.25)
-        return next(reach, None)
-
-    def pills_at(self, point: Point) -> list[Pill]:
-        """Return the messages at a point, the foremost first."""
-        around = Box(point.x - 3, point.y - 3, 6, 6)
-        found = [
-            pill for pill in self.pills if pill.box.overlaps(around) or pill.spot.overlaps(around)
-        ]
-        return sorted(found, key=lambda pill: (not pill.current, not pill.text))
-
-    def channel_at(self, point: Point) -> tuple[int, int] | None:
-        """Return the closest channel near a point."""
-        away = {
-            link: distance_to_line(point, *(self.nodes[end].center for end in link))
-            for link in self.channels
-        }
-        near = [link for link in away if away[link] <= 10 * self.unit]
-        return min(near, key=away.__getitem__, default=None)
-
-
-def network_picture(
-    devices: Sequence[DeviceView],
-    messages: Iterable[MessageInTransit],
-    size: tuple[float, float],
-    measure: Measure,
-    *,
-    current: MessageInTransit | None = None,
-    arrives: bool = False,
-    first: int = -1,
-    places: Sequence[tuple[float, float]] = (),
-    moved: Mapping[int, Point] | None = None,
-    edges: Iterable[tuple[int, int]] | None = None,
-) -> NetworkPicture:
-    """Return all shapes of the network diagram with their positions.
-
-    `current` is the message that was just sent, or that `arrives`; the messages of device `first`
-    get a place before others. `places` are in a unit square; `moved` are those where a person put
-    devices, as shares of the whole size.
+    `pills` says what the message of a row says. `moved` are the devices that a person has put
+    elsewhere, as shares of the frame.
     """
-    width, height = size
-    unit = max(0.75, min(width, height) / _USUAL_SIDE)
-    margin = min(84 * unit, height / 6)
-    places = places or positions(len(devices))
-    across = max(1.0, min(width, 1.5 * height) - 2 * margin)
-    down = max(1.0, min(height, 1.2 * width) - 2 * margin)
-    heights = [place[1] for place in places] or [0.5]
-    left, top = (width - across) / 2, (height - down * (min(heights) + max(heights))) / 2
-    centers = [Point(left + place[0] * across, top + place[1] * down) for place in places]
-    for index, share in (moved or {}).items():
-        if index < len(centers):
-            centers[index] = Point(share.x * width, share.y * height)
-    radius = max(2.0, min(34 * unit, 0.3 * _closest(centers)))
-    space = _Space(width, height, centers, radius, unit, measure)
-    waiting = [one for one in messages if current is None or one.serial != current.serial]
-    waiting.sort(key=lambda one: one.serial)
-    if first < 0 and current is not None:
-        first = current.destination if arrives else current.source
-    if len(waiting) > _MOST_OF_ALL and first >= 0:
-        waiting = [one for one in waiting if first in (one.source, one.destination)]
-    few = len(waiting) <= _MOST_OF_ALL and len(devices) <= _MANY
-    spots = space.spots(waiting[:_MOST_DOTS], few)
-    nodes = space.nodes(devices, current)
-    pills = [] if current is None else list(space.current(current, arrives))
-    spots.sort(key=lambda one: first not in (one[0].source, one[0].destination))
-    for number, (one, place, spot) in enumerate(spots):
-        pills.append(space.pill(one, place, spot, few and number < _MOST_LABELS))
-    if edges is None:
-        edges = itertools.combinations(range(len(devices)), 2) if len(devices) <= _FEW else ()
-    return NetworkPicture(unit, nodes, tuple(edges), tuple(pills))
-
-
-def _closest(centers: Sequence[Point]) -> float:
-    """Return the smallest distance between two devices."""
-    few = len(centers) <= 60
-    pairs = itertools.combinations(centers, 2) if few else itertools.pairwise(centers)
-    return min((math.dist(a, b) for a, b in pairs), default=math.inf)
-
-
-class _Space:
-    """Finds places for texts so that they cover neither each other nor a device."""
 
     def __init__(
         self,
-        width: float,
-        height: float,
-        centers: Sequence[Point],
-        radius: float,
-        unit: float,
-        measure: Measure,
+        board: Board,
+        size: tuple[float, float],
+        flights: Sequence[Flight],
+        pills: Callable[[int], Pill],
+        *,
+        selected: int = -1,
+        together: bool = False,
+        moved: Mapping[int, Point] | None = None,
     ) -> None:
-        self._frame = Box(2, 2, width - 4, height - 4)
-        self._centers = centers
-        self._radius = radius
-        self._unit = unit
-        self._measure = measure
-        self._middle = Point(width / 2, height / 2)
-        self._way: list[Box] = []
-        few = centers if len(centers) <= _MANY else ()
-        self._taken = [Box.around(center, 2 * radius, 2 * radius) for center in few]
+        self._board, self._stage = board, board.stage
+        self._front = [at for at in dict.fromkeys((selected, *board.front)) if 0 <= at < len(board.cards)]
+        self._sheet = sheet = Sheet(Box(0, 0, *size).grown(-_EDGE))
+        self._bottom()
+        self._table = table = next((table for table in board.tables if self._spare(table) >= 0), None)
+        self._radius, self._panel, self._ring = board.stage.radius, Box(0, 0, 0, 0), tuple[float, ...]()
+        self.centers = self._in_line(table) if table else self._spread()
+        for index, share in (moved or {}).items():
+            if index < len(self.centers):
+                self.centers[index] = Point(share.x * size[0], share.y * size[1])
+        self._channels = [
+            link for link in board.stage.channels
+            if not table or (table.is_row and abs(link.source - link.destination) == 1)
+        ]
+        for link in self._channels:
+            ends = (*self.centers[link.source], *self.centers[link.destination])
+            sheet.back.append(Piece([replace(link.pen, kind="line", at=ends)]))
+        self._discs(selected)
+        if table:
+            self._strips(table)
+        else:
+            self._cards()
+        chosen = self._front[0] if self._front else -1
+        route = board.routes[chosen] if board.routes and self._front else ()
+        LinkLayout(sheet, self.centers, self._radius, table, pills, board.stage.token).draw(
+            [*dict.fromkeys((*board.links, *route))],
+            (board.together if together else ()) or board.messages,
+            flights,
+            chosen,
+        )
+        self.pieces = sheet.back + sheet.front
 
-    def _is_free(self, box: Box) -> bool:
-        return box.is_inside(self._frame) and not any(box.overlaps(one) for one in self._taken)
+    def pieces_at(self, point: Point) -> list[Piece]:
+        """Return the devices and messages at a point, the foremost first."""
+        around = Box.around(point, 0.3, 0.3)
+        return [piece for piece in self.pieces[::-1] if piece.box and piece.box.overlaps(around)]
+
+    def channel_at(self, point: Point) -> tuple[int, int] | None:
+        """Return the closest channel near a point."""
+        links = ((link.source, link.destination) for link in self._channels)
+        away = {(a, b): distance_to_line(point, self.centers[a], self.centers[b]) for a, b in links}
+        return min((link for link in away if away[link] <= 0.6), key=away.__getitem__, default=None)
+
+    # -- the parts of the frame
+
+    def _bottom(self) -> None:
+        """Put the notes and the tree of blocks at the bottom, and leave the rest of the frame."""
+        sheet = self._sheet
+        left, top, width, height = sheet.frame
+        x, height = left + 0.2, height - LINE
+        for note in self._board.notes:
+            if x + note.width <= left + width:
+                sheet.put(note, x, top + height)
+                x += note.width + 1
+        for tree in self._board.trees:
+            if tree.width <= width and tree.height <= 0.3 * height:
+                height -= tree.height + 0.3
+                sheet.put(tree, left, top + height + 0.3)
+                break
+        sheet.frame = Box(left, top, width, height - 0.1)
+
+    def _spare(self, table: Table) -> float:
+        """Return how much of the frame's height a table leaves; less than 0 if it has no room."""
+        _, _, width, height = self._sheet.frame
+        strip, count, disc = table.strips[0], len(table.strips), 2 * self._stage.radius
+        if table.is_row:
+            return height - strip.height - 6 if table.legend.width + count * strip.width <= width else -1
+        pitch = max(strip.height + 0.15, disc + 0.1)
+        return height - LINE - count * pitch if strip.width + disc + 3 <= width else -1
+
+    def _in_line(self, table: Table) -> list[Point]:
+        """Return the places of devices that stand in a table, and put its legend."""
+        sheet, strip, count, radius = self._sheet, table.strips[0], len(table.strips), self._radius
+        left, top, width, height = sheet.frame
+        if self._spare(table) >= _PANEL:
+            height -= _PANEL
+            self._panel = Box(left, top + height, width, _PANEL)
+        if table.is_row:
+            x = left + (width - table.legend.width - count * strip.width) / 2
+            y = top + min(0.36 * height, height - strip.height - radius - 0.5)
+            sheet.put(table.legend, x, y + radius + 0.5)
+            return [Point(x + table.legend.width + (at + 0.5) * strip.width, y) for at in range(count)]
+        pitch = min(5.5, (height - LINE) / count)
+        x, y = left + min(width - strip.width, 12), top + (height - LINE - count * pitch) / 2
+        if table.band:
+            band = (x + table.band[0], y, table.band[1], LINE + count * pitch, 0.3)
+            sheet.back.append(Piece([Shape("box", band, fill="bad", opacity=0.13)]))
+        sheet.put(table.legend, x, y)
+        return [Point(x - radius - 0.6, y + LINE + (at + 0.5) * pitch) for at in range(count)]
+
+    def _spread(self) -> list[Point]:
+        """Return the places of devices that stand freely. A crowd has a panel beside it."""
+        sheet = self._sheet
+        left, top, width, height = sheet.frame
+        if not self._stage.room and width > 0.9 * height:
+            wide = 12.8 if width > 39 else min(7.8, width / 3)
+            self._panel = Box(left + width - wide, top, wide, height)
+            sheet.frame = Box(left, top, width - wide - 0.3, height)
+        elif not self._stage.room:
+            self._panel = Box(left, top + height - 2 * _PANEL, width, 2 * _PANEL)
+            sheet.frame = Box(left, top, width, height - 2 * _PANEL)
+        centers, self._radius, self._ring = arranged(self._stage, sheet.frame)
+        return [*centers]
 
     # -- devices
 
-    def nodes(
-        self, devices: Iterable[DeviceView], current: MessageInTransit | None
-    ) -> tuple[Node, ...]:
-        """Lay out all devices, with labels that do not cover the arrow of the `current` message."""
-        if current is not None and 0 <= current.source < len(self._centers):
-            wide = 18 * self._unit
-            self._way = [
-                Box.around(self._along(current, part / 40), wide, wide) for part in range(41)
-            ]
-        found = [self._node(device) for device in sorted(devices, key=lambda one: not one.changed)]
-        return tuple(sorted(found, key=lambda node: node.index))
+    def _discs(self, selected: int) -> None:
+        sheet, cards, radius = self._sheet, self._board.cards, self._radius
+        for index, (center, card) in enumerate(zip(self.centers, cards, strict=True)):
+            box = Box.around(center, 2 * radius, 2 * radius)
+            is_whole = radius == self._stage.radius
+            shapes = card.disc if is_whole else [Shape("disc", (0, 0, radius), fill=card.ink)]
+            sheet.front.append(Piece(shapes, center, box, index))
+            if len(cards) <= MOST_DISCS:
+                sheet.taken.append(box.grown(RIM))
+            if index == selected:
+                sheet.front.append(Piece([Shape("disc", (0, 0, radius + 0.45), "text")], center))
 
-    def _node(self, device: DeviceView) -> Node:
-        """Lay out one device, with as many lines of its label as fit beside it."""
-        center, radius = self._centers[device.index], self._radius
-        said = [*filter(None, (device.condition, device.text, *device.changes))]
-        said += [
-            f"{m.name} {m.text or m.numbers or [c.text for c in m.cells]}" for m in device.marks
-        ]
-        if not said or len(self._centers) > _MOST_WORDS:
-            return Node(device.index, center, radius)
-        size = 17 * self._unit
-        whole = [elided(one, 270 * self._unit, lambda text: self._measure(text, size))
-                 for one in said]  # fmt: skip
-        reach = radius * outline_reach(device.shape) + 9 * self._unit
-        for count, side in itertools.product(range(len(whole), 0, -1), range(4)):
-            words = whole[:count]
-            width, height = max(self._measure(one, size) for one in words) + 4, 1.25 * size * count
-            x, y = [*self._beside(center, width, height, reach)][side]
-            frame = self._frame
-            box = Box(
-                min(max(x, frame.x), frame.x + frame.width - width),
-                min(max(y, frame.y), frame.y + frame.height - height),
-                width,
-                height,
-            )
-            if self._is_free(box) and not any(box.overlaps(one) for one in self._way):
-                self._taken.append(box)
-                return Node(device.index, center, radius, tuple(words), box)
-        return Node(device.index, center, radius)
-
-    def _beside(
-        self, center: Point, width: float, height: float, reach: float
-    ) -> Iterator[tuple[float, float]]:
-        """Return upper left corners of a box beside a device, the best one first."""
-        x, y = center
-        right, below = x >= self._middle.x, y >= self._middle.y
-        level, upright = y - height / 2, x - width / 2
-        beyond, before = y + reach, y - reach - height
-        aside = [(x + reach, level), (x - reach - width, level)]
-        over = [(upright, beyond), (upright, before)]
-        aside, over = aside[:: 1 if right else -1], over[:: 1 if below else -1]
-        wide = abs(x - self._middle.x) > 0.35 * math.dist(center, self._middle)
-        yield from (aside[0], over[0]) if wide else (over[0], aside[0])
-        yield from (over[1], aside[1])
-
-    # -- messages
-
-    def _along(self, message: MessageInTransit, part: float) -> Point:
-        """Return the point between the two devices of a message."""
-        count = len(self._centers)
-        start = self._centers[message.source]
-        end = self._centers[message.destination] if 0 <= message.destination < count else None
-        if end is None or message.destination == message.source:
-            away = self._middle.towards(start, math.dist(self._middle, start) - 3 * self._radius)
-            end, part = away, 0.6 + part
-        return Point(start.x + (end.x - start.x) * part, start.y + (end.y - start.y) * part)
-
-    def current(self, message: MessageInTransit, arrives: bool) -> Iterator[Pill]:
-        """Lay out the large label of the current message, near its sender or its receiver."""
-        if not 0 <= message.source < len(self._centers):
-            return
-        size = 18 * self._unit
-        boxes = [
-            (text, self._beside_way(message, text, size, aside, part))
-            for distances in _ASIDE
-            for text in self._texts(message.text, size)
-            for aside in distances
-            for part in (_NEAR_END if arrives else _NEAR_START)
-        ]
-        boxes = [one for one in boxes if not self._hides_way(message, one[1])] or boxes
-        devices = self._taken[: len(self._centers)]
-        free = next((one for one in boxes if self._is_free(one[1])), None)
-        text, box = free or min(boxes, key=lambda one: sum(map(one[1].overlaps, devices)))
-        self._taken += [box, *self._way]
-        yield Pill(message.serial, message.source, message.destination, text, box, box, True)
-
-    def _hides_way(self, message: MessageInTransit, box: Box) -> bool:
-        """Return whether a pill would cover most of the arrow of its message, or its head."""
-        way = [self._along(message, part / 20) for part in range(21)]
-        free = [
-            one for one in way if math.dist(one, way[0]) > self._radius < math.dist(one, way[-1])
-        ]
-        covered = sum(box.overlaps(Box(*one, 1, 1)) for one in free)
-        head = way[-1].towards(way[0], self._radius + 16 * self._unit)
-        hidden = box.overlaps(Box.around(head, 26 * self._unit, 26 * self._unit))
-        return message.source != message.destination and (hidden or covered > 0.4 * len(free))
-
-    def _beside_way(
-        self, message: MessageInTransit, text: str, size: float, aside: float, part: float
-    ) -> Box:
-        """Return the box of a large pill at a part of its way, so far aside from it."""
-        width = self._measure(text, size) + 1.5 * size
-        x, y = self._aside(message, part, aside * self._unit)
-        left, right = self._frame.x + width / 2, self._frame.x + self._frame.width - width / 2
-        return Box.around(Point(min(max(x, left), right), y), width, 2 * size)
-
-    def _aside(self, message: MessageInTransit, part: float, distance: float) -> Point:
-        """Return the point at a part of a message's way, so far to the right of it."""
-        start, end = self._along(message, 0), self._along(message, 1)
-        across = distance / (math.dist(start, end) or 1.0)
-        x, y = self._along(message, part)
-        return Point(x - across * (end.y - start.y), y + across * (end.x - start.x))
-
-    def spots(
-        self, messages: Iterable[MessageInTransit], few: bool
-    ) -> list[tuple[MessageInTransit, int, Box]]:
-        """Return each message in transit with its rank in its channel, oldest first, and its box.
-
-        So a message only ever moves towards its receiver.
-        """
-        found, before = [], Counter[tuple[int, int]]()
-        size = max(4.0, min(17 * self._unit, self._radius))
-        for one in messages:
-            place = before[one.source, one.destination]
-            before[one.source, one.destination] += 1
-            length = math.dist(self._along(one, 0), self._along(one, 1)) or 1.0
-            least = min(0.5, max(0.17, (self._radius + size / 2) / length))  # outside of the sender
-            part = least + max(0.08, 0.38 - least) / (1 + place / 3)
-            found.append((one, place, Box.around(self._aside(one, part, 0.7 * size), size, size)))
-        if few:
-            self._taken += [spot for _, _, spot in found]
-        return found
-
-    def pill(self, message: MessageInTransit, place: int, spot: Box, labelled: bool) -> Pill:
-        """Lay out a message in transit, with a label beside its arrow if there is room."""
-        size = 14 * self._unit
-        ends = message.serial, message.source, message.destination
-        (x, y), start, right = _middle(spot), self._along(message, 0), self._aside(message, 0, 1)
-        across, down = right.x - start.x, right.y - start.y
-        steep = abs(across) > 0.5
-        texts = self._texts(message.text, size) if labelled and message.text else ()
-        for text, row, side in itertools.product(texts, (0, 1, -1, 2), (1, -1)):
-            width, height = self._measure(text, size) + 0.8 * size, 1.8 * size
-            if steep:
-                aside = side * (0.55 * spot.width + width / 2)
-                center = Point(x + math.copysign(aside, side * across), y + 0.6 * row * height)
+    def _strips(self, table: Table) -> None:
+        for (x, y), strip in zip(self.centers, table.strips, strict=True):
+            if table.is_row:
+                self._sheet.put(strip, x - strip.width / 2, y + self._radius + 0.5)
             else:
-                aside = 0.55 * spot.width + height * (place + 0.5) + 2 * place
-                center = Point(x + 0.3 * row * width, y + side * math.copysign(aside, down))
-            box = Box.around(center, width, height)
-            if self._is_free(box):
-                self._taken.append(box)
-                return Pill(*ends, text, box, spot)
-        return Pill(*ends, "", spot, spot)
+                self._sheet.put(strip, x + self._radius + 0.6, y - strip.height / 2)
+        self._enlarge({index: table.rests[index] for index in self._front if table.rests[index]})
 
-    def _texts(self, text: str, size: float) -> list[str]:
-        """Return how a message can be written in letters of a size, the best way first."""
-        return short_texts(text, 16 * size, lambda text: self._measure(text, size))
+    def _cards(self) -> None:
+        cards, stage = self._board.cards, self._stage
+        front = self._front if stage.room else []
+        if self._radius == stage.radius:
+            sides = sides_of(stage, tuple(self.centers), self._sheet.frame)
+            for index in dict.fromkeys((*front, *range(len(cards)))):
+                ways = cards[index].front if index in front else cards[index].back
+                at_home = ways[:-1] if index not in front and len(cards) > FEW else ways[:2]
+                self._card(self.centers[index], ways, at_home, sides[index])
+        if not stage.room:
+            self._enlarge({index: cards[index].front or ((),) for index in self._front})
+        if self._ring:
+            x, y, radius = self._ring
+            tick = Shape("line", (x, y - radius - 0.35, x, y - radius + 0.35), "muted")
+            self._sheet.back.append(Piece([Shape("disc", self._ring, "lane", width=0.14), tick]))
+            boxes = (Box.around(Point(x, y - radius + down), 2.2, 1.2) for down in (1, -1, 2.5))
+            if box := next(filter(self._sheet.is_free, boxes), None):
+                self._sheet.put(_ZERO, box.x, box.y)
+
+    def _card(
+        self, center: Point, ways: Sequence[Rows], at_home: Sequence[Rows], sides: Sequence[Side]
+    ) -> None:
+        """Put a card on its own side in one of some ways, or else on any side, or else folded."""
+        tries = itertools.chain(itertools.product(at_home, sides[:1]), itertools.product(ways, sides))
+        for rows, side in tries:
+            height = sum(row.height + LEADING for row in rows) - LEADING
+            size = max(row.width for row in rows), height
+            box = beside(center, self._radius, side, size, self._sheet.frame)
+            if self._sheet.is_free(box):
+                self._sheet.write(rows, box, 0 if side[0] > 0 else 1 if side[0] else 0.5)
+                return
+
+    def _enlarge(self, devices: Mapping[int, Sequence[Rows]]) -> None:
+        """Show some devices in the panel, each in the first of its ways that has room."""
+        left, top, width, height = self._panel
+        sheet, size = self._sheet, 2 * (self._stage.radius + RIM)
+        indent, drop = (size + 0.5, 0.2) if width > _WIDE_PANEL else (0.5, size + 0.2)
+        for index, ways in devices.items():
+            flows = (_flow(rows, width - indent - 0.3) for rows in ways)
+            fit = next((flow for flow in flows if max(size, drop + flow[1] + 0.2) <= height + 0.01), None)
+            if fit is None:
+                return
+            high = max(size, drop + fit[1] + 0.2)
+            sheet.back.append(Piece([Shape("box", (left, top, width, high, 0.5), "lane", width=0.07)]))
+            sheet.front.append(Piece(self._board.cards[index].disc, Point(left + 0.2 + size / 2, top + size / 2)))
+            for row, x, y in fit[0]:
+                sheet.put(row, left + indent + x, top + drop + y)
+            sheet.taken.append(Box(left, top, width, high))
+            top, height = top + high + 0.4, height - high - 0.4
 
 
-def _middle(box: Box) -> Point:
-    return Point(box.x + box.width / 2, box.y + box.height / 2)
+def _flow(rows: Rows, width: float) -> tuple[list[tuple[Tile, float, float]], float]:
+    """Return the places of rows in a panel, side by side in a wide one, and their height."""
+    placed, x, y, bottom = [], 0.0, 0.0, 0.0
+    for row in rows:
+        if x and (width < _WIDE_PANEL or x + row.width > width):
+            x, y = 0.0, bottom + LEADING
+        placed.append((row, x, y))
+        x, bottom = x + row.width + 0.8, max(bottom, y + row.height)
+    return placed, bottom if all(row.width <= width for row in rows) else math.inf

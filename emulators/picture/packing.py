@@ -108,6 +108,8 @@ def unpacked(data: Mapping[str, Any], kinds: Iterable[type]) -> Any:
     values: list[Any] = []
 
     def value(item: Any) -> Any:
+        if isinstance(item, float) and item.is_integer():  # (0, 1) and (0.0, 1.0) stand only once
+            return int(item)
         return values[int(item, len(_DIGITS))] if isinstance(item, str) else item
 
     for entry in data["pool"]:

@@ -9,7 +9,8 @@ from types import FrameType
 
 from msgspec.structs import replace
 
-from emulators.course.layout import MOST_DEVICES, Layout
+from emulators.course.layout import MOST_DEVICES, Layout, column
+from emulators.picture.cards import SOME
 from emulators.errors import Unresponsive
 from emulators.network.topology import circle
 from emulators.picture.block_tree import Block, blocks
@@ -47,6 +48,7 @@ class Scene:
         self._roles: dict[int, str] = {}
         self._outlines: tuple[DeviceView, ...] = ()
         self._is_stale = False
+        self._has_logs = self._begins_with_logs()
 
     def note(self, kind: str, device: int) -> None:
         """Take note of an event of a device."""
@@ -167,10 +169,19 @@ class Scene:
             for index in self.stirred & self._run.ports.keys()
         )
 
+    def _begins_with_logs(self) -> bool:
+        """Return whether a few devices have cells of their own, and no lecture says more."""
+        picture, devices = self._layout.picture, self._run.devices
+        if picture.places or picture.marks or picture.address or len(devices) > SOME:
+            return False
+        looks = (self._looks.at(device, (), closely=False) for device in devices)
+        return sum(any(mark.kind == "cells" for mark in look.marks) for look in looks) > 1
+
     def _network(self) -> Network:
         run, layout = self._run, self._layout
         graph, injector = run.graph, run.fault_injector
         places = layout.places(run.devices) if graph is None else graph.places
+        places = column(run.devices) if self._has_logs and graph is None else places
         if not places and len(run.ports) > MOST_DEVICES and self.network.places:
             places = self.network.places
         else:

@@ -21,8 +21,10 @@ class Point(NamedTuple):
 
     def towards(self, other: Point, distance: float) -> Point:
         """Return the point at a distance from this one in the direction of another."""
-        length = math.dist(self, other) or 1.0
-        share = distance / length
+        return self.part_way(other, distance / (math.dist(self, other) or 1.0))
+
+    def part_way(self, other: Point, share: float) -> Point:
+        """Return the point after a share of the way to another."""
         return Point(self.x + (other.x - self.x) * share, self.y + (other.y - self.y) * share)
 
 
@@ -38,6 +40,21 @@ class Box(NamedTuple):
     def around(center: Point, width: float, height: float) -> Box:
         """Return the rectangle of a size with a center."""
         return Box(center.x - width / 2, center.y - height / 2, width, height)
+
+    @property
+    def center(self) -> Point:
+        """The middle of the rectangle."""
+        return Point(self.x + self.width / 2, self.y + self.height / 2)
+
+    def grown(self, rim: float) -> Box:
+        """Return the rectangle with a rim around it."""
+        return Box(self.x - rim, self.y - rim, self.width + 2 * rim, self.height + 2 * rim)
+
+    def moved_into(self, other: Box) -> Box:
+        """Return the rectangle at the nearest place inside another."""
+        x = max(other.x, min(self.x, other.x + other.width - self.width))
+        y = max(other.y, min(self.y, other.y + other.height - self.height))
+        return Box(x, y, self.width, self.height)
 
     def overlaps(self, other: Box) -> bool:
         """Return whether two rectangles overlap."""

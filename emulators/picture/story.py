@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import linecache
+from bisect import bisect_left
 from collections.abc import Iterable, Mapping, Sequence
 
 from msgspec import Struct
 from msgspec.structs import replace
 
+from emulators.picture.board import Board, Boards
+from emulators.picture.links import Pill, pill_of
 from emulators.picture.causes import pasts
 from emulators.picture.description import EventRow, Step
 from emulators.picture.findings import Findings, judged
@@ -41,6 +44,7 @@ class Story(Struct, frozen=True):
 
     `words` has each of the `rows` as a sentence, and `pasts` its causal past, if the run is small
     enough for that. `spans`, `times`, `unfolded` and `others` are those of its `EventIndex`.
+    One that is `illustrated` has `boards` for its steps, and `pills` for its rows.
     """
 
     title: str
@@ -57,6 +61,8 @@ class Story(Struct, frozen=True):
     times: tuple[str, ...] = ()
     unfolded: tuple[tuple[int, ...], ...] = ()
     others: tuple[str, ...] = ()
+    boards: tuple[Board, ...] = ()
+    pills: tuple[Pill | None, ...] = ()
 
 
 def story_of(title: str, about: str, narrator: Narrator, findings: Findings) -> Story:
@@ -89,6 +95,22 @@ def story_from(title: str, about: str, steps: tuple[Step, ...], rows: Sequence[E
         times=tuple(history.times),
         unfolded=tuple(history.unfolded) if history.others else (),
         others=history.others,
+    )
+
+
+def illustrated(story: Story) -> Story:
+    """Return a story with the drawings of its network, for a painter that cannot make them."""
+    arrows = [arrow for arrow in story.arrows if arrow.fate != "nobody"]
+    starts = [arrow.start for arrow in arrows]
+    ends = sorted(arrow.end for arrow in arrows if arrow.end is not None)
+    boards, rows, count = Boards(), story.rows, len(story.steps[-1].devices)
+    return replace(
+        story,
+        boards=tuple(
+            boards.of(step, rows, bisect_left(starts, step.rows) - bisect_left(ends, step.rows))
+            for step in story.steps
+        ),
+        pills=tuple(None if row.source is None else pill_of(row.text, row.marks, count) for row in rows),
     )
 
 

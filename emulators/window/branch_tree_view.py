@@ -20,15 +20,20 @@ from PyQt6.QtWidgets import (
 )
 
 from emulators.picture.description import EventRow
-from emulators.picture.network_layout import network_picture
+from emulators.picture.network_layout import NetworkPicture
+from emulators.picture.link_layout import Flight
+from emulators.picture.board import Boards
+from emulators.picture.links import Pill
 from emulators.picture.sentences import words_of
-from emulators.window.network_view import NetworkPainter
+from emulators.window.network_view import paint_pieces
 from emulators.window.session import Session
 from emulators.window.snapshot import BranchView, Snapshot
 from emulators.window.theme import Ruler, Theme
 from emulators.window.widgets import Button, TallRows, describe_widget
 
 _MINIATURE = QSize(260, 170)
+_ACROSS = 26
+"""The width of a miniature, in letters."""
 _ROLE = Qt.ItemDataRole.UserRole
 Pair = tuple[EventRow | None, EventRow | None]
 """Line of a comparison: the event of each branch, or of only one."""
@@ -188,17 +193,12 @@ def miniature(snapshot: Snapshot, theme: Theme, font: QFont) -> QPixmap:
     """Return a small picture of the network for a snapshot."""
     pixmap = QPixmap(_MINIATURE)
     pixmap.fill(QColor(theme.surface))
-    size = float(_MINIATURE.width()), float(_MINIATURE.height())
-    picture = network_picture(
-        snapshot.devices,
-        snapshot.waiting,
-        size,
-        Ruler(font),
-        places=snapshot.step.network.places,
-        edges=snapshot.step.network.edges,
-    )
+    em = _MINIATURE.width() / _ACROSS
+    board = Boards().of(snapshot.step, (), len(snapshot.waiting))
+    flights = [Flight(message.source, message.destination, 0) for message in snapshot.waiting]
+    picture = NetworkPicture(board, (_ACROSS, _MINIATURE.height() / em), flights, lambda row: Pill())
     with QPainter(pixmap) as painter:
-        NetworkPainter(painter, picture, snapshot, theme, font).paint()
+        paint_pieces(painter, picture.pieces, theme, font, em)
     return pixmap
 
 

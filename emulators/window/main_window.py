@@ -31,7 +31,6 @@ from emulators.picture.story import Story
 from emulators.runs.run import RunConfig
 from emulators.window import theme as themes
 from emulators.window.actions import ActionEntry, Actions
-from emulators.window.block_tree_view import BlockTreeView
 from emulators.window.footer import Footer
 from emulators.window.headline import Header, Headline
 from emulators.window.inspector import Inspector
@@ -71,7 +70,6 @@ class MainWindow(QMainWindow):
         self.network = NetworkView(session)
         self.network.animate(True)
         self.spacetime = SpaceTimeView(session)
-        self.blocks = BlockTreeView(session)
         self.inspector = Inspector(session)
         self.footer = Footer(session, self.actions_table)
         self.panels = Panels(session)
@@ -95,9 +93,8 @@ class MainWindow(QMainWindow):
     # -- building
 
     def _lay_out(self) -> None:
-        diagrams = _splitter(Qt.Orientation.Vertical, [self.spacetime, self.blocks], [7, 3])
         self.side, self.lists = Card(self.inspector), Card(self.panels)
-        right = _splitter(Qt.Orientation.Vertical, [Card(diagrams), self.side], [13, 7])
+        right = _splitter(Qt.Orientation.Vertical, [Card(self.spacetime), self.side], [13, 7])
         self.pictures = _splitter(Qt.Orientation.Horizontal, [Card(self.network), right], [6, 7])
         whole = _splitter(Qt.Orientation.Vertical, [self.pictures, self.lists], [2, 1])
         self.lists.hide()

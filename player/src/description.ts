@@ -1,5 +1,7 @@
 /** The description of a run. `emulators/picture/description.py` and `story.py` explain each field. */
 
+import type { Board, Pill } from "./board";
+
 export const NOBODY = -1;
 
 export interface Part { text: string; device: number; is_message: boolean }
@@ -59,5 +61,5 @@ export interface Caption { step: number; text: string; answer: string }
 export interface Story {
   title: string; about: string; steps: Step[]; rows: EventRow[]; start: number; arrows: Arrow[];
   words: string[]; pasts: number[][]; sources: Excerpt[]; captions: Caption[];
-  spans: Span[]; times: string[]; unfolded: number[][]; others: string[];
+  spans: Span[]; times: string[]; unfolded: number[][]; others: string[]; boards: Board[]; pills: (Pill | null)[];
 }

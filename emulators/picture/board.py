@@ -1,0 +1,205 @@
+"""Board of a step: all of the network's picture that does not depend on the size of its frame.
+
+network_layout.py and player/src/network_layout.ts put it into a frame.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+from functools import lru_cache
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from emulators.course.layout import MOST_DEVICES, Places
+from emulators.network.topology import circle
+from emulators.picture import links
+from emulators.picture.block_tree import trees_of
+from emulators.picture.cards import FEW, SOME, Card, Face, card_of
+from emulators.picture.description import DeviceView, EventRow, Mark, Network, Step
+from emulators.picture.drawing import Shape
+from emulators.picture.links import Link
+from emulators.picture.mark_table import Table, tables_of
+from emulators.picture.mark_tiles import Company, center_of, hexagon, legend_of_cells
+from emulators.picture.tiles import Tile, fitted, room_for, words
+
+
+class Stage(Struct, frozen=True):
+    """What seldom changes: the `places` of the devices, the size of their discs, their channels.
+
+    `room` is the width and height that a card usually needs; a crowd has none, but one enlarged
+    device. `token` is the sign of a thing that is held.
+    """
+
+    places: Places
+    radius: float
+    channels: tuple[Link, ...]
+    room: tuple[float, ...] = ()
+    ring: tuple[int, ...] = ()
+    token: tuple[Shape, ...] = hexagon(0, 0)
+
+
+class Board(Struct, frozen=True):
+    """The network at a step. Those in `front` are the acting device and the guilty ones.
+
+    `links` are always drawn, and of `routes` that of the selected or acting device. The messages
+    at hand are `together` if a broadcast is one step. Of `tables` and of `trees` of blocks the
+    first that fits is shown; `notes` stand below the picture.
+    """
+
+    stage: Stage
+    cards: tuple[Card, ...]
+    front: tuple[int, ...] = ()
+    messages: tuple[Link, ...] = ()
+    together: tuple[Link, ...] = ()
+    notes: tuple[Tile, ...] = ()
+    links: tuple[Link, ...] = ()
+    routes: tuple[tuple[Link, ...], ...] = ()
+    tables: tuple[Table, ...] = ()
+    trees: tuple[Tile, ...] = ()
+
+
+class Boards:
+    """Makes the boards of the steps of a run. What has not changed is not drawn again."""
+
+    def __init__(self) -> None:
+        self._setting: object = None
+        self._drawn: dict[int, tuple[DeviceView, tuple[bool, bool], Face, Card]] = {}
+        self._cards: tuple[Card, ...] = ()
+
+    def of(self, step: Step, rows: Sequence[EventRow], flying: int) -> Board:
+        """Return the board of a step, at which so many messages are `flying`."""
+        views, network = step.devices, step.network
+        labels = tuple([view.label for view in views])
+        stage, line = _stage(network, labels)
+        guilty = step.failure.devices if step.failure and step.is_focused else ()
+        guilty = tuple(index for index in guilty if 0 <= index < len(views))
+        few = views if len(views) <= MOST_DEVICES else ()
+        pointers = tuple(tuple(m for m in view.marks if m.kind == "points") for view in few)
+        arrows = () if line else tuple(link for _, link in links.arrows_of(pointers))
+        is_drawn = not line and len(arrows) <= links.MOST_POINTERS
+        routes = () if is_drawn or line else links.routes_of(pointers)
+        if not is_drawn:
+            arrows = tuple(link for link in arrows if {link.source, link.destination} & {*guilty})
+        if not line and not any(pointers):
+            routes = links.partners_of(tuple(view.related for view in few))
+        logs = _logs(few)
+        company = Company(labels, tuple((name, center_of(marks)) for name, marks in logs.items()))
+        faces = self._draw(step, company, stage, guilty, is_drawn)
+        has_final = any(mark.numbers for marks in logs.values() for mark in marks)
+        return Board(
+            stage,
+            self._cards,
+            tuple(dict.fromkeys(at for at in (step.actor, *guilty) if 0 <= at < len(views))),
+            links.messages_of(step, rows, together=False),
+            links.messages_of(step, rows, together=True) if step.broadcast else (),
+            _notes(network, labels, flying, has_final, any(view.marks for view in few)),
+            (*links.waits_of(step), *arrows),
+            routes,
+            tables_of(faces, company, line == "row", bool(guilty)) if line else (),
+            trees_of(step.blocks),
+        )
+
+    def _draw(
+        self, step: Step, company: Company, stage: Stage, guilty: Sequence[int], has_arrows: bool
+    ) -> tuple[Face, ...]:
+        """Bring the cards up to date, and return what they show."""
+        kinds = Counter(map(_kind, step.devices[:MOST_DEVICES]))
+        usual = max(kinds, key=kinds.__getitem__, default="")
+        setting = company, stage.radius, stage.ring, has_arrows, usual
+        if setting != self._setting:
+            self._setting, self._drawn = setting, {}
+        drawn, is_new, accused = self._drawn, False, set(guilty)
+        for index, view in enumerate(step.devices):
+            part, known = (index == step.actor, index in accused), drawn.get(index)
+            if known is None or known[0] is not view or known[1] != part:
+                face = _face(view, usual, index in stage.ring, has_arrows)
+                card = card_of(view, face, company, stage.radius, *part)
+                drawn[index], is_new = (view, part, face, card), True
+        if is_new:
+            self._cards = tuple([entry[3] for entry in drawn.values()])
+        return tuple([entry[2] for entry in drawn.values()])
+
+
+def _kind(view: DeviceView) -> str:
+    return view.name.removesuffix(f" {view.label}")
+
+
+def _face(view: DeviceView, usual: str, is_on_ring: bool, has_arrows: bool) -> Face:
+    """Return what is written beside a device: nothing that its disc or an arrow says, nor the
+    `usual` kind of devices if it has a role.
+    """
+    kind = _kind(view)
+    roles = [mark.text for mark in view.marks if mark.kind == "role"]
+    is_plain = is_on_ring or kind.lower() in ("device", view.label, *roles)
+    is_plain = is_plain or (kind == usual and bool(roles))
+    marks = tuple(
+        mark
+        for mark in view.marks
+        if not (has_arrows and mark.kind == "points" and view.index not in mark.numbers)
+    )
+    text = "" if view.text == kind else view.text
+    return Face("" if is_plain else kind, view.flags, view.condition, marks, text, view.changes)
+
+
+def _logs(views: Sequence[DeviceView]) -> dict[str, tuple[Mark, ...]]:
+    logs: dict[str, tuple[Mark, ...]] = {}
+    for view in views:
+        for mark in view.marks:
+            if mark.kind == "cells":
+                logs[mark.name] = (*logs.get(mark.name, ()), mark)
+    return logs
+
+
+@lru_cache(maxsize=16)
+def _stage(network: Network, labels: tuple[str, ...]) -> tuple[Stage, str]:
+    """Return the stage, and whether the devices stand in a ``row`` or a ``column`` as a table."""
+    count = len(labels)
+    places = network.places if len(network.places) == count else tuple(circle(count))
+    across, down = ({place[axis] for place in places} for axis in (0, 1))
+    line = "" if count < 2 else "row" if len(down) == 1 else "column" if len(across) == 1 else ""
+    if network.ring:
+        line = ""
+    elif line:  # for a frame that has no room for the table
+        places = tuple((round(x, 4), round(y, 4)) for x, y in circle(count))
+    usual = 1.35 if count <= FEW else 1.05 if count <= SOME else 0.92
+    widest = max((room_for(label, True) for label in labels), default=0.0)
+    stage = Stage(
+        places if network.ring else _centered(places),
+        round(min(2.2, max(usual, widest / 2 + 0.15)), 2),
+        links.channels_of(replace(network, places=places)),
+        (9.0, 4.4) if count <= FEW else (6.0, 3.5) if count <= SOME else (),
+        network.ring,
+    )
+    return stage, line if count <= SOME else ""
+
+
+def _centered(places: Places) -> Places:
+    """Return places around the origin, stretched to reach from -0.5 to 0.5."""
+    axes = []
+    for values in zip(*places, strict=True):
+        middle, size = (min(values) + max(values)) / 2, max(0.5, max(values) - min(values))
+        axes.append([round((value - middle) / size, 4) for value in values])
+    return tuple(zip(*axes, strict=True))
+
+
+@lru_cache(maxsize=256)
+def _notes(
+    network: Network, labels: tuple[str, ...], flying: int, has_final: bool, has_marks: bool
+) -> tuple[Tile, ...]:
+    notes = []
+    for split in network.splits[-2:]:
+        named = [", ".join(labels[at] for at in group if at < len(labels)) for group in split]
+        text = f"partition: {' | '.join(named)}"
+        if room_for(text, True) > 22:
+            text = f"partition: {' | '.join(str(len(group)) for group in split)} devices"
+        notes.append(words(fitted(text, 22, True), "bad", True))
+    if has_marks and len(labels) > SOME:
+        notes.append(words(f"{len(labels) - 1} cards folded", "muted"))
+    elif has_final:
+        notes.append(legend_of_cells())
+    if flying:
+        ways = "1 message on its way" if flying == 1 else f"{flying} messages on their way"
+        notes.append(words(ways, "muted"))
+    return tuple(notes)

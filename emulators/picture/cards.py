@@ -1,0 +1,184 @@
+"""Cards: the disc of a device, and all the ways in which its marks can stand beside it."""
+
+from __future__ import annotations
+
+import itertools
+from functools import lru_cache
+from typing import NamedTuple
+
+from msgspec import Struct
+
+from emulators.picture.description import DeviceView, Mark
+from emulators.picture.drawing import Shape
+from emulators.picture.mark_tiles import Company, hexagon, rows_of
+from emulators.picture.shapes import Point, color_by_name, corners_of, outline_reach, text_color_on
+from emulators.picture.tiles import Rows, badge, beside, fitted, flowed, lit, more, room_for, wrapped
+
+FEW, SOME = 6, 12
+"""Up to so many devices show all their marks, and their first ones."""
+WIDE, NARROW = 11.8, 6.6
+_MOST_VALUES = 3
+_ALARMS = {"crashed": "text", "failed": "bad", "liar": "bad"}
+_STATUS, _HOLDS = "status", "holds"
+
+
+class Card(Struct, frozen=True):
+    """A device: its `disc` around the origin, and its color where there is only room for a dot.
+
+    `front` are the ways to show an acting, selected or guilty device, the fullest first; `back`
+    are those for any other.
+    """
+
+    disc: tuple[Shape, ...]
+    ink: str
+    front: tuple[Rows, ...] = ()
+    back: tuple[Rows, ...] = ()
+
+
+class Face(NamedTuple):
+    """All that the network shows of a device but its disc. `kind` is a word such as ``client``."""
+
+    kind: str = ""
+    flags: tuple[str, ...] = ()
+    condition: str = ""
+    marks: tuple[Mark, ...] = ()
+    text: str = ""
+    changes: tuple[str, ...] = ()
+
+
+class Entry(NamedTuple):
+    """One thing on a card, which is shown or folded as a whole."""
+
+    kind: str
+    rows: Rows
+
+
+def entries_of(face: Face, width: float, company: Company) -> list[Entry]:
+    """Return what a device shows, the most important first."""
+    alarms = [flag for flag in face.flags if flag in _ALARMS]
+    entries = []
+    for flag in alarms:
+        word = face.condition if face.condition.startswith(flag) else flag
+        entries.append(Entry("alarm", badge(word, width, _ALARMS[flag], bold=True)))
+    if face.kind:
+        entries.append(Entry(_STATUS, wrapped(face.kind, width, "muted", most=2)))
+    marks = sorted(face.marks, key=lambda mark: (mark.kind != "role", mark.kind != _HOLDS))
+    is_early = [mark.kind in ("role", _HOLDS) for mark in marks]
+    entries += [Entry(mark.kind, rows_of(mark, width, company)) for mark in marks]
+    is_said = any(mark.kind == "role" and mark.text == face.condition for mark in marks)
+    if face.condition and not is_said and not face.condition.startswith(tuple(alarms)):
+        is_inside = "inside" in face.flags
+        words = face.condition if room_for(face.condition) <= width else face.condition.split()[0]
+        rows = wrapped(words, width, "inside" if is_inside else "muted", is_inside)
+        entries.insert(len(entries) - is_early.count(False), Entry(_STATUS, rows))
+    if face.text:
+        entries.append(Entry("text", wrapped(face.text, width, most=4)))
+    for change in face.changes:
+        entries.append(Entry("text", tuple(map(lit, wrapped(change, width, most=2)))))
+    return entries
+
+
+def stacked(entries: list[Entry], folded: int, width: float) -> Rows:
+    """Return entries below each other, and the count of those that are folded."""
+    rows = [row for entry in entries for row in entry.rows]
+    if len(entries) > 1 and entries[0].kind == _STATUS and entries[1].kind == "role":
+        rows[:2] = flowed(rows[:2], width)
+    if folded:
+        rows[-1:] = flowed((*rows[-1:], more(folded)), width)
+    return tuple(rows)
+
+
+@lru_cache(maxsize=4096)
+def folds_of(face: Face, company: Company) -> tuple[tuple[Rows, ...], tuple[Rows, ...]]:
+    """Return the ways to show a device in front and in the back, by the rules for crowds."""
+    count = len(company.labels)
+    wide, narrow = (entries_of(face, width, company) for width in (WIDE, NARROW))
+
+    def ways(chosen: list[int], widths: tuple[float, ...]) -> tuple[Rows, ...]:
+        found = (
+            stacked(
+                [(wide if width == WIDE else narrow)[at] for at in chosen[:kept]],
+                len(wide) - kept,
+                width,
+            )
+            for kept in (len(chosen), *range(min(len(chosen) - 1, 6), -1, -1))
+            for width in widths
+        )
+        return tuple(dict.fromkeys(found)) if wide else ()
+
+    kinds = [entry.kind for entry in wide]
+    front = ways([*range(len(kinds))], (NARROW, WIDE) if FEW < count <= SOME else (WIDE, NARROW))
+    if count <= FEW:
+        late = [at for at, kind in enumerate(kinds) if kind == "values"][_MOST_VALUES:]
+        usual = [at for at in range(len(kinds)) if at not in late]
+        return front, ways(usual, (WIDE, NARROW)) if late else front
+    if count <= SOME:
+        early = sum(kind in ("alarm", _STATUS, "role", _HOLDS) for kind in kinds)
+        return front, ways([*range(min(len(kinds), early + 1))], (NARROW,))
+    urgent = stacked([entry for entry in narrow if entry.kind in ("alarm", _HOLDS)], 0, NARROW)
+    return front, (urgent,) if urgent else ()
+
+
+def card_of(
+    view: DeviceView, face: Face, company: Company, radius: float, is_acting: bool, is_guilty: bool
+) -> Card:
+    """Return the card of a device."""
+    holds = any(mark.kind == _HOLDS for mark in view.marks)
+    look = DeviceView(view.index, view.label, flags=view.flags, color=view.color, shape=view.shape)
+    is_bad = is_guilty or not _ALARMS.keys().isdisjoint(view.flags)
+    ink = "bad" if is_bad else f"device {view.index}"
+    return Card(_disc(look, radius, holds, is_acting, is_guilty), ink, *folds_of(face, company))
+
+
+@lru_cache(maxsize=4096)
+def _disc(
+    view: DeviceView, radius: float, holds: bool, is_acting: bool, is_guilty: bool
+) -> tuple[Shape, ...]:
+    flags, own = view.flags, color_by_name(view.color)
+    stop = "bad" if "failed" in flags else "text" if "crashed" in flags else ""
+    ink = stop or ("inside" if "inside" in flags else f"device {view.index}")
+    is_filled = not stop and (is_acting or "inside" in flags)
+    shapes = []
+    if "inside" in flags:
+        shapes.append(Shape("disc", (0, 0, radius + 0.35), fill=ink, opacity=0.25))
+    if is_guilty:
+        shapes.append(Shape("disc", (0, 0, radius + 0.28), "bad", width=0.22))
+    if stop:
+        shapes += _cross(0, 0, radius + 0.05, stop, 0.3)
+    if "liar" in flags:
+        horn = ((0.15, -0.9), (0.95, -1.4), (0.85, -0.35))
+        for side in (-1, 1):
+            at = tuple(round(radius * part, 2) for x, y in horn for part in (side * x, y))
+            shapes.append(Shape("polygon", at, fill="bad"))
+    corners = corners_of(view.shape, Point(0, 0), 1.15 * radius / outline_reach(view.shape))
+    at = tuple(round(number, 2) for number in itertools.chain(*corners)) or (0, 0, radius)
+    fill = "line" if stop else own or (ink if is_filled else "surface")
+    dash = "dashed" if "waiting" in flags and not is_filled else ""
+    width = 0.3 if is_acting and own else 0.08 if "ended" in flags else 0.17
+    shapes.append(Shape("polygon" if corners else "disc", at, ink, fill, width=width, dash=dash))
+    on_fill = text_color_on(own) if fill == own else "on_color" if is_filled else ""
+    size = 1.2 if radius > 1.2 and len(view.label) < 3 else 1.0
+    label = fitted(view.label, 2 * radius / size, True)
+    shapes.append(Shape("text", (0, 0), on_fill, "", label, True, "middle", size))
+    corner = round(0.85 * radius, 2)
+    if holds:
+        shapes += hexagon(corner + 0.1, -corner)
+    if is_guilty:
+        shapes.append(Shape("disc", (-corner - 0.1, -corner, 0.58), "surface", "bad"))
+        shapes += _cross(-corner - 0.1, -corner, 0.22, "on_color", 0.15)
+    return tuple(shapes)
+
+
+def _cross(x: float, y: float, reach: float, ink: str, width: float) -> list[Shape]:
+    ends = [(x - reach, y - down, x + reach, y + down) for down in (reach, -reach)]
+    return [Shape("line", tuple(round(part, 2) for part in at), ink, width=width) for at in ends]
+
+
+def in_words(view: DeviceView) -> str:
+    """Return all that the card of a device says, as a text."""
+    said = [view.name, view.condition, "liar" * ("liar" in view.flags), view.text]
+    for mark in view.marks:
+        numbers = (" of " if mark.kind == "pips" else ", ").join(map(str, mark.numbers))
+        value = " ".join(cell.text for cell in mark.cells) or mark.text or numbers
+        said.append(f"holds {mark.name}" if mark.kind == _HOLDS else f"{mark.name}: {value}")
+    return "\n".join(filter(None, dict.fromkeys((*said, *view.changes))))

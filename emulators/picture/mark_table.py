@@ -1,0 +1,247 @@
+"""Tables of marks, for devices that stand in a row or in a column."""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from collections.abc import Sequence
+from functools import lru_cache
+from typing import NamedTuple
+
+from msgspec import Struct
+
+from emulators.picture import mark_tiles
+from emulators.picture.cards import WIDE, Face, entries_of, stacked
+from emulators.picture.description import Mark
+from emulators.picture.drawing import Shape
+from emulators.picture.mark_tiles import CELL_GAP, MOST_COLUMNS, Company, length_of, parts_of
+from emulators.picture.tiles import (
+    LINE,
+    Rows,
+    Tile,
+    below,
+    fitted,
+    flowed,
+    room_for,
+    shifted,
+    words,
+    wrapped,
+)
+
+_FRAMES = (42.0, 31.0, 25.0)
+"""The widths for which there is a table."""
+_BEFORE_STRIPS = 6.0
+"""In a column: the least room for arcs and discs."""
+_HEAD, _LEAST_COLUMN, _WIDEST_COLUMN = 6.3, 5.0, 9.0
+_ROW_HEIGHTS = (18.0, 14.0)
+_Key = tuple[str, str]
+
+
+class Table(Struct, frozen=True):
+    """A table with a strip for each device: below it in a row, or else to the right of it.
+
+    The `legend` has the names of the marks, and stands before the strips. `rests` are the ways to
+    show what each strip has folded. A `band` is the left and the width of a column that is guilty.
+    """
+
+    is_row: bool
+    legend: Tile
+    strips: tuple[Tile, ...]
+    rests: tuple[tuple[Rows, ...], ...]
+    band: tuple[float, ...] = ()
+
+
+@lru_cache(maxsize=256)
+def tables_of(
+    faces: tuple[Face, ...], company: Company, is_row: bool, is_focused: bool
+) -> tuple[Table, ...]:
+    """Return the tables for frames of several sizes, the largest first.
+
+    Where a row has too little room for each device, they stand in a column.
+    """
+    tables, count = [], len(faces)
+    for frame in _FRAMES:
+        names = 5.6 if frame < _FRAMES[0] else 7.0
+        width = min(_WIDEST_COLUMN, math.floor(10 * (frame - names) / count) / 10)
+        if is_row and width >= _LEAST_COLUMN:
+            tables += [_row(faces, company, names, width, height) for height in _ROW_HEIGHTS]
+            continue
+        for lines in (2,) if count <= 5 else (2, 1) if count <= 9 else (1,):
+            tables.append(_column(faces, company, frame - _BEFORE_STRIPS, lines, is_focused))
+    return tuple(dict.fromkeys(tables))
+
+
+def _keys(faces: Sequence[Face]) -> list[_Key]:
+    """Return the kind and name of each mark that several devices have, in their order."""
+    found = Counter((mark.kind, mark.name) for face in faces for mark in face.marks)
+    shared = (key for key, count in found.items() if count > 1 or len(faces) < 3)
+    return [key for key in shared if key[0] not in ("role", "holds")]
+
+
+def _marks(faces: Sequence[Face], key: _Key) -> list[Mark | None]:
+    return [next((m for m in face.marks if (m.kind, m.name) == key), None) for face in faces]
+
+
+def _without(face: Face, keys: Sequence[_Key]) -> Face:
+    return face._replace(marks=tuple(m for m in face.marks if (m.kind, m.name) not in keys))
+
+
+@lru_cache(maxsize=4096)
+def _part(mark: Mark | None, width: float, company: Company) -> Tile:
+    return below(flowed(parts_of(mark, width, company), width), 0.5) if mark else Tile()
+
+
+@lru_cache(maxsize=4096)
+def _rest(
+    face: Face, width: float, height: float, company: Company, align: float
+) -> tuple[Tile, tuple[Rows, ...]]:
+    """Return what has no place in the table within a size, and the ways to show what that folds."""
+    entries = entries_of(face, width, company)
+    for kept in range(len(entries), -1, -1):
+        rows = stacked(entries[:kept], len(entries) - kept, width)
+        tile = below(rows if align else flowed(rows, width, 0.7), align, 0.1)
+        if tile.height <= height + 0.01:
+            break
+    folded = entries_of(face, 1.5 * WIDE, company)[kept:] if kept < len(entries) else []
+    counts = range(len(folded), -1, -1) if folded else ()
+    return tile, tuple(stacked(folded[:count], len(folded) - count, 1.5 * WIDE) for count in counts)
+
+
+# -- in a row
+
+
+def _row(faces: Sequence[Face], company: Company, names: float, width: float, highest: float) -> Table:
+    roles = _marks(faces, ("role", "role"))
+    heads = [_part(mark, width - 0.05, company) for mark in roles]
+    strips = [[*shifted(head.shapes, (width - head.width) / 2, 0)] for head in heads]
+    y = max(LINE, *(head.height for head in heads)) + 0.4
+    legend: list[Shape] = []
+    keys = [("role", "role")]
+    for key in _keys(faces):
+        name = below(wrapped(key[1], names - 0.1, "muted", most=2))
+        parts = [_part(mark, width - 0.4, company) for mark in _marks(faces, key)]
+        height = max(part.height for part in (name, *parts)) + 0.6
+        if y + height > highest - LINE:
+            continue
+        keys.append(key)
+        legend.append(Shape("line", (0, y, names + width * len(faces), y), "line", width=0.08))
+        legend += shifted(name.shapes, 0, y + (height - name.height) / 2)
+        for strip, part in zip(strips, parts, strict=True):
+            strip += shifted(part.shapes, (width - part.width) / 2, y + (height - part.height) / 2)
+        y = round(y + height, 2)
+    rests = [_rest(_without(face, keys), width - 0.1, highest - y, company, 0.5) for face in faces]
+    for strip, (rest, _) in zip(strips, rests, strict=True):
+        strip += shifted(rest.shapes, (width - rest.width) / 2, y)
+    return Table(
+        True,
+        Tile(names, highest, tuple(legend)),
+        tuple(Tile(width, highest, tuple(strip)) for strip in strips),
+        tuple(ways for _, ways in rests),
+    )
+
+
+# -- in a column
+
+
+class _Column(NamedTuple):
+    """A column of a table: its head, and a part for each device, each from its left edge on."""
+
+    width: float
+    head: Tile
+    parts: Sequence[Tile]
+    band: tuple[float, ...] = ()
+
+
+def _column(
+    faces: Sequence[Face], company: Company, width: float, lines: int, is_focused: bool
+) -> Table:
+    height, shared = 1.6 if lines == 1 else 2.9, _keys(faces)
+    log = next((key for key in shared if key[0] == "cells"), None)
+    columns: dict[_Key, _Column] = {}
+    left = width - _HEAD
+    for key in [] if log and lines > 1 else [key for key in shared if key[0] != "cells"]:
+        room = min(12.0, left - 0.5 - (12 if log else 0))
+        column = _plain(key[1], _marks(faces, key), max(2, room), company)
+        if column.width <= room + 0.5 and all(part.height <= height + 0.35 for part in column.parts):
+            columns[key], left = column, left - column.width
+    if log:
+        columns[log] = _logs(_marks(faces, log), left, lines, is_focused)
+    head = _HEAD if log else min(9.0, _HEAD + left) if columns else width
+    legend, strips, rests = list[Shape](), [], []
+    for face in faces:
+        rest = _without(face, [*columns])
+        tile, ways = _rest(rest, head if rest != face else width, height, company, 0)
+        strips.append([*shifted(tile.shapes, 0, (height - tile.height) / 2)])
+        rests.append(ways)
+    x, band = head, tuple[float, ...]()
+    for column in columns.values():
+        legend += shifted(column.head.shapes, x, 0)
+        for strip, part in zip(strips, column.parts, strict=True):
+            strip += shifted(part.shapes, x, (height - part.height) / 2)
+        band = (round(x + column.band[0], 2), column.band[1]) if column.band else band
+        x += column.width
+    if log:
+        name = words(fitted(log[1], _HEAD - 0.3), "muted", anchor="end")
+        legend += shifted(name.shapes, head - 0.3 - name.width, 0)
+    tiles = tuple(Tile(width, height, tuple(strip)) for strip in strips)
+    return Table(False, Tile(width, LINE, tuple(legend)), tiles, tuple(rests), band)
+
+
+def _plain(name: str, marks: Sequence[Mark | None], room: float, company: Company) -> _Column:
+    tiles = [words(name, "muted", anchor="middle"), *(_part(mark, room, company) for mark in marks)]
+    width = max(tiles[0].width, *(math.ceil(tile.width) for tile in tiles[1:])) + 0.5
+    head, *parts = (
+        Tile(width, tile.height, shifted(tile.shapes, (width + 0.5 - tile.width) / 2, 0))
+        for tile in tiles
+    )
+    return _Column(width, head, parts)
+
+
+def _logs(
+    marks: Sequence[Mark | None], room: float, lines: int, is_focused: bool
+) -> _Column:
+    """Return logs with their indices aligned; at a failure the first conflict is marked."""
+    logs = tuple(filter(None, marks))
+    has_captions = lines > 1 and any(cell.caption for log in logs for cell in log.cells)
+    span, start, width = _span(logs, room, has_captions)
+    conflict = mark_tiles.first_conflict(logs) if is_focused and logs[0].numbers else None
+    head, band = list[Shape](), tuple[float, ...]()
+    for number, index in enumerate(span):
+        x, is_guilty = start + number * (width + CELL_GAP), index == conflict
+        tile = words(str(index + 1), "bad" if is_guilty else "muted", is_guilty, "middle")
+        head += shifted(tile.shapes, x + (width - tile.width) / 2, 0)
+        band = (x - CELL_GAP / 2, width + CELL_GAP) if is_guilty else band
+    parts = [_cells(mark, span, start, width, has_captions) if mark else Tile() for mark in marks]
+    return _Column(room, Tile(room, LINE, tuple(head)), parts, band)
+
+
+def _span(logs: tuple[Mark, ...], width: float, has_captions: bool) -> tuple[range, float, float]:
+    """Return the indices for which logs have room, where the first begins, and how wide each is."""
+    first, last = max(log.skipped for log in logs), max(map(length_of, logs))
+    for columns in range(MOST_COLUMNS, 0, -1):
+        span = mark_tiles.span_of(mark_tiles.center_of(logs), columns, first, last)
+        cells = [c for log in logs for c in log.cells[span.start - log.skipped :][: len(span)]]
+        wanted = [mark_tiles.cell_width(cell, has_captions) for cell in cells]
+        wide = max((room_for(str(last), True), *wanted))
+        start = 0.2 + (room_for(f"1–{span.start}") + 0.3 + CELL_GAP if span.start else 0.0)
+        end = room_for(f"+{last - span.stop}") if span.stop < last else 0.0
+        if start + len(span) * (wide + CELL_GAP) + end <= width:
+            break
+    return span, start, wide
+
+
+@lru_cache(maxsize=1024)
+def _cells(mark: Mark, span: range, start: float, width: float, has_captions: bool) -> Tile:
+    """Return the cells of a log in their columns."""
+    last, height = length_of(mark), 2.75 if has_captions else 1.6
+    tiles = []
+    if span.start and last:
+        count = min(last, span.start)
+        tiles.append((0.2, mark_tiles.folded_start(mark, count, start - 0.2 - CELL_GAP, 1 + has_captions)))
+    for number, index in enumerate(range(span.start, min(last, span.stop))):
+        cell = mark_tiles.cell_at(mark, index, width, has_captions)
+        tiles.append((start + number * (width + CELL_GAP), cell))
+    if last > span.stop:
+        tiles.append((start + len(span) * (width + CELL_GAP), mark_tiles.folded_end(mark, span.stop)))
+    shapes = (shifted(tile.shapes, x, (height - tile.height) / 2) for x, tile in tiles)
+    return Tile(0, height, sum(shapes, ()))

@@ -1,0 +1,241 @@
+"""Tiles of marks: how each of the seven marks is drawn within a width."""
+
+from __future__ import annotations
+
+import math
+import re
+import zlib
+from collections.abc import Sequence
+from functools import lru_cache
+from typing import NamedTuple
+
+from emulators.picture.description import Cell, Mark
+from emulators.picture.drawing import Shape
+from emulators.picture.marks import NO_VALUE
+from emulators.picture.tiles import (
+    LINE,
+    Rows,
+    Tile,
+    badge,
+    beside,
+    dot,
+    fitted,
+    flowed,
+    lit,
+    more,
+    room_for,
+    words,
+    wrapped,
+)
+
+MOST_DOTS = 8
+"""More dots or pips are a bar."""
+MOST_COLUMNS = 6
+CELL_GAP = 0.4
+_WIDEST_CELL = 5.0
+_GOLD, _BLACK = "#f2c230", "#1d232b"
+
+
+class Company(NamedTuple):
+    """What the marks of a device need to know of the others: the `labels` of all devices, and by
+    the name of a log the index around which it is shown.
+    """
+
+    labels: tuple[str, ...]
+    centers: tuple[tuple[str, int], ...] = ()
+
+
+@lru_cache(maxsize=4096)
+def rows_of(mark: Mark, width: float, company: Company) -> Rows:
+    """Return a mark with its name."""
+    if mark.kind == "role":
+        return parts_of(mark, width, company)
+    name = wrapped("holds" if mark.kind == "holds" else mark.name, width, "muted", most=2)
+    if mark.kind != "cells":
+        parts = parts_of(mark, width, company)
+        if mark.kind == "pips" and width > 12:
+            return flowed((*parts, *name), width)
+        if mark.kind == "pips":
+            return (*parts[:-1], *flowed((parts[-1], *name), width))
+        return flowed((*name, *parts), width)
+    return flowed((*name, *_some_cells(mark, width, company)), width)
+
+
+@lru_cache(maxsize=4096)
+def parts_of(mark: Mark, width: float, company: Company) -> Rows:
+    """Return a mark without its name, in parts that are no wider than a width."""
+    if mark.kind == "cells":
+        return _some_cells(mark, width, company)
+    if mark.kind == "dots":
+        return _dots(mark, width, len(company.labels))
+    if mark.kind == "pips":
+        return _pips(mark.numbers[0], mark.numbers[1], width, mark.changed)
+    if mark.kind == "role":
+        parts = badge(mark.text, width, "text" if mark.bold else "line", mark.bold)
+    else:
+        labels = dict(enumerate(company.labels))
+        targets = ", ".join(labels.get(index, str(index)) for index in mark.numbers)
+        texts = {"holds": mark.name, "points": f"→ {targets}" if targets else NO_VALUE}
+        text = texts.get(mark.kind, mark.text) or NO_VALUE
+        parts = wrapped(text, width, "muted" if text == NO_VALUE else "", text != NO_VALUE)
+    return tuple(lit(part, mark.changed) for part in parts)
+
+
+def hexagon(x: float, y: float) -> tuple[Shape, ...]:
+    """Return the sign of a thing that is held, around a point."""
+    turns = [math.tau * corner / 6 for corner in range(6)]
+    corners = [(x + 0.68 * math.sin(turn), y + 0.68 * math.cos(turn)) for turn in turns]
+    at = tuple(round(number, 2) for corner in corners for number in corner)
+    return Shape("polygon", at, _BLACK, _GOLD), Shape("disc", (x, y, 0.16), fill=_BLACK)
+
+
+_HOLLOW = Tile(LINE, LINE, (Shape("disc", (0.7, 0.7, 0.6), "muted", width=0.07, dash="dashed"),))
+
+
+def _dots(mark: Mark, width: float, devices: int) -> Rows:
+    places = max((devices, *(index + 1 for index in mark.numbers)))
+    if places > MOST_DOTS:
+        return _pips(len(mark.numbers), places, width, mark.changed)
+    dots = [
+        lit(dot(index), index in mark.new) if index in mark.numbers else _HOLLOW
+        for index in range(places)
+    ]
+    return tuple(lit(row, mark.changed and not mark.new) for row in flowed(dots, width, 0.06))
+
+
+def _pips(count: int, wanted: int, width: float, is_changed: bool) -> Rows:
+    text = f"{count} of {wanted}"
+    said = lit(wrapped(text, width, bold=room_for(text, True) <= width, most=1)[0], is_changed)
+    if not wanted:
+        return (said,)
+    if wanted > MOST_DOTS:
+        wide = min(width, room_for(f"{wanted} of {wanted}", True))
+        shapes = [Shape("box", (0, 0.05, wide, 0.4, 0.1), "text", "surface", width=0.07)]
+        if count:
+            full = round(wide * min(1, count / wanted), 2)
+            shapes.append(Shape("box", (0, 0.05, full, 0.4, 0.1), fill="text"))
+        return (below((Tile(wide, 0.45, tuple(shapes)), said), gap=0.05),)
+    box = (0, 0.1, round(min(1.1, width / wanted - 0.22), 2), 0.8, 0.15)
+    fills = ("text" if number < count else "surface" for number in range(wanted))
+    pips = [Tile(box[2], 1.0, (Shape("box", box, "text", fill, width=0.08),)) for fill in fills]
+    return beside(pips, 0.22), said
+
+
+# -- cells
+
+
+def length_of(mark: Mark) -> int:
+    """Return the number of all cells of a mark."""
+    return mark.skipped + len(mark.cells)
+
+
+@lru_cache(maxsize=256)
+def first_conflict(logs: tuple[Mark, ...]) -> int | None:
+    """Return the first index at which two logs have different cells."""
+    for index in range(max(log.skipped for log in logs), max(map(length_of, logs))):
+        if len({log.cells[index - log.skipped] for log in logs if index < length_of(log)}) > 1:
+            return index
+    return None
+
+
+def center_of(logs: tuple[Mark, ...]) -> int:
+    """Return the index around which logs are shown: their first conflict, or else their end."""
+    if len(logs) == 1 and not logs[0].numbers:  # a queue, whose head matters
+        return 0
+    conflict = first_conflict(logs)
+    return max(map(length_of, logs)) if conflict is None else conflict
+
+
+def span_of(center: int, columns: int, first: int, last: int) -> range:
+    """Return so many indices around one, from the `first` on and before the `last`."""
+    start = max(first, min(center - (columns - 1) // 2, last - columns))
+    return range(start, min(last, start + columns))
+
+
+def cell_width(cell: Cell, has_caption: bool = True) -> float:
+    """Return the width that a cell needs."""
+    wanted = max(room_for(cell.text, True), room_for(cell.caption) * has_caption)
+    return round(min(_WIDEST_CELL, max(1.6, wanted + 0.4)), 2)
+
+
+def cell_at(mark: Mark, index: int, width: float, has_caption: bool) -> Tile:
+    """Return one cell of a mark: solid if it is final, and the last such with the commit mark."""
+    cell = mark.cells[index - mark.skipped]
+    texts = [cell.text, cell.caption] if has_caption else [cell.text]
+    tile = _cell(tuple(texts), width, _color_of(cell.caption), index < sum(mark.numbers))
+    return _ended(lit(tile, index - mark.skipped in mark.new), index + 1 == sum(mark.numbers))
+
+
+def folded_start(mark: Mark, count: int, width: float = 0, lines: int = 1) -> Tile:
+    """Return one cell for so many first ones."""
+    text = f"1–{count}" if count > 1 else "1"
+    width, final = width or room_for(text) + 0.4, sum(mark.numbers)
+    tile = _cell(("", text), width, "muted", count <= final, lines)
+    is_new = any(place + mark.skipped < count for place in mark.new)
+    return _ended(lit(tile, is_new), count == final)
+
+
+def folded_end(mark: Mark, shown: int) -> Tile:
+    """Return the count of the cells from an index on."""
+    is_new = any(place + mark.skipped >= shown for place in mark.new)
+    return lit(more(length_of(mark) - shown), is_new)
+
+
+def _some_cells(mark: Mark, width: float, company: Company) -> Rows:
+    """Return as many cells as fit into two lines, with a new one among them."""
+    if not mark.cells:
+        return (lit(words(NO_VALUE, "muted"), mark.changed),)
+    center = mark.skipped + mark.new[0] if mark.new else dict(company.centers).get(mark.name, 0)
+    has_caption, last = any(cell.caption for cell in mark.cells), length_of(mark)
+    for columns in range(min(MOST_COLUMNS, len(mark.cells)), 0, -1):
+        span = span_of(center, columns, mark.skipped, last)
+        tiles = [folded_start(mark, span.start, lines=1 + has_caption)] if span.start else []
+        for index in span:
+            wide = min(width - 0.3, cell_width(mark.cells[index - mark.skipped]))
+            tiles.append(cell_at(mark, index, wide, has_caption))
+        tiles += [folded_end(mark, span.stop)] if span.stop < last else []
+        rows = flowed(tiles, width, CELL_GAP if mark.numbers else 0.2)
+        if len(rows) <= 2:
+            break
+    return tuple(lit(row, mark.changed and not mark.new) for row in rows)
+
+
+@lru_cache(maxsize=1024)
+def _cell(texts: Sequence[str], width: float, color: str, is_final: bool, lines: int = 0) -> Tile:
+    """Return a box with a bold text and a plain one below it; a single one is in its middle."""
+    height = 0.45 + 1.15 * (lines or len(texts))
+    box = (0, 0, width, height, 0.15)
+    shapes = [Shape("box", box, fill=color, opacity=1.0 if is_final else 0.15)]
+    shapes.append(Shape("box", box, color, width=0.08))
+    for number, text in enumerate(texts):
+        y = 0.8 + 1.15 * number if all(texts) else height / 2
+        bold = number == 0 and room_for(text, True) <= width - 0.2
+        ink, text = "on_color" if is_final else "", fitted(text, width - 0.2, bold)
+        shapes += [Shape("text", (width / 2, y), ink, "", text, bold, "middle")] if text else []
+    return Tile(width, height, tuple(shapes))
+
+
+def _ended(tile: Tile, is_last_final: bool) -> Tile:
+    """Return a cell with the commit mark behind it, if it is the last final one."""
+    if not is_last_final:
+        return tile
+    x = round(tile.width + CELL_GAP / 2, 2)
+    bar = Shape("line", (x, 0, x, tile.height), "text", width=0.2)
+    top = Shape("polygon", (x - 0.35, -0.3, x + 0.35, -0.3, x, 0.2), fill="text")
+    return Tile(tile.width, tile.height, (*tile.shapes, bar, top))
+
+
+def _color_of(caption: str) -> str:
+    """Return the color of a caption. Those that count, such as terms, follow each other."""
+    if not caption:
+        return "muted"
+    numbers = re.findall("[0-9]{1,9}", caption)
+    return f"device {int(numbers[-1]) if numbers else zlib.crc32(caption.encode()) % 8}"
+
+
+def legend_of_cells() -> Tile:
+    """Return what solid and hollow cells mean."""
+    box = (0, 0, 1.1, 0.9, 0.15)
+    solid, hollow = (Tile(1.1, 0.9, (Shape("box", box, "muted", fill),)) for fill in ("muted", ""))
+    sign = beside((_ended(solid, True), hollow), CELL_GAP)
+    return beside((words("final", "muted", anchor="end"), sign, words("not yet", "muted")))

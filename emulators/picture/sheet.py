@@ -1,0 +1,54 @@
+"""Sheet: the pieces of a picture while it is laid out, and the room that they have taken."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from emulators.picture.drawing import Shape
+from emulators.picture.shapes import Box, Point
+from emulators.picture.tiles import Rows, Tile
+
+LEADING = 0.15
+
+
+class Piece(NamedTuple):
+    """Shapes that are drawn `at` a point. In its `box` a click means a `device`, or the message
+    of a `row`. One that moves has its `start`.
+    """
+
+    shapes: Sequence[Shape]
+    at: Point = Point(0, 0)
+    box: Box | None = None
+    device: int = -1
+    row: int = -1
+    start: Point | None = None
+
+
+class Sheet:
+    """Lines in the `back`, discs and texts in the `front`, and the `frame` that is left for more."""
+
+    def __init__(self, frame: Box) -> None:
+        self.frame = frame
+        self.back: list[Piece] = []
+        self.front: list[Piece] = []
+        self.taken: list[Box] = []
+
+    def is_free(self, box: Box) -> bool:
+        """Return whether a box is inside the frame, and covers nothing."""
+        return box.is_inside(self.frame.grown(0.01)) and not any(map(box.overlaps, self.taken))
+
+    def put(self, tile: Tile, x: float, y: float) -> None:
+        """Put a tile at a point."""
+        self.front.append(Piece(tile.shapes, Point(x, y)))
+        self.taken.append(Box(x, y, tile.width, tile.height))
+
+    def write(self, rows: Rows, box: Box, align: float = 0.0) -> None:
+        """Put rows into a box, on a ground that lines hardly show through."""
+        y = box.y
+        for row in rows:
+            ground = Shape("box", (0, 0, row.width, row.height, 0.3), fill="surface", opacity=0.85)
+            at = Point(box.x + align * (box.width - row.width), y)
+            self.front.append(Piece((ground, *row.shapes), at))
+            y += row.height + LEADING
+        self.taken.append(box.grown(0.2))

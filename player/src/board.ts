@@ -1,0 +1,20 @@
+/** The network at a step, whatever its frame. `emulators/picture/board.py` and its imports explain each field. */
+
+import type { Shape } from "./drawing";
+
+export interface Tile { width: number; height: number; shapes: Shape[] }
+export type Rows = Tile[];
+export interface Card { disc: Shape[]; ink: string; front: Rows[]; back: Rows[] }
+export interface Table { is_row: boolean; legend: Tile; strips: Tile[]; rests: Rows[][]; band: number[] }
+
+export interface Link {
+  source: number; destination: number; pen: Shape; head: string; reach: number; label: Tile | null; row: number; is_bent: boolean;
+}
+
+export interface Pill { sayings: { text: string; width: number; marks: Tile }[]; holds: boolean }
+export interface Stage { places: [number, number][]; radius: number; channels: Link[]; room: number[]; ring: number[]; token: Shape[] }
+
+export interface Board {
+  stage: Stage; cards: Card[]; front: number[]; messages: Link[]; together: Link[]; notes: Tile[]; links: Link[];
+  routes: Link[][]; tables: Table[]; trees: Tile[];
+}

@@ -1,0 +1,178 @@
+/** Puts the board of a step into a frame. `emulators/picture/network_layout.py` explains it. */
+
+import type { Board, Pill, Rows, Table, Tile } from "./board";
+import { type Flight, LinkLayout } from "./link_layout";
+import { arranged, beside, MOST_DISCS, RIM, sidesOf } from "./placing";
+import { abs, around, type Box, grown, LEADING, LINE, max, min, type Piece, type Point, Sheet } from "./sheet";
+
+const [FEW, EDGE, PANEL, WIDE_PANEL] = [6, 0.3, 3.4, 14];
+const ZERO: Tile = { width: 2.2, height: 1.2, shapes: [{ kind: "text", at: [1.1, 0.6], ink: "muted", text: "id 0", anchor: "middle" }] };
+
+export function emOf(width: number, height: number, least: number): number {
+  return max(Math.round(least), Math.floor(Math.sqrt(16 * min(width / 34, height / 30))));
+}
+
+export class NetworkPicture {
+  readonly pieces: Piece[];
+  private readonly centers: Point[];
+  private readonly sheet: Sheet;
+  private readonly front: number[];
+  private radius: number;
+  private panel: Box = [0, 0, 0, 0];
+  private ring: number[] = [];
+
+  constructor(private readonly board: Board, size: Point, flights: Flight[], pills: (row: number) => Pill, selected: number, together: boolean) {
+    this.front = [...new Set([selected, ...board.front])].filter((index) => board.cards[index]);
+    const sheet = (this.sheet = new Sheet(grown([0, 0, ...size], -EDGE)));
+    this.bottom();
+    const table = board.tables.find((table) => this.spare(table) >= 0);
+    this.radius = board.stage.radius;
+    const centers = (this.centers = table ? this.inLine(table) : this.spread());
+    for (const { source, destination, pen } of board.stage.channels) {
+      if (!table || (table.is_row && abs(source - destination) === 1))
+        sheet.back.push({ shapes: [{ ...pen, kind: "line", at: [...centers[source]!, ...centers[destination]!] }] });
+    }
+    this.discs(selected);
+    if (table) this.strips(table);
+    else this.cards();
+    const chosen = this.front[0] ?? -1;
+    new LinkLayout(sheet, centers, this.radius, table, pills, board.stage.token).draw([...new Set([...board.links, ...(board.routes[chosen] ?? [])])],
+      together && board.together.length ? board.together : board.messages, flights, chosen);
+    this.pieces = [...sheet.back, ...sheet.front];
+  }
+
+  private bottom(): void {
+    const { sheet, board } = this;
+    const [left, top, width] = sheet.frame;
+    let [x, height] = [left + 0.2, sheet.frame[3] - LINE];
+    for (const note of board.notes) {
+      if (x + note.width > left + width) continue;
+      sheet.put(note, x, top + height);
+      x += note.width + 1;
+    }
+    const tree = board.trees.find((tree) => tree.width <= width && tree.height <= 0.3 * height);
+    if (tree) {
+      height -= tree.height + 0.3;
+      sheet.put(tree, left, top + height + 0.3);
+    }
+    sheet.frame = [left, top, width, height - 0.1];
+  }
+
+  private spare({ strips, legend, is_row }: Table): number {
+    const [[, , width, height], strip, disc] = [this.sheet.frame, strips[0]!, 2 * this.board.stage.radius];
+    if (is_row) return legend.width + strips.length * strip.width <= width ? height - strip.height - 6 : -1;
+    return strip.width + disc + 3 <= width ? height - LINE - strips.length * max(strip.height + 0.15, disc + 0.1) : -1;
+  }
+
+  private inLine(table: Table): Point[] {
+    const [{ sheet, radius }, { strips, legend, band }] = [this, table];
+    const [[left, top, width], strip, count] = [sheet.frame, strips[0]!, strips.length];
+    let height = sheet.frame[3];
+    if (this.spare(table) >= PANEL) {
+      height -= PANEL;
+      this.panel = [left, top + height, width, PANEL];
+    }
+    if (table.is_row) {
+      const x = left + (width - legend.width - count * strip.width) / 2;
+      const y = top + min(0.36 * height, height - strip.height - radius - 0.5);
+      sheet.put(legend, x, y + radius + 0.5);
+      return strips.map((_, at) => [x + legend.width + (at + 0.5) * strip.width, y]);
+    }
+    const pitch = min(5.5, (height - LINE) / count);
+    const [x, y] = [left + min(width - strip.width, 12), top + (height - LINE - count * pitch) / 2];
+    if (band.length) sheet.back.push({ shapes: [{ kind: "box", at: [x + band[0]!, y, band[1]!, LINE + count * pitch, 0.3], fill: "bad", opacity: 0.13 }] });
+    sheet.put(legend, x, y);
+    return strips.map((_, at) => [x - radius - 0.6, y + LINE + (at + 0.5) * pitch]);
+  }
+
+  private spread(): Point[] {
+    const { sheet, board: { stage } } = this;
+    const [left, top, width, height] = sheet.frame;
+    if (!stage.room.length && width > 0.9 * height) {
+      const wide = width > 39 ? 12.8 : min(7.8, width / 3);
+      [this.panel, sheet.frame] = [[left + width - wide, top, wide, height], [left, top, width - wide - 0.3, height]];
+    } else if (!stage.room.length)
+      [this.panel, sheet.frame] = [[left, top + height - 2 * PANEL, width, 2 * PANEL], [left, top, width, height - 2 * PANEL]];
+    const [centers, radius, ring] = arranged(stage, sheet.frame);
+    [this.radius, this.ring] = [radius, ring];
+    return centers;
+  }
+
+  private discs(selected: number): void {
+    const { sheet, radius, board: { cards, stage } } = this;
+    cards.forEach(({ disc, ink }, device) => {
+      const at = this.centers[device]!;
+      const box = around(at, 2 * radius, 2 * radius);
+      sheet.front.push({ shapes: radius === stage.radius ? disc : [{ kind: "disc", at: [0, 0, radius], fill: ink }], at, box, device });
+      if (cards.length <= MOST_DISCS) sheet.taken.push(grown(box, RIM));
+      if (device === selected) sheet.front.push({ shapes: [{ kind: "disc", at: [0, 0, radius + 0.45], ink: "text" }], at });
+    });
+  }
+
+  private strips({ strips, rests, is_row }: Table): void {
+    strips.forEach((strip, index) => {
+      const [x, y] = this.centers[index]!;
+      if (is_row) this.sheet.put(strip, x - strip.width / 2, y + this.radius + 0.5);
+      else this.sheet.put(strip, x + this.radius + 0.6, y - strip.height / 2);
+    });
+    this.enlarge(this.front.filter((index) => rests[index]!.length), (index) => rests[index]!);
+  }
+
+  private cards(): void {
+    const { sheet, board: { cards, stage } } = this;
+    const front = stage.room.length ? this.front : [];
+    if (this.radius === stage.radius) {
+      const sides = sidesOf(stage, this.centers, sheet.frame);
+      for (const index of new Set([...front, ...cards.keys()])) {
+        const ways = cards[index]![front.includes(index) ? "front" : "back"];
+        this.card(this.centers[index]!, ways, ways.slice(0, !front.includes(index) && cards.length > FEW ? -1 : 2), sides[index]!);
+      }
+    }
+    if (!stage.room.length) this.enlarge(this.front, (index) => (cards[index]!.front.length ? cards[index]!.front : [[]]));
+    const [x = 0, y = 0, radius] = this.ring;
+    if (!radius) return;
+    sheet.back.push({ shapes: [{ kind: "disc", at: this.ring, ink: "lane", width: 0.14 },
+      { kind: "line", at: [x, y - radius - 0.35, x, y - radius + 0.35], ink: "muted" }] });
+    const box = [1, -1, 2.5].map((down) => around([x, y - radius + down], 2.2, 1.2)).find((box) => sheet.isFree(box));
+    if (box) sheet.put(ZERO, box[0], box[1]);
+  }
+
+  private card(center: Point, ways: Rows[], atHome: Rows[], sides: Point[]): void {
+    const put = (rows: Rows, side: Point) => {
+      const height = rows.reduce((sum, row) => sum + (row.height + LEADING), 0) - LEADING;
+      const box = beside(center, this.radius, side, [max(...rows.map((row) => row.width)), height], this.sheet.frame);
+      if (!this.sheet.isFree(box)) return false;
+      this.sheet.write(rows, box, side[0] > 0 ? 0 : side[0] ? 1 : 0.5);
+      return true;
+    };
+    if (!atHome.some((rows) => put(rows, sides[0]!))) ways.some((rows) => sides.some((side) => put(rows, side)));
+  }
+
+  private enlarge(devices: number[], ways: (index: number) => Rows[]): void {
+    const { sheet, board } = this;
+    let [left, top, width, height] = this.panel;
+    const size = 2 * (board.stage.radius + RIM);
+    const [indent, drop] = width > WIDE_PANEL ? [size + 0.5, 0.2] : [0.5, size + 0.2];
+    for (const index of devices) {
+      const fit = ways(index).map((rows) => flow(rows, width - indent - 0.3)).find(([, high]) => max(size, drop + high + 0.2) <= height + 0.01);
+      if (!fit) return;
+      const high = max(size, drop + fit[1] + 0.2);
+      sheet.back.push({ shapes: [{ kind: "box", at: [left, top, width, high, 0.5], ink: "lane", width: 0.07 }] });
+      sheet.front.push({ shapes: board.cards[index]!.disc, at: [left + 0.2 + size / 2, top + size / 2] });
+      for (const [row, x, y] of fit[0]) sheet.put(row, left + indent + x, top + drop + y);
+      sheet.taken.push([left, top, width, high]);
+      [top, height] = [top + high + 0.4, height - high - 0.4];
+    }
+  }
+}
+
+function flow(rows: Rows, width: number): [[Tile, number, number][], number] {
+  const placed: [Tile, number, number][] = [];
+  let [x, y, bottom] = [0, 0, 0];
+  for (const row of rows) {
+    if (x && (width < WIDE_PANEL || x + row.width > width)) [x, y] = [0, bottom + LEADING];
+    placed.push([row, x, y]);
+    [x, bottom] = [x + row.width + 0.8, max(bottom, y + row.height)];
+  }
+  return [placed, rows.every((row) => row.width <= width) ? bottom : Infinity];
+}
