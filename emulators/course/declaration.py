@@ -116,7 +116,7 @@ class Picture(NamedTuple):
     """By the name of a mark, in which * is any text: the headline of a step that changes it, with
     ``{device}``, ``{name}`` and the new ``{value}``. The first one that fits is taken."""
     addresses: Callable[[Device], int] | None = None
-    """Returns how many addresses the ring of a device has. Devices then stand at their true places."""
+    """Returns how many addresses a device's ring has. Devices then stand at their true places."""
 
 
 class Command(NamedTuple):

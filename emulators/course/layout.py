@@ -174,7 +174,9 @@ def _on_ring(turns: Mapping[int, float], count: int) -> Places:
         for index, turn in zip(order, apart, strict=True)
     }
     others = [index for index in range(count) if index not in found]
-    found.update((index, (0.0, 1 - at / max(1, len(others) - 1))) for at, index in enumerate(others))
+    found.update(
+        (index, (0.0, 1 - at / max(1, len(others) - 1))) for at, index in enumerate(others)
+    )
     return tuple(found[index] for index in range(count))
 
 

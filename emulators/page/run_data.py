@@ -15,7 +15,7 @@ from emulators.page.event_table import event_table
 from emulators.picture.findings import findings_of
 from emulators.picture.narrator import Narrator
 from emulators.picture.packing import packed
-from emulators.picture.story import illustrated, Story, story_of
+from emulators.picture.story import Story, illustrated, story_of
 from emulators.runs.config import OWN_CLOCKS
 from emulators.runs.run import Result
 from emulators.runs.verdict import Verdict, verdict_of

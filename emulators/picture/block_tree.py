@@ -7,7 +7,7 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from emulators.picture.drawing import Shape
-from emulators.picture.tiles import LINE, Tile, beside, dot, more, shifted, words
+from emulators.picture.tiles import LINE, Tile, beside, dot, more, shifted
 
 Chain = Sequence[tuple[str, str]]
 """Blocks from the first one on, each as its name and that of its parent."""
@@ -96,7 +96,9 @@ def _drawing(tree: Sequence[Block], rows: Mapping[str, int], columns: int, lines
 
 
 def _block(block: Block) -> tuple[Shape, ...]:
-    text, fill = ("start", "muted") if block.miner < 0 else (f"by {block.miner}", f"device {block.miner}")
+    text, fill = (
+        ("start", "muted") if block.miner < 0 else (f"by {block.miner}", f"device {block.miner}")
+    )
     dots = [*map(dot, block.holders)]
     ways = (beside([*dots[:kept], more(len(dots) - kept)], 0.05) for kept in (1, 0))
     holders = next(tile for tile in (beside(dots, 0.05), *ways) if tile.width <= _ACROSS - 0.2)

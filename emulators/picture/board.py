@@ -78,23 +78,25 @@ class Boards:
         few = views if len(views) <= MOST_DEVICES else ()
         pointers = tuple(tuple(m for m in view.marks if m.kind == "points") for view in few)
         arrows = () if line else tuple(link for _, link in links.arrows_of(pointers))
-        is_drawn = not line and len(arrows) <= links.MOST_POINTERS
-        routes = () if is_drawn or line else links.routes_of(pointers)
-        if not is_drawn:
+        routes, folded = tuple[tuple[Link, ...], ...](), 0
+        if len(arrows) > links.MOST_POINTERS:
+            routes, folded = links.routes_of(pointers), len(arrows)
             arrows = tuple(link for link in arrows if {link.source, link.destination} & {*guilty})
         if not line and not any(pointers):
             routes = links.partners_of(tuple(view.related for view in few))
         logs = _logs(few)
         company = Company(labels, tuple((name, center_of(marks)) for name, marks in logs.items()))
-        faces = self._draw(step, company, stage, guilty, is_drawn)
+        faces = self._draw(step, company, stage, guilty, has_arrows=not line)
         has_final = any(mark.numbers for marks in logs.values() for mark in marks)
+        legend = (legend_of_cells(),) if has_final else ()
+        crowd = 0 if stage.room else sum(bool(face.marks) for face in faces)
         return Board(
             stage,
             self._cards,
             tuple(dict.fromkeys(at for at in (step.actor, *guilty) if 0 <= at < len(views))),
             links.messages_of(step, rows, together=False),
             links.messages_of(step, rows, together=True) if step.broadcast else (),
-            _notes(network, labels, flying, has_final, any(view.marks for view in few)),
+            (*_partitions(network, labels), *_counts(flying, folded, crowd), *legend),
             (*links.waits_of(step), *arrows),
             routes,
             tables_of(faces, company, line == "row", bool(guilty)) if line else (),
@@ -137,7 +139,7 @@ def _face(view: DeviceView, usual: str, is_on_ring: bool, has_arrows: bool) -> F
     marks = tuple(
         mark
         for mark in view.marks
-        if not (has_arrows and mark.kind == "points" and view.index not in mark.numbers)
+        if not (has_arrows and mark.kind == "points" and mark.numbers != (view.index,))
     )
     text = "" if view.text == kind else view.text
     return Face("" if is_plain else kind, view.flags, view.condition, marks, text, view.changes)
@@ -169,7 +171,7 @@ def _stage(network: Network, labels: tuple[str, ...]) -> tuple[Stage, str]:
         places if network.ring else _centered(places),
         round(min(2.2, max(usual, widest / 2 + 0.15)), 2),
         links.channels_of(replace(network, places=places)),
-        (9.0, 4.4) if count <= FEW else (6.0, 3.5) if count <= SOME else (),
+        (6.6, 4.6) if count <= FEW else (6.0, 3.5) if count <= SOME else (),
         network.ring,
     )
     return stage, line if count <= SOME else ""
@@ -185,9 +187,7 @@ def _centered(places: Places) -> Places:
 
 
 @lru_cache(maxsize=256)
-def _notes(
-    network: Network, labels: tuple[str, ...], flying: int, has_final: bool, has_marks: bool
-) -> tuple[Tile, ...]:
+def _partitions(network: Network, labels: tuple[str, ...]) -> tuple[Tile, ...]:
     notes = []
     for split in network.splits[-2:]:
         named = [", ".join(labels[at] for at in group if at < len(labels)) for group in split]
@@ -195,11 +195,14 @@ def _notes(
         if room_for(text, True) > 22:
             text = f"partition: {' | '.join(str(len(group)) for group in split)} devices"
         notes.append(words(fitted(text, 22, True), "bad", True))
-    if has_marks and len(labels) > SOME:
-        notes.append(words(f"{len(labels) - 1} cards folded", "muted"))
-    elif has_final:
-        notes.append(legend_of_cells())
-    if flying:
-        ways = "1 message on its way" if flying == 1 else f"{flying} messages on their way"
-        notes.append(words(ways, "muted"))
     return tuple(notes)
+
+
+@lru_cache(maxsize=256)
+def _counts(messages: int, pointers: int, cards: int) -> tuple[Tile, ...]:
+    """Return how many messages are on their way, and of how many things only some are shown."""
+    texts = (
+        {0: "", 1: "1 message on its way"}.get(messages, f"{messages} messages on their way"),
+        f"{cards} cards folded" if cards else f"{pointers} pointers folded" if pointers else "",
+    )
+    return tuple(words(text, "muted") for text in texts if text)

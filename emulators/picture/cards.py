@@ -12,7 +12,16 @@ from emulators.picture.description import DeviceView, Mark
 from emulators.picture.drawing import Shape
 from emulators.picture.mark_tiles import Company, hexagon, rows_of
 from emulators.picture.shapes import Point, color_by_name, corners_of, outline_reach, text_color_on
-from emulators.picture.tiles import Rows, badge, beside, fitted, flowed, lit, more, room_for, wrapped
+from emulators.picture.tiles import (
+    Rows,
+    badge,
+    fitted,
+    flowed,
+    lit,
+    more,
+    room_for,
+    wrapped,
+)
 
 FEW, SOME = 6, 12
 """Up to so many devices show all their marks, and their first ones."""
@@ -25,8 +34,8 @@ _STATUS, _HOLDS = "status", "holds"
 class Card(Struct, frozen=True):
     """A device: its `disc` around the origin, and its color where there is only room for a dot.
 
-    `front` are the ways to show an acting, selected or guilty device, the fullest first; `back`
-    are those for any other.
+    `front` are the ways to show an acting, selected or guilty device, two with all its marks
+    and then folded ones; `back` are those for any other.
     """
 
     disc: tuple[Shape, ...]
@@ -95,7 +104,7 @@ def folds_of(face: Face, company: Company) -> tuple[tuple[Rows, ...], tuple[Rows
     wide, narrow = (entries_of(face, width, company) for width in (WIDE, NARROW))
 
     def ways(chosen: list[int], widths: tuple[float, ...]) -> tuple[Rows, ...]:
-        found = (
+        found = [
             stacked(
                 [(wide if width == WIDE else narrow)[at] for at in chosen[:kept]],
                 len(wide) - kept,
@@ -103,8 +112,8 @@ def folds_of(face: Face, company: Company) -> tuple[tuple[Rows, ...], tuple[Rows
             )
             for kept in (len(chosen), *range(min(len(chosen) - 1, 6), -1, -1))
             for width in widths
-        )
-        return tuple(dict.fromkeys(found)) if wide else ()
+        ]
+        return (*found[:2], *dict.fromkeys(found[2:])) if wide else ()
 
     kinds = [entry.kind for entry in wide]
     front = ways([*range(len(kinds))], (NARROW, WIDE) if FEW < count <= SOME else (WIDE, NARROW))

@@ -61,7 +61,11 @@ class LinkLayout:
         self._said: set[str] = set()
 
     def draw(
-        self, links: Sequence[Link], messages: Sequence[Link], flights: Sequence[Flight], chosen: int
+        self,
+        links: Sequence[Link],
+        messages: Sequence[Link],
+        flights: Sequence[Flight],
+        chosen: int,
     ) -> None:
         """Draw links, the messages at hand, and the others: first those of the `chosen` device."""
         ways = [*map(self._line, links)]
@@ -69,7 +73,9 @@ class LinkLayout:
         for link, way in zip(links, ways, strict=True):
             self._label(link, way)
         at_hand, count = {link.row for link in messages}, len(self._centers)
-        others = [f for f in flights if f.row not in at_hand and 0 <= min(f[:2]) <= max(f[:2]) < count]
+        others = [
+            f for f in flights if f.row not in at_hand and 0 <= min(f[:2]) <= max(f[:2]) < count
+        ]
         others.sort(key=lambda flight: chosen not in flight[:2])
         self._flights(others[:_MOST_FLIGHTS], chosen)
 
@@ -84,7 +90,9 @@ class LinkLayout:
             out = Way(start, start.towards(inward, 0.5), start.towards(inward, 1))
             if destination != source:
                 return Way(out.at(rim), out.at(rim + 1.4), out.at(rim + 2.8))
-            return Way(out.at(0.8 * rim, 0.6 * rim), out.at(rim + 3.6), out.at(0.8 * rim, -0.6 * rim))
+            return Way(
+                out.at(0.8 * rim, 0.6 * rim), out.at(rim + 3.6), out.at(0.8 * rim, -0.6 * rim)
+            )
         end = self._centers[destination]
         length, control = math.dist(start, end), start.part_way(end, 0.5)
         if not table:
@@ -164,18 +172,29 @@ class LinkLayout:
             pill, share = self._pills(link.row), 0.55 * link.reach
             if pill.holds:
                 spot = Box.around(way.at(share), 1.3, 1.3)
-                self._sheet.back.append(Piece(self._token, spot.center, spot, -1, link.row, way.start))
+                self._sheet.back.append(
+                    Piece(self._token, spot.center, spot, -1, link.row, way.start)
+                )
                 self._sheet.taken.append(spot)
             self._label(link, way)
             if pill not in said and len(said) < _MOST_PILLS:
                 is_long = math.dist(way.start, way.end) * link.reach > 6.5
                 near, far = (-1, 0.3, 0.9, 1.7)[not is_long :], (2.8, 4)
                 shares = (share, share - 0.15, share + 0.15)
-                if any(self._pill(link.row, way, shares, gaps, link.pen.ink, True) for gaps in (near, far)):
+                if any(
+                    self._pill(link.row, way, shares, gaps, link.pen.ink, True)
+                    for gaps in (near, far)
+                ):
                     said.append(pill)
 
     def _pill(
-        self, row: int, way: Way, shares: Sequence[float], gaps: Sequence[float], ink: str, is_at_hand: bool
+        self,
+        row: int,
+        way: Way,
+        shares: Sequence[float],
+        gaps: Sequence[float],
+        ink: str,
+        is_at_hand: bool,
     ) -> bool:
         """Put as much as has room of what a message says near its way; return whether some has."""
         for saying in self._pills(row).sayings:
@@ -217,6 +236,8 @@ class LinkLayout:
             sheet.back.append(piece._replace(box=Box.around(spot, 0.9, 0.9), row=row))
             spots.append((row, way, share, ink))
         if len(spots) <= _MOST_PILLS:
-            sheet.taken += [Box.around(way.at(share, aside), 0.9, 0.9) for _, way, share, _ in spots]
+            sheet.taken += [
+                Box.around(way.at(share, aside), 0.9, 0.9) for _, way, share, _ in spots
+            ]
             for row, way, share, ink in spots:
                 self._pill(row, way, (share,), (1.0,), ink, False)

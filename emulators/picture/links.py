@@ -69,7 +69,9 @@ def channels_of(network: Network) -> tuple[Link, ...]:
     usual = _pen("lane", 0.07) if edges is None else _pen("muted", 0.1, opacity=0.5)
     if edges is None or network.ring:
         edges = tuple(itertools.combinations(range(count), 2) if count <= SOME else ())
-    sides = [{at: side for side, group in enumerate(split) for at in group} for split in network.splits]
+    sides = [
+        {at: side for side, group in enumerate(split) for at in group} for split in network.splits
+    ]
     links = []
     for a, b in edges:
         if any(a in side and b in side and side[a] != side[b] for side in sides):
@@ -170,7 +172,9 @@ def _message(row: EventRow, is_decisive: bool) -> Link:
 def pill_of(text: str, marks: tuple[Mark, ...], devices: int) -> Pill:
     """Return what a message says. Its dots and other marks stand below the text."""
     texts = short_texts(text, _WIDEST_PILL, partial(text_width, bold=True))
-    sayings = [Saying(short, room_for(short, True)) for short in dict.fromkeys((texts[0], texts[-1]))]
+    sayings = [
+        Saying(short, room_for(short, True)) for short in dict.fromkeys((texts[0], texts[-1]))
+    ]
     parts: list[Tile] = []
     for mark in [mark for mark in marks if mark.kind != "holds"][:2]:
         if mark.kind == "dots" and len(mark.numbers) <= MOST_DOTS:

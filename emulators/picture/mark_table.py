@@ -32,7 +32,7 @@ _FRAMES = (42.0, 31.0, 25.0)
 """The widths for which there is a table."""
 _BEFORE_STRIPS = 6.0
 """In a column: the least room for arcs and discs."""
-_HEAD, _LEAST_COLUMN, _WIDEST_COLUMN = 6.3, 5.0, 9.0
+_HEAD, _LEAST_COLUMN, _WIDEST_COLUMN, _LEAST_LOG = 6.3, 5.0, 9.0, 10.0
 _ROW_HEIGHTS = (18.0, 14.0)
 _Key = tuple[str, str]
 
@@ -110,14 +110,19 @@ def _rest(
 # -- in a row
 
 
-def _row(faces: Sequence[Face], company: Company, names: float, width: float, highest: float) -> Table:
+def _row(
+    faces: Sequence[Face], company: Company, names: float, width: float, highest: float
+) -> Table:
+    shared = _keys(faces)
+    usual = 4.8 + sum(2.0 if kind in ("values", "points") else 3.3 for kind, _ in shared)
+    highest = min(highest, max(10.0, round(usual, 1)))
     roles = _marks(faces, ("role", "role"))
     heads = [_part(mark, width - 0.05, company) for mark in roles]
     strips = [[*shifted(head.shapes, (width - head.width) / 2, 0)] for head in heads]
     y = max(LINE, *(head.height for head in heads)) + 0.4
     legend: list[Shape] = []
     keys = [("role", "role")]
-    for key in _keys(faces):
+    for key in shared:
         name = below(wrapped(key[1], names - 0.1, "muted", most=2))
         parts = [_part(mark, width - 0.4, company) for mark in _marks(faces, key)]
         height = max(part.height for part in (name, *parts)) + 0.6
@@ -159,13 +164,14 @@ def _column(
     log = next((key for key in shared if key[0] == "cells"), None)
     columns: dict[_Key, _Column] = {}
     left = width - _HEAD
-    for key in [] if log and lines > 1 else [key for key in shared if key[0] != "cells"]:
-        room = min(12.0, left - 0.5 - (12 if log else 0))
-        column = _plain(key[1], _marks(faces, key), max(2, room), company)
-        if column.width <= room + 0.5 and all(part.height <= height + 0.35 for part in column.parts):
+    in_head = next((key for key in shared if key[0] == "values"), None) if lines > 1 else None
+    for key in (key for key in shared if not log or key not in (log, in_head)):
+        room = min(12.0, left - 0.5 - (_LEAST_LOG if log else 0))
+        column = _plain(key, _marks(faces, key), max(2, room), company)
+        if column.width <= room + 0.5 and all(part.height <= height + 0.5 for part in column.parts):
             columns[key], left = column, left - column.width
     if log:
-        columns[log] = _logs(_marks(faces, log), left, lines, is_focused)
+        columns = {log: _logs(_marks(faces, log), left, lines, is_focused), **columns}
     head = _HEAD if log else min(9.0, _HEAD + left) if columns else width
     legend, strips, rests = list[Shape](), [], []
     for face in faces:
@@ -187,9 +193,11 @@ def _column(
     return Table(False, Tile(width, LINE, tuple(legend)), tiles, tuple(rests), band)
 
 
-def _plain(name: str, marks: Sequence[Mark | None], room: float, company: Company) -> _Column:
+def _plain(key: _Key, marks: Sequence[Mark | None], room: float, company: Company) -> _Column:
+    (kind, name), room = key, math.floor(room)
     tiles = [words(name, "muted", anchor="middle"), *(_part(mark, room, company) for mark in marks)]
-    width = max(tiles[0].width, *(math.ceil(tile.width) for tile in tiles[1:])) + 0.5
+    width = max(tiles[0].width, *(math.ceil(tile.width) for tile in tiles[1:]))
+    width = 0.5 + (max(width, room) if kind == "cells" else width)
     head, *parts = (
         Tile(width, tile.height, shifted(tile.shapes, (width + 0.5 - tile.width) / 2, 0))
         for tile in tiles
@@ -197,9 +205,7 @@ def _plain(name: str, marks: Sequence[Mark | None], room: float, company: Compan
     return _Column(width, head, parts)
 
 
-def _logs(
-    marks: Sequence[Mark | None], room: float, lines: int, is_focused: bool
-) -> _Column:
+def _logs(marks: Sequence[Mark | None], room: float, lines: int, is_focused: bool) -> _Column:
     """Return logs with their indices aligned; at a failure the first conflict is marked."""
     logs = tuple(filter(None, marks))
     has_captions = lines > 1 and any(cell.caption for log in logs for cell in log.cells)
@@ -237,11 +243,15 @@ def _cells(mark: Mark, span: range, start: float, width: float, has_captions: bo
     tiles = []
     if span.start and last:
         count = min(last, span.start)
-        tiles.append((0.2, mark_tiles.folded_start(mark, count, start - 0.2 - CELL_GAP, 1 + has_captions)))
+        tiles.append(
+            (0.2, mark_tiles.folded_start(mark, count, start - 0.2 - CELL_GAP, 1 + has_captions))
+        )
     for number, index in enumerate(range(span.start, min(last, span.stop))):
         cell = mark_tiles.cell_at(mark, index, width, has_captions)
         tiles.append((start + number * (width + CELL_GAP), cell))
     if last > span.stop:
-        tiles.append((start + len(span) * (width + CELL_GAP), mark_tiles.folded_end(mark, span.stop)))
+        tiles.append(
+            (start + len(span) * (width + CELL_GAP), mark_tiles.folded_end(mark, span.stop))
+        )
     shapes = (shifted(tile.shapes, x, (height - tile.height) / 2) for x, tile in tiles)
     return Tile(0, height, sum(shapes, ()))

@@ -6,7 +6,7 @@ import math
 import re
 import zlib
 from collections.abc import Sequence
-from functools import lru_cache
+from functools import cache, lru_cache
 from typing import NamedTuple
 
 from emulators.picture.description import Cell, Mark
@@ -17,6 +17,7 @@ from emulators.picture.tiles import (
     Rows,
     Tile,
     badge,
+    below,
     beside,
     dot,
     fitted,
@@ -53,10 +54,9 @@ def rows_of(mark: Mark, width: float, company: Company) -> Rows:
     name = wrapped("holds" if mark.kind == "holds" else mark.name, width, "muted", most=2)
     if mark.kind != "cells":
         parts = parts_of(mark, width, company)
-        if mark.kind == "pips" and width > 12:
-            return flowed((*parts, *name), width)
         if mark.kind == "pips":
-            return (*parts[:-1], *flowed((parts[-1], *name), width))
+            rows = flowed((*parts, *name), width)
+            return rows if len(rows) == 1 else (*parts[:-1], *flowed((parts[-1], *name), width))
         return flowed((*name, *parts), width)
     return flowed((*name, *_some_cells(mark, width, company)), width)
 
@@ -233,6 +233,7 @@ def _color_of(caption: str) -> str:
     return f"device {int(numbers[-1]) if numbers else zlib.crc32(caption.encode()) % 8}"
 
 
+@cache
 def legend_of_cells() -> Tile:
     """Return what solid and hollow cells mean."""
     box = (0, 0, 1.1, 0.9, 0.15)

@@ -58,17 +58,26 @@ class NetworkPicture:
         moved: Mapping[int, Point] | None = None,
     ) -> None:
         self._board, self._stage = board, board.stage
-        self._front = [at for at in dict.fromkeys((selected, *board.front)) if 0 <= at < len(board.cards)]
+        self._front = [
+            at for at in dict.fromkeys((selected, *board.front)) if 0 <= at < len(board.cards)
+        ]
         self._sheet = sheet = Sheet(Box(0, 0, *size).grown(-_EDGE))
         self._bottom()
-        self._table = table = next((table for table in board.tables if self._spare(table) >= 0), None)
-        self._radius, self._panel, self._ring = board.stage.radius, Box(0, 0, 0, 0), tuple[float, ...]()
+        self._table = table = next(
+            (table for table in board.tables if self._spare(table) >= 0), None
+        )
+        self._radius, self._panel, self._ring = (
+            board.stage.radius,
+            Box(0, 0, 0, 0),
+            tuple[float, ...](),
+        )
         self.centers = self._in_line(table) if table else self._spread()
         for index, share in (moved or {}).items():
             if index < len(self.centers):
                 self.centers[index] = Point(share.x * size[0], share.y * size[1])
         self._channels = [
-            link for link in board.stage.channels
+            link
+            for link in board.stage.channels
             if not table or (table.is_row and abs(link.source - link.destination) == 1)
         ]
         for link in self._channels:
@@ -123,7 +132,11 @@ class NetworkPicture:
         _, _, width, height = self._sheet.frame
         strip, count, disc = table.strips[0], len(table.strips), 2 * self._stage.radius
         if table.is_row:
-            return height - strip.height - 6 if table.legend.width + count * strip.width <= width else -1
+            return (
+                height - strip.height - 6
+                if table.legend.width + count * strip.width <= width
+                else -1
+            )
         pitch = max(strip.height + 0.15, disc + 0.1)
         return height - LINE - count * pitch if strip.width + disc + 3 <= width else -1
 
@@ -138,7 +151,9 @@ class NetworkPicture:
             x = left + (width - table.legend.width - count * strip.width) / 2
             y = top + min(0.36 * height, height - strip.height - radius - 0.5)
             sheet.put(table.legend, x, y + radius + 0.5)
-            return [Point(x + table.legend.width + (at + 0.5) * strip.width, y) for at in range(count)]
+            return [
+                Point(x + table.legend.width + (at + 0.5) * strip.width, y) for at in range(count)
+            ]
         pitch = min(5.5, (height - LINE) / count)
         x, y = left + min(width - strip.width, 12), top + (height - LINE - count * pitch) / 2
         if table.band:
@@ -206,7 +221,11 @@ class NetworkPicture:
         self, center: Point, ways: Sequence[Rows], at_home: Sequence[Rows], sides: Sequence[Side]
     ) -> None:
         """Put a card on its own side in one of some ways, or else on any side, or else folded."""
-        tries = itertools.chain(itertools.product(at_home, sides[:1]), itertools.product(ways, sides))
+        tries = itertools.chain(
+            itertools.product(at_home, sides[:1]),
+            ((rows, side) for side in sides for rows in ways[:2]),
+            itertools.product(ways[2:], sides),
+        )
         for rows, side in tries:
             height = sum(row.height + LEADING for row in rows) - LEADING
             size = max(row.width for row in rows), height
@@ -222,12 +241,18 @@ class NetworkPicture:
         indent, drop = (size + 0.5, 0.2) if width > _WIDE_PANEL else (0.5, size + 0.2)
         for index, ways in devices.items():
             flows = (_flow(rows, width - indent - 0.3) for rows in ways)
-            fit = next((flow for flow in flows if max(size, drop + flow[1] + 0.2) <= height + 0.01), None)
+            fit = next(
+                (flow for flow in flows if max(size, drop + flow[1] + 0.2) <= height + 0.01), None
+            )
             if fit is None:
                 return
             high = max(size, drop + fit[1] + 0.2)
-            sheet.back.append(Piece([Shape("box", (left, top, width, high, 0.5), "lane", width=0.07)]))
-            sheet.front.append(Piece(self._board.cards[index].disc, Point(left + 0.2 + size / 2, top + size / 2)))
+            sheet.back.append(
+                Piece([Shape("box", (left, top, width, high, 0.5), "lane", width=0.07)])
+            )
+            sheet.front.append(
+                Piece(self._board.cards[index].disc, Point(left + 0.2 + size / 2, top + size / 2))
+            )
             for row, x, y in fit[0]:
                 sheet.put(row, left + indent + x, top + drop + y)
             sheet.taken.append(Box(left, top, width, high))

@@ -40,7 +40,7 @@ def arranged(stage: Stage, frame: Box) -> Arrangement:
     left, top, width, height = frame
     places, rim = stage.places, stage.radius + RIM + 0.1
     wide, high = stage.room or (0, 0)
-    aside = min(0.27 * width, rim + 7) if len(places) > 6 or stage.ring else 0.2 * width
+    aside = min(0.26 * width, rim + 7)
     across = max(1.0, width - 2 * (max(rim, aside) if wide else rim))
     down = max(1.0, height - 2 * max(rim, min(0.23 * height, rim + high)))
     across, down = min(across, 1.7 * down), min(down, 1.5 * across)

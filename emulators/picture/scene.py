@@ -10,10 +10,10 @@ from types import FrameType
 from msgspec.structs import replace
 
 from emulators.course.layout import MOST_DEVICES, Layout, column
-from emulators.picture.cards import SOME
 from emulators.errors import Unresponsive
 from emulators.network.topology import circle
 from emulators.picture.block_tree import Block, blocks
+from emulators.picture.cards import SOME
 from emulators.picture.description import NOBODY, DeviceView, Network
 from emulators.picture.looks import FLAGS, UNSEEN, Look, Looks, view_of
 from emulators.picture.sentences import names_of

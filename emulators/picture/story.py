@@ -10,11 +10,11 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from emulators.picture.board import Board, Boards
-from emulators.picture.links import Pill, pill_of
 from emulators.picture.causes import pasts
 from emulators.picture.description import EventRow, Step
 from emulators.picture.findings import Findings, judged
 from emulators.picture.history import Arrow, EventIndex, Span
+from emulators.picture.links import Pill, pill_of
 from emulators.picture.narrator import Narrator
 from emulators.picture.sentences import names_of, shown, words_of
 
@@ -110,7 +110,9 @@ def illustrated(story: Story) -> Story:
             boards.of(step, rows, bisect_left(starts, step.rows) - bisect_left(ends, step.rows))
             for step in story.steps
         ),
-        pills=tuple(None if row.source is None else pill_of(row.text, row.marks, count) for row in rows),
+        pills=tuple(
+            None if row.source is None else pill_of(row.text, row.marks, count) for row in rows
+        ),
     )
 
 

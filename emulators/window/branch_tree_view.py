@@ -19,16 +19,16 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
-from emulators.picture.description import EventRow
-from emulators.picture.network_layout import NetworkPicture
-from emulators.picture.link_layout import Flight
 from emulators.picture.board import Boards
+from emulators.picture.description import EventRow
+from emulators.picture.link_layout import Flight
 from emulators.picture.links import Pill
+from emulators.picture.network_layout import NetworkPicture
 from emulators.picture.sentences import words_of
 from emulators.window.network_view import paint_pieces
 from emulators.window.session import Session
 from emulators.window.snapshot import BranchView, Snapshot
-from emulators.window.theme import Ruler, Theme
+from emulators.window.theme import Theme
 from emulators.window.widgets import Button, TallRows, describe_widget
 
 _MINIATURE = QSize(260, 170)
@@ -196,7 +196,9 @@ def miniature(snapshot: Snapshot, theme: Theme, font: QFont) -> QPixmap:
     em = _MINIATURE.width() / _ACROSS
     board = Boards().of(snapshot.step, (), len(snapshot.waiting))
     flights = [Flight(message.source, message.destination, 0) for message in snapshot.waiting]
-    picture = NetworkPicture(board, (_ACROSS, _MINIATURE.height() / em), flights, lambda row: Pill())
+    picture = NetworkPicture(
+        board, (_ACROSS, _MINIATURE.height() / em), flights, lambda row: Pill()
+    )
     with QPainter(pixmap) as painter:
         paint_pieces(painter, picture.pieces, theme, font, em)
     return pixmap

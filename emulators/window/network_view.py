@@ -29,8 +29,8 @@ from emulators.picture.drawing import Shape
 from emulators.picture.link_layout import Flight
 from emulators.picture.links import ends_of, pill_of
 from emulators.picture.network_layout import LAYOUTS, NetworkPicture, em_of, positions
-from emulators.picture.sheet import Piece
 from emulators.picture.shapes import Point
+from emulators.picture.sheet import Piece
 from emulators.simulation.stepping_emulator import LINK
 from emulators.window.actions import device_menu, message_menu, open_menu
 from emulators.window.painting import paint
@@ -142,7 +142,9 @@ class NetworkView(QWidget):
             frames = [
                 Piece([Shape("box", (*piece.box, 0.3), "text", width=0.16)])
                 for piece in self.picture.pieces
-                if piece.box and not piece.start and self._serial(piece) == self._session.selected_message > 0
+                if piece.box
+                and not piece.start
+                and self._serial(piece) == self._session.selected_message > 0
             ]
             paint_pieces(painter, self.picture.pieces + frames, theme, self.font(), self.em, left)
 
@@ -178,7 +180,9 @@ class NetworkView(QWidget):
 
     def _text_of(self, index: int, messages: Sequence[MessageInTransit]) -> str:
         if messages:
-            return "\n".join([*(message.about for message in messages[:12]), "A click delivers it."])
+            return "\n".join(
+                [*(message.about for message in messages[:12]), "A click delivers it."]
+            )
         view = self._session.device(index)
         return "" if view is None else in_words(view)
 
@@ -309,7 +313,12 @@ def _desktop_animates() -> bool:
 
 
 def paint_pieces(
-    painter: QPainter, pieces: Sequence[Piece], theme: Theme, font: QFont, em: float, left: float = 0
+    painter: QPainter,
+    pieces: Sequence[Piece],
+    theme: Theme,
+    font: QFont,
+    em: float,
+    left: float = 0,
 ) -> None:
     """Paint the pieces of a picture. Those that move have a share of their way `left`."""
     for piece in pieces:

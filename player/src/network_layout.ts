@@ -145,7 +145,8 @@ export class NetworkPicture {
       this.sheet.write(rows, box, side[0] > 0 ? 0 : side[0] ? 1 : 0.5);
       return true;
     };
-    if (!atHome.some((rows) => put(rows, sides[0]!))) ways.some((rows) => sides.some((side) => put(rows, side)));
+    if (atHome.some((rows) => put(rows, sides[0]!)) || sides.some((side) => ways.slice(0, 2).some((rows) => put(rows, side)))) return;
+    ways.slice(2).some((rows) => sides.some((side) => put(rows, side)));
   }
 
   private enlarge(devices: number[], ways: (index: number) => Rows[]): void {

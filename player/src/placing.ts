@@ -11,7 +11,7 @@ export function arranged(stage: Stage, frame: Box): [centers: Point[], radius: n
   const [left, top, width, height] = frame;
   const { places, radius, room: [wide = 0, high = 0] } = stage;
   const rim = radius + RIM + 0.1;
-  const aside = places.length > 6 || stage.ring.length ? min(0.27 * width, rim + 7) : 0.2 * width;
+  const aside = min(0.26 * width, rim + 7);
   let across = max(1, width - 2 * (wide ? max(rim, aside) : rim));
   let down = max(1, height - 2 * max(rim, min(0.23 * height, rim + high)));
   [across, down] = [min(across, 1.7 * down), min(down, 1.5 * across)];
