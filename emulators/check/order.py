@@ -254,7 +254,7 @@ class Fifo(Ordered):
             return
         self.violated(
             f"device {device} {self._view.verb} {self.show(content)} of device {sender} "
-            f"after {self.show(later)}, which device {sender} sent later",
+            f"{self.when(event)}, after {self.show(later)}, which device {sender} sent later",
             self._sends[content],
             self._sends[later],
             self._gets[device, later],

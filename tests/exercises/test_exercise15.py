@@ -191,7 +191,7 @@ def test_devices_show_their_state():
 
 def test_a_conflict_is_shown_on_a_timeline_and_costs_all_points():
     output = played("WriteAllNetwork", seed=1, level=2).output
-    assert "NOT linearizable: read -> None of client 2 does not fit" in output
+    assert "NOT linearizable: device 2 reads None after it has read the newer 301" in output
     assert "client 3  write 301 -> ?  |-------------->" in output
     assert "Score: 0 of 100" in output
 

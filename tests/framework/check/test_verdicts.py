@@ -110,7 +110,7 @@ EntryOrder(): ask 0*; send 0 1 1; receive 0 1 1; ask 1*; enter 1*
 EntryOrder(): ask 0*; send 0 2 1; receive 0 2 1; send 2 1 2; receive 2 1 2; ask 1*; enter 1*
     device 1 enters
 Fifo(): send 0 1 1*; send 0 1 2*; receive 0 1 2*; receive 0 1 1*
-    device 1 receives message 1 of device 0
+    device 1 receives message 1 of device 0 at 0.3 virtual seconds,
     after message 2, which device 0 sent later
 asked('causal', 5): say 0 why*; deliver 1 why; say 1 so*; deliver 2 so*; deliver 2 why*
     device 2 delivers 'why' of device 0

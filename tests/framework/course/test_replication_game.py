@@ -25,7 +25,7 @@ def test_an_inconsistent_register_has_no_points():
     score.respond(1, "what nobody wrote")
     assert score.points().points == 0
     assert next(score.lines()).startswith(
-        "Consistency: NOT linearizable: read -> what nobody wrote"
+        "Consistency: NOT linearizable: device 1 reads what nobody wrote"
     )
 
 

@@ -14,7 +14,7 @@ def counter(value):
     return value.to_bytes(4, "big")
 
 
-SENDS = "device {} sends the token at {} virtual seconds, and it is {}"
+SENDS = "device {} sends the token, and it is {}"
 
 
 @pytest.mark.parametrize(
@@ -22,11 +22,11 @@ SENDS = "device {} sends the token at {} virtual seconds, and it is {}"
     [
         ([token("send", 0, 1), token("receive", 0, 1), token("send", 1, 0)], ""),
         ([("send", 2, 1, 1, {"number": 1}, MonitorRequest)], ""),
-        ([token("send", 1, 2)], SENDS.format(1, 0, "at device 0")),
-        ([token("send", 0, 1), token("send", 0, 2)], SENDS.format(0, 0.1, "on its way")),
+        ([token("send", 1, 2)], SENDS.format(1, "at device 0")),
+        ([token("send", 0, 1), token("send", 0, 2)], SENDS.format(0, "on its way")),
         (
             [token("send", 0, 1), token("receive", 0, 1), token("send", 0, 2)],
-            SENDS.format(0, 0.2, "at device 1"),
+            SENDS.format(0, "at device 1"),
         ),
     ],
     ids=["right", "no token", "never had it", "twice", "kept it"],
