@@ -174,7 +174,7 @@ class Scene:
         picture, devices = self._layout.picture, self._run.devices
         if picture.places or picture.marks or picture.address or len(devices) > SOME:
             return False
-        looks = (self._looks.at(device, (), closely=False) for device in devices)
+        looks = (self._looks.at(device, (), None) for device in devices)
         return sum(any(mark.kind == "cells" for mark in look.marks) for look in looks) > 1
 
     def _network(self) -> Network:
