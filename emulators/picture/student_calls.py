@@ -68,7 +68,7 @@ def is_of_program(file: str) -> bool:
 
 def of_program(frames: Iterable[FrameType]) -> list[FrameType]:
     """Return the frames of a task that belong to its program, without those that began the run."""
-    found = []
+    found: list[FrameType] = []
     for frame in frames:
         if frame.f_code is _BODY_OF_TASK:
             return found
