@@ -168,8 +168,8 @@ export class Player {
       showState(find("#state"), device);
       showCode(find("#code"), device.place, this.story.sources);
     }
-    for (const show of [() => this.network.show(step, selected, together), () => this.spacetime.show(step, selected, this.causes, together)])
-      try { show(); } catch (error) { console.error(error); }
+    this.network.show(step, selected, together);
+    this.spacetime.show(step, selected, this.causes, together);
   }
 
   private showPosition(): void {
