@@ -40,9 +40,12 @@ export function showCode(card: HTMLElement, place: Place | null, sources: Excerp
   if (source?.lines[lit] === undefined) return lines.replaceChildren(make("div", "soft", "No line at this step"));
   const first = Math.max(0, lit - LINES_AROUND);
   const texts = source.lines.slice(first, lit + LINES_AROUND);
+  const seen = Math.ceil(lines.clientHeight / parseFloat(getComputedStyle(lines).lineHeight) / 2);
+  const indents = source.lines.slice(Math.max(0, lit - seen), lit + seen + 1).map((text) => text.search(/\S/));
+  const margin = Math.min(...indents.filter((indent) => indent >= 0)); // which all lines in view have
   const rows = texts.map((text, at) => {
     const words = make("code", "", ...(text.trimStart() || " ").split(/(?<=[.(])/).flatMap((part) => [part, make("wbr")]));
-    words.style.marginLeft = `min(${Math.max(0, text.search(/\S/)) / 2}ch, 35%)`; // a narrow card has no room for more
+    words.style.marginLeft = `min(${Math.max(0, text.search(/\S/) - margin) / 2}ch, 35%)`; // a narrow card has no room for more
     return make("div", "", make("span", "number", String(source.first + first + at)), words);
   });
   const here = rows[lit - first]!;

@@ -4,12 +4,13 @@ import type { Caption, Light, Step } from "./description";
 import { coloured, find, make } from "./elements";
 
 /** The sizes that a long line tries, before it takes more room. The style sheet has the least. */
-const SCALES = [1, 0.85, 0.72, 0.6, 0.5];
+const SCALES = [1, 0.85, 0.78, 0.7, 0.6, 0.5];
 
 /** Show the sentences of a step; `together`, those of its whole broadcast. */
 export function showHeadline(step: Step, together: boolean): void {
   const { above, broadcast, failure } = step;
   find("#above").replaceChildren(...coloured(above));
+  find("#before").hidden = !above.length;
   find("#above").className = step.is_rule ? "soft" : "";
   find("#sentence").replaceChildren(...coloured(together && broadcast ? broadcast.sentence : step.sentence));
   find("#sentence").className = step.tone;

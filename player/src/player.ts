@@ -11,6 +11,8 @@ import { EVERY_STEP, type StepFilter } from "./step_filter";
 
 /** A frame that has room for state and code only if it is asked to. */
 const SMALL = "(min-width: 600px) and ((max-width: 899px) or (max-height: 559px))";
+/** There all cards stand below each other, so that none takes the room of another. */
+const PHONE = "(max-width: 599px)";
 
 export class Player {
   readonly run: Run;
@@ -141,7 +143,8 @@ export class Player {
   }
 
   private get isUnfolded(): boolean {
-    return this.unfolded.get(this.isFocused) ?? !(this.isFocused || matchMedia(SMALL).matches);
+    if (matchMedia(PHONE).matches) return true;
+    return this.unfolded.get(this.isFocused) ?? !(this.isFocused || matchMedia(SMALL).matches || !find("#events").hidden);
   }
 
   toggleDetails(): void {

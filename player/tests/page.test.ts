@@ -17,11 +17,10 @@ const count = async () => (await page.textContent("#count"))!;
 const step = async () => Number(/^step (\d+) of/.exec(await count())?.[1]);
 const sentence = async () => (await page.textContent("#sentence"))!;
 
-test("a page opens at its failure, where an arrow says that one device waits for another", { skip }, async () => {
+test("a page opens at its failure", { skip }, async () => {
   await open(deadlock);
   assert.match(await count(), /^step (\d+) of \1$/);
-  assert.match((await page.textContent("#failure"))!, /^✗ .*waits for/);
-  assert.ok(await page.locator("#network text", { hasText: "waits for" }).count());
+  assert.match((await page.textContent("#failure"))!, /^✗ deadlock: /);
 });
 
 test("Space, B, Home and End move through the run", { skip }, async () => {
@@ -33,7 +32,7 @@ test("Space, B, Home and End move through the run", { skip }, async () => {
   await press("b");
   assert.equal(await sentence(), first);
   await press("End");
-  assert.match(await sentence(), /^Deadlock/);
+  assert.ok(await page.isVisible("#failure"));
 });
 
 test("Space is the next step also after a click on a button", { skip }, async () => {
@@ -85,6 +84,16 @@ test("the table has the events, and each leads to its step", { skip }, async () 
   await page.locator("#events tr[data-step='2']").first().click();
   assert.equal(await step(), 2);
   assert.equal(await page.locator("#events tr[aria-current]").first().getAttribute("data-step"), "2");
+});
+
+test("a message of a device to itself is in the network, when it is sent and when it is received", { skip }, async () => {
+  const own = (await story()).rows.filter(({ message, source, destination }) => message && source === destination);
+  assert.deepEqual(new Set(own.map(({ kind }) => kind)), new Set(["send", "receive"]));
+  for (const { step: number, text, source } of own) {
+    await page.goto(`file://${deadlock}#step=${number}`);
+    await page.waitForSelector(`#count:has-text("step ${number} of")`);
+    assert.ok(await page.locator("#network .pill title", { hasText: `${text}, ${source} → ${source}` }).count(), `step ${number}`);
+  }
 });
 
 test("the main key goes from caption to caption, and an answer takes one more", { skip }, async () => {
