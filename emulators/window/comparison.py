@@ -88,6 +88,9 @@ def _later_message(walk: Walk, broken: set[str], last: int) -> str:
             stepper.act("delay", envelope.serial)
             stepper.go_to(until)
             is_avoided = not broken & _broken(walk)
+        if stepper.position < until and not stepper.ended:
+            branch.children.remove(stepper.branch)
+            raise UsageError("the search was stopped")
         if is_avoided:
             return (
                 f"if device {envelope.destination} gets {message_label(envelope)} "

@@ -16,7 +16,8 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
-from emulators.picture.description import NOBODY
+from emulators.picture.description import NOBODY, Step
+from emulators.picture.failures import DEADLOCK
 from emulators.picture.sentences import named
 from emulators.picture.step_filter import StepFilter
 from emulators.window.actions import Actions
@@ -291,14 +292,9 @@ class Footer(QWidget):
         """Show the parts that can do something here, as far as there is room."""
         snapshot, buttons = self.session.snapshot, self.buttons
         is_failure = snapshot is not None and snapshot.step.is_focused
-        is_violated = (
-            is_failure
-            and snapshot is not None
-            and any(light.holds is False for light in snapshot.lights)
-        )
         named_parts: dict[str, QWidget] = {**buttons, "until": self.until, "side": self.side}
         hidden = {part for name, part in named_parts.items() if not self._actions[name].isVisible()}
-        if not is_violated:
+        if snapshot is None or not _can_be_avoided(snapshot.step):
             hidden.add(buttons["avoid"])
         if is_failure or snapshot is None or not snapshot.synchronous:
             hidden.add(buttons["round"])
@@ -323,3 +319,10 @@ class Footer(QWidget):
                 widths.pop(part, None)
         for part in self._parts:
             part.setVisible(part in widths)
+
+
+def _can_be_avoided(step: Step) -> bool:
+    """Return whether a step shows a violation or a deadlock, for which another run is sought."""
+    is_violated = any(light.holds is False for light in step.lights)
+    is_stuck = step.failure is not None and step.failure.title == DEADLOCK
+    return step.is_focused and (is_violated or is_stuck)

@@ -19,7 +19,7 @@ from emulators.window.theme import LEAST_TYPE, MARGIN, sized
 from emulators.window.widgets import changes_room
 
 _SMALLER = 0.62
-_ONE_LINE = 0.7
+_ONE_LINE = 0.65
 """Share of its size down to which the headline stays in one line."""
 _LINE = 1.35
 """Height of a line, in sizes of its letters."""

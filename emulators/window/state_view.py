@@ -23,6 +23,8 @@ _NUMBERED = 46
 _MOST_NEEDED = 12
 """Lines up to which the view of the code grows for a lit line that is very long."""
 _LONGEST_BEFORE = 60
+_UNBROKEN = 20
+"""Letters up to which a former value stays in one line."""
 _MAY_BREAK = "\u200b"
 _JOINTS = re.compile(r"(?<=[(\[{=])(?=\w)|(?<=[^\d\s.])(?=\.\w)")
 """Places within a long expression at which a line may end."""
@@ -191,7 +193,8 @@ def _value(text: str, before: str | None, theme: Theme) -> str:
     if before is None:
         return _breakable(text)
     before = before if len(before) <= _LONGEST_BEFORE else f"{before[: _LONGEST_BEFORE - 1]}…"
-    was = f"was&nbsp;{escape(before)}" if before else "new"
+    was = escape(f"was {before}") if before else "new"
+    was = was.replace(" ", "&nbsp;", -1 if len(before) <= _UNBROKEN else 1)
     return (
         f"<span style='background:{theme.lit}'>&nbsp;<b><u>{_breakable(text)}</u></b>&nbsp;</span>"
         f"  <span style='color:{theme.muted}'>{was}</span>"

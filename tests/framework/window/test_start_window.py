@@ -7,9 +7,10 @@ import pytest
 from PyQt6 import sip
 from PyQt6.QtCore import QObject, QSettings, QTimer
 
-from emulators.course.catalog import using_course
+from emulators.course.catalog import current_course, using_course
 from emulators.errors import UsageError
-from emulators.window.app import run_start_window, run_stepping
+from emulators.page.captioned_run import captioned_run
+from emulators.window.app import play_story, run_start_window, run_stepping
 from emulators.window.main_window import MainWindow
 from emulators.window.start_window import StartWindow
 from emulators.window.theme import settings
@@ -165,6 +166,13 @@ def test_stepping_prints_results_and_returns_the_status(
     when_shown(app, MainWindow, finish)
     assert run_stepping(config(tmp_path, TALK.replace("self.heard += 1", edit))) == status
     assert says in getattr(capsys.readouterr(), stream)
+
+
+@pytest.mark.slow
+def test_a_story_plays_until_its_window_is_closed(app, capsys):
+    when_shown(app, MainWindow, finish)
+    assert play_story(captioned_run(current_course()[0])) == 0
+    assert capsys.readouterr() == ("", "")
 
 
 def test_a_recorded_run_is_shown_where_it_was(app, tmp_path):

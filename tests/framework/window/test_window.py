@@ -176,7 +176,7 @@ def test_one_sentence_says_what_happens_and_how_it_ended(shown, session):
     assert "heard" in shown.inspector.state.toPlainText()  # the results
 
 
-def test_no_light_is_green_before_the_end_and_a_deadlock_has_a_red_one():
+def test_no_light_is_green_before_the_end_and_a_deadlock_has_a_red_strip():
     shown = window(RunConfig(4, "Maekawa", "stepping", 3, seed=1))
     try:
         press(shown, Key.Key_Space)
@@ -185,8 +185,8 @@ def test_no_light_is_green_before_the_end_and_a_deadlock_has_a_red_one():
         assert "○ mutual exclusion" in shown.header.lights.text()
         press(shown, Key.Key_Return)
         assert "✓ mutual exclusion" in shown.header.lights.text()
-        assert "✗ deadlock" in shown.header.lights.text()
-        assert "device 0 waits for device 1" in shown.failure.text.lower()
+        assert shown.failure.text.startswith("✗ deadlock: Devices 0 and 1")
+        assert shown.footer.buttons["avoid"].isVisible()
     finally:
         assert shown.session.close()
 
