@@ -157,7 +157,8 @@ class Scene:
         flags = self._flags(index)
         look = self._seen.get(index, UNSEEN)
         before = self._before.get(index, look)
-        view = view_of(index, look, before, flags, self._roles.get(index, ""))
+        role = "" if look.own.get("name") else self._roles.get(index, "")
+        view = view_of(index, look, before, flags, role)
         is_repeated = view.text and any(mark.text == view.text for mark in view.marks)
         return replace(view, text="") if is_repeated else view
 

@@ -1,22 +1,35 @@
-"""Picture of lecture 13: balances, money and tokens on their way, and what nodes have recorded."""
+"""Picture of lecture 13: balances, tokens on their way, and what the nodes have recorded."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
 from emulators.course import Picture
+from emulators.course.attributes import kept
 
 _MOST_RECORDS = 2
+
+
+def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
+    """Return the nodes on a circle, and observer and master in the corners above it."""
+    from emulators.network.topology import circle
+
+    nodes = [(x, 0.15 + 0.85 * y) for x, y in circle(max(0, len(devices) - 2))]
+    return [*nodes, (0.0, 0.0), (1.0, 0.0)] if nodes else []
+
+
+def _channels(device: object) -> list[int]:
+    return kept(device, "others", list) or []
 
 
 def _marks(device: object) -> dict[str, Any]:
     from lectures.lecture13_bank.nodes import Node, Record
 
-    state = vars(device)
-    if not isinstance(device, Node) or not state.get("_is_created"):
+    if not isinstance(device, Node) or not kept(device, "is_created"):
         return {}
-    kept = device.records.items() if isinstance(device.records, dict) else ()
-    records = {snapshot: record for snapshot, record in kept if isinstance(record, Record)}
+    found = kept(device, "records", dict) or {}
+    records = {snapshot: record for snapshot, record in found.items() if isinstance(record, Record)}
     values: dict[str, object] = {"balance": device.balance}
     for snapshot, record in [*records.items()][-_MOST_RECORDS:]:
         caught = [amount for amounts in record.channels.values() for amount in amounts]
@@ -27,13 +40,13 @@ def _marks(device: object) -> dict[str, Any]:
 
 
 def _message_marks(message: object) -> dict[str, Any]:
-    kinds = {kind.__name__ for kind in type(message).__mro__}
-    if "Transfer" in kinds and hasattr(message, "amount"):
-        return {"holds": [f"${message.amount}"]}
-    return {"holds": ["token"]} if "SnapshotToken" in kinds else {}
+    is_token = any(kind.__name__ == "SnapshotToken" for kind in type(message).__mro__)
+    return {"holds": ["token"]} if is_token else {}
 
 
 PICTURE = Picture(
+    places=_places,
+    partners=_channels,
     marks=_marks,
     message_marks=_message_marks,
     sentences={

@@ -11,7 +11,7 @@ from emulators.course.attributes import kept
 
 def _marks(device: object) -> dict[str, Any]:
     token, entries = kept(device, "token"), kept(device, "entries", int)
-    counts = {} if entries is None else {"entries": entries}
+    counts = {} if entries is None else {"tasks done": entries}
     if not token:
         is_waiting = kept(device, "wanted", bool)
         held = ["token"] if _holds_in_library(device) else None

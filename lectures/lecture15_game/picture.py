@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from emulators.course import Picture
+from emulators.course.attributes import kept
 
 
 def _is_a(device: object, name: str) -> bool:
@@ -15,14 +16,19 @@ def _is_a(device: object, name: str) -> bool:
 def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
     """Return the nodes on the left, the gateway in the middle, and the clients on the right."""
     sides = [
-        0.5 if _is_a(device, "Gateway") else float(_is_a(device, "Client")) for device in devices
+        0.6 if _is_a(device, "Gateway") else float(_is_a(device, "Client")) for device in devices
     ]
-    if sides.count(0.5) != 1:
+    if sides.count(0.6) != 1:
         return []
-    return [
-        (x, sides[:index].count(x) / (sides.count(x) - 1) if sides.count(x) > 1 else 0.5)
-        for index, x in enumerate(sides)
-    ]
+    places = []
+    for index, side in enumerate(sides):
+        y = sides[:index].count(side) / (sides.count(side) - 1) if sides.count(side) > 1 else 0.5
+        places.append((side or (y - 0.5) ** 2, y))  # on an arc, nodes do not hide their messages
+    return places
+
+
+def _partners(device: object) -> list[int] | None:
+    return [0] if _is_a(device, "Client") else kept(device, "nodes", list)
 
 
 def _marks(device: object) -> dict[str, Any]:
@@ -38,6 +44,7 @@ def _marks(device: object) -> dict[str, Any]:
 
 PICTURE = Picture(
     places=_places,
+    partners=_partners,
     marks=_marks,
     sentences={
         "value": "{device} now has the value {value}",

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Sequence, Sized
 from typing import TYPE_CHECKING, Any
 
 from emulators.course import Picture
+from emulators.course.attributes import index_of
 
 if TYPE_CHECKING:
     from emulators.Device import Device
@@ -28,7 +29,8 @@ def _marks(device: Device) -> dict[str, Any]:
     is_asking = state.get("waiting") or state.get("inside")
     if is_asking and isinstance(votes, int) and isinstance(coterie, Sized):
         marks["pips"] = {"votes": (max(votes, 0), len(coterie))}  # an Inquire may overtake its Yes
-    if candidate := _askers([state.get("candidate")]):
+    candidate = _askers([state.get("candidate")])
+    if candidate and candidate != [index_of(device)]:
         marks["points"] = {"vote": candidate}
     if isinstance(queue, list) and (deferred := _askers(queue)):
         marks["cells"] = {"queue": deferred}

@@ -22,12 +22,12 @@ SOLUTIONS = Path(__file__).parents[1] / "solutions"
         (10, 45, 2, "chain [da87, 0dd6, 06b0]; pool 2"),
         (11, 16, 5, "keys [27]; fingers → 6, 2, 4"),
         (12, 2, 0, "seeks 3"),
-        (12, 22, 4, "to 3 → 5; hops to 3 2"),
+        (12, 22, 2, "to 3 → 5; route to 3 2 hops"),
         (13, 65, 2, "recording; balance 970; snapshot 1 917 + 53"),
-        (14, 10, 1, "holds token; counter 2; entries 0; queue [2]"),
+        (14, 10, 1, "holds token; counter 2; tasks done 0; queue [2]"),
         (15, 23, 2, "value 101"),
-        (16, 20, 1, "votes 2 of 4; vote → 1"),
-        (16, 24, 0, "vote → 2; queue [1]"),
+        (16, 20, 0, "votes 3 of 4"),
+        (16, 23, 4, "vote → 0; queue [5]"),
     ],
 )
 def test_a_device_shows_what_it_knows_in_the_run_to_watch(lecture, step, device, marks):
