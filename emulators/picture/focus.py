@@ -17,7 +17,7 @@ _DEPTH = 3
 _MOST_HEARD = 4
 """Messages of one kind that a device has collected before a guilty event."""
 _MOST_TRACED = 2
-"""Clients, and answers to them, up to which the messages behind operations are shown."""
+"""Clients up to which the messages behind a wrong answer are shown."""
 _MOST_FAULTS = 2
 _MOST_CLASSES, _MOST_LETTERS = 2, 20
 """Classes of messages that the count of the rest names, and letters of their names together."""
@@ -162,9 +162,8 @@ def focus_on(
         return None
     choice.add_faults(("crash", "restart"), {*choice.lanes})
     if chosen[0].kind == "respond":
-        answers = sorted((row for row in chosen if row.kind == "respond"), key=lambda row: -row.row)
-        for answer in answers[:_MOST_TRACED] if len(choice.lanes) <= _MOST_TRACED else ():
-            choice.add_way_of(answer)
+        if len(choice.lanes) <= _MOST_TRACED:
+            choice.add_way_of(chosen[0])
     else:
         choice.add_faults(("lose",), {event.device for event in chosen})
         receipts = choice.add_causes(event for event in chosen if event.kind not in _AT_CHANNELS)

@@ -162,8 +162,8 @@ def test_a_search_writes_the_page_of_its_counterexample(tmp_path):
     search = ("explore", "--exercises", ROOT / "tests/solutions", "--lecture", 4)
     assert command(*search, "--algorithm", "Maekawa", "--devices", 3, "--html", page).status == 1
     end = story_at(page).steps[-1]
-    assert words(end.sentence) == "Deadlock: devices 0, 1 and 2 wait for ever"
-    assert [(light.name, light.holds) for light in end.lights] == [("deadlock", False)]
+    assert end.verdict == "Deadlock: devices 0, 1 and 2 wait for ever"
+    assert (end.failure.title, end.is_focused) == ("deadlock", True)
 
 
 def test_a_page_that_finds_no_room_costs_no_results(monkeypatch):
