@@ -1,4 +1,4 @@
-"""The picture of routing: the destinations that each device knows, and its route to device 0."""
+"""The picture of routing: the route of each device to device 0, and how many routes it has."""
 
 from __future__ import annotations
 
@@ -10,38 +10,32 @@ from emulators.course.attributes import SEVERAL, index_of, keeps, kept, whole
 Marks = dict[str, Any]
 
 
-def _destinations(table: dict[Any, Any]) -> list[int]:
-    return [to for to, row in table.items() if whole(to) is not None and row is not None]
-
-
 def _marks(device: object) -> Marks:
-    table = kept(device, "routing_table", dict)
+    table, index = kept(device, "routing_table", dict), index_of(device)
     if table is None:
         return {}
-    routes = {"dots": {"routes": _destinations(table)}}
-    if index_of(device) == 0:
-        return {"values": {"hops to 0": 0}, **routes}
-    if 0 not in table:
-        return {"values": {"hops to 0": None}, **routes}
+    routes = {"routes": sum(to != index and row is not None for to, row in table.items())}
+    if index == 0:
+        return {"values": routes}
+    if table.get(0) is None:
+        return {"values": {"to 0:": None, **routes}}
     row, neighbors = table[0], kept(device, "neighbors", SEVERAL) or ()
     if not isinstance(row, (tuple, list)) or len(row) != 2 or whole(row[0]) not in neighbors:
-        return routes  # the row has another form, or its link has failed
-    return {"values": {"hops to 0": row[1]}, "points": {"to 0": whole(row[0])}, **routes}
+        return {"values": routes}  # the row has another form, or its link has failed
+    distance = "1 hop" if row[1] == 1 else f"{row[1]} hops"
+    return {"values": {"to 0:": distance, **routes}, "points": {"next hop": whole(row[0])}}
 
 
 def _message_marks(message: object) -> Marks:
-    if keeps(message, "last_node"):
-        return {"holds": ["packet"]}
-    table = kept(message, "table", dict)
-    return {"dots": {"routes": _destinations(table)}} if table else {}
+    return {"holds": ["packet"] if keeps(message, "last_node") else []}
 
 
 PICTURE = Picture(
     marks=_marks,
     message_marks=_message_marks,
     sentences={
-        "to 0": "{device} now routes to device 0 through {value}",
-        "hops to 0": "{device} notes the distance {value} to device 0",
-        "routes": "{device} learns a route to {value}",
+        "next hop": "{device} now routes to device 0 through {value}",
+        "to 0:": "{device} notes that device 0 is {value} away",
+        "routes": "{device} now has routes to {value} of the others",
     },
 )

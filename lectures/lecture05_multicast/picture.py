@@ -47,7 +47,9 @@ def _role(device: object) -> str:
 
 
 def _marks(device: object) -> Marks:
-    rows = {"delivered": _delivered(device), "held back": _held_back(device)}
+    delivered = _delivered(device)
+    final = None if delivered is None else (delivered, len(delivered))
+    rows = {"delivered": final, "held back": _held_back(device)}
     vector = kept(device, "n_vect", list)
     return {
         "role": _role(device),

@@ -12,6 +12,7 @@ if TYPE_CHECKING:
     from emulators.Device import Device
 
 Marks = dict[str, Any]
+_MOST_IN_A_TABLE = 6
 
 
 def _shown(owner: object, **names: str) -> Marks:
@@ -27,19 +28,21 @@ def _number(owner: object, name: str) -> str | None:
 
 def _paxos(device: object) -> Marks:
     proposer, acceptor = kept(device, "proposer"), kept(device, "acceptor")
-    values = _shown(proposer, prefers="preference")
+    values: Marks = {}
     if keeps(acceptor, "promised_id"):
         values["promised"] = _number(acceptor, "promised_id")
     if keeps(acceptor, "accepted_id"):
         number, value = _number(acceptor, "accepted_id"), kept(acceptor, "accepted_value")
         values["accepted"] = None if number is None or value is None else f"{value} ({number})"
     values |= _shown(kept(device, "application"), decided="decision")
+    values |= _shown(proposer, prefers="preference")
     attempt, promises = _number(proposer, "proposed_id"), kept(proposer, "promises", SEVERAL)
     if attempt is None or promises is None or values.get("decided") is not None:
         return {"values": values}
+    has_proposed = kept(proposer, "has_proposed", bool)
     return {
-        "role": f"tries {attempt}",
-        "bold": kept(proposer, "has_proposed", bool),
+        "role": f"tries {attempt}" if has_proposed or size_of(device) <= _MOST_IN_A_TABLE else "",
+        "bold": has_proposed,
         "values": values,
         "pips": {"promises": (len(promises), size_of(device))},
     }
@@ -59,7 +62,7 @@ def _generals(device: object) -> Marks:
     }
 
 
-def _marks(device: object) -> Marks:
+def _of_algorithm(device: object) -> Marks:
     if keeps(device, "acceptor"):
         return _paxos(device)
     if keeps(device, "consensus") and keeps(device, "heard"):
@@ -70,10 +73,22 @@ def _marks(device: object) -> Marks:
     return {"values": _shown(application, proposed="proposal", decided="decision")}
 
 
-def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
-    from emulators.course.layout import row
+def _marks(device: object) -> Marks:
+    """Return the marks of a device; in a crowd, which shows few, its decision is its role."""
+    marks = _of_algorithm(device)
+    decided = marks["values"].get("decided")
+    if size_of(device) <= _MOST_IN_A_TABLE or decided is None:
+        return marks
+    return {**marks, "role": marks.get("role") or f"decided {decided}", "bold": True}
 
-    return row(devices) if len(devices) <= 6 else ()
+
+def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
+    from emulators.course.layout import column, row
+
+    if len(devices) > _MOST_IN_A_TABLE:
+        return ()
+    has_cells = any("cells" in _of_algorithm(device) for device in devices)
+    return column(devices) if has_cells else row(devices)
 
 
 PICTURE = Picture(

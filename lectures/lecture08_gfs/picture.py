@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 import re
-from typing import Any
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
 
 from emulators.course import Picture
 from emulators.course.attributes import constant_of, index_of, keeps, kept, whole
+
+if TYPE_CHECKING:
+    from emulators.Device import Device
 
 Marks = dict[str, Any]
 
@@ -52,7 +56,14 @@ def _marks(device: object) -> Marks:
     return _master(device) if keeps(device, "metadata") else _client(device)
 
 
+def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
+    from emulators.course.layout import column
+
+    return column(devices) if len(devices) <= 8 else ()
+
+
 PICTURE = Picture(
+    places=_places,
     marks=_marks,
     sentences={
         "chunk": "{device} stores record {value}",

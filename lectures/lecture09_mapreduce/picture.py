@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sized
-from typing import Any
+from collections.abc import Sequence, Sized
+from typing import TYPE_CHECKING, Any
 
 from emulators.course import Picture
-from emulators.course.attributes import SEVERAL, kept, whole
+from emulators.course.attributes import SEVERAL, constant_of, keeps, kept, whole
+
+if TYPE_CHECKING:
+    from emulators.Device import Device
 
 Marks = dict[str, Any]
 
@@ -14,15 +17,12 @@ Marks = dict[str, Any]
 def _mapper(device: object) -> Marks:
     done, left = whole(kept(device, "M_number_files")), kept(device, "M_files_to_process", SEVERAL)
     stored = kept(device, "M_stored_results", dict) or {}
-    parts = sorted(
-        (part, len(words))
-        for part, words in stored.items()
-        if whole(part) is not None and isinstance(words, Sized)
-    )
+    parts = map(stored.get, sorted(part for part in stored if whole(part) is not None))
+    sizes = [str(len(words)) for words in parts if isinstance(words, Sized)]
     return {
         "role": "mapper",
         "pips": {} if done is None or left is None else {"books": (done, done + len(left))},
-        "cells": {"words": [(size, f"part {part}") for part, size in parts]} if parts else {},
+        "values": {"words": " + ".join(sizes)} if sizes else {},
     }
 
 
@@ -39,7 +39,23 @@ def _marks(device: object) -> Marks:
     return {"values": {"result files": len(files)}} if files else {}
 
 
+def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
+    """Return places with client and master on top, mappers on the left, reducers on the right."""
+    workers = [at for at, device in enumerate(devices) if keeps(device, "M_stored_results")]
+    reducers = constant_of(devices[-1], "mapper_process_file", "NUMBER_OF_PARTITIONS") or 0
+    sides = workers[:-reducers], workers[-reducers:]
+    if workers != [*range(2, len(devices))] or not all(0 < len(side) <= 3 for side in sides):
+        return ()
+    below = [
+        (x, 0.4 + 0.6 * at / max(1, len(side) - 1))
+        for x, side in enumerate(sides)
+        for at in range(len(side))
+    ]
+    return [(0.1, 0), (0.5, 0), *below]
+
+
 PICTURE = Picture(
+    places=_places,
     marks=_marks,
     sentences={
         "books": "{device} has counted {value} books",

@@ -23,7 +23,7 @@ def shown(lecture, device):
     [
         (0, "PingPong", 3, {}, 0, {"pongs": (2, 2)}),
         (1, "Gossip", 3, {}, 1, {"knows": (0, 1, 2)}),
-        (2, "TerminatingRip", 5, {}, 2, {"hops to 0": "2", "to 0": (1,), "routes": (0, 1, 3, 4)}),
+        (2, "TerminatingRip", 5, {}, 2, {"to 0:": "2 hops", "next hop": (1,), "routes": "4"}),
         (4, "TokenRing", 3, {"max_rounds": 1}, 1, {}),
         (4, "TokenRing", 3, {"max_rounds": 2}, 1, {"token": ()}),
         (
