@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 from emulators.course import Picture
-from emulators.course.attributes import SEVERAL, index_of, keeps, kept
+from emulators.course.attributes import SEVERAL, index_of, keeps, kept, whole
 
 if TYPE_CHECKING:
     from emulators.Device import Device
@@ -22,15 +22,21 @@ def _delivered(device: object) -> list[Any] | None:
     return [content for event, content in pairs if event == "deliver"]
 
 
+def _waits(key: object, counts: list[Any], index: int | None) -> bool:
+    """Return whether a (sender, number) of another device is beyond those delivered from it."""
+    if type(key) is not tuple or len(key) != 2 or None in map(whole, (*key, *counts)):
+        return False
+    sender, number = key
+    return bool(sender != index and sender < len(counts) and number > counts[sender])
+
+
 def _held_back(device: object) -> list[str] | None:
     """Return the contents that have come and must wait; None if the device has no such queue."""
     held, received = kept(device, "hb_q", (list, dict)), kept(device, "received", dict)
     if held is None and received is not None and keeps(device, "g_seq"):
         held = received
     elif held is None and received is not None and (counts := kept(device, "seq_numbers", list)):
-        done = {(sender, at + 1) for sender, count in enumerate(counts) for at in range(count)}
-        others = (key for key in received if type(key) is tuple and key[0] != index_of(device))
-        held = [received[key] for key in others if key not in done]
+        held = [found for key, found in received.items() if _waits(key, counts, index_of(device))]
     if held is None:
         return None
     messages = held.values() if isinstance(held, dict) else held

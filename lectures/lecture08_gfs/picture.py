@@ -26,7 +26,8 @@ def _servers(found: object) -> list[int]:
 
 def _master(device: object) -> Marks:
     chunk = _first(device, "metadata")
-    return {"dots": {"replicas": _servers(chunk[-1])}} if chunk and type(chunk) is tuple else {}
+    servers = _servers(chunk[-1]) if chunk and type(chunk) is tuple else []
+    return {"values": {"chunk on": ", ".join(map(str, servers))}} if servers else {}
 
 
 def _chunk_server(device: object) -> Marks:
@@ -42,12 +43,9 @@ def _chunk_server(device: object) -> Marks:
 
 
 def _client(device: object) -> Marks:
-    stored, servers = whole(kept(device, "records_stored")), _servers(kept(device, "locations"))
+    stored = whole(kept(device, "records_stored"))
     wanted = constant_of(device, "present_record", "RECORDS_PER_CLIENT")
-    return {
-        "pips": {} if stored is None or wanted is None else {"stored": (stored, wanted)},
-        "points": {"writes to": servers[0]} if servers else {},
-    }
+    return {} if stored is None or wanted is None else {"pips": {"stored": (stored, wanted)}}
 
 
 def _marks(device: object) -> Marks:
@@ -69,8 +67,7 @@ PICTURE = Picture(
         "chunk": "{device} stores record {value}",
         "primary": "{device} becomes the primary of the chunk",
         "replica": "{device} becomes a replica of the chunk",
-        "replicas": "{device} notes {value} among the replicas of the chunk",
+        "chunk on": "{device} notes that the chunk is on {value}",
         "stored": "{device} is told that {value} records are stored",
-        "writes to": "{device} learns that {value} is the primary",
     },
 )

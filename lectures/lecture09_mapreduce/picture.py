@@ -19,11 +19,8 @@ def _mapper(device: object) -> Marks:
     stored = kept(device, "M_stored_results", dict) or {}
     parts = map(stored.get, sorted(part for part in stored if whole(part) is not None))
     sizes = [str(len(words)) for words in parts if isinstance(words, Sized)]
-    return {
-        "role": "mapper",
-        "pips": {} if done is None or left is None else {"books": (done, done + len(left))},
-        "values": {"words": " + ".join(sizes)} if sizes else {},
-    }
+    values = {} if done is None or left is None else {"books": f"{done} of {done + len(left)}"}
+    return {"role": "mapper", "values": values | ({"words": " + ".join(sizes)} if sizes else {})}
 
 
 def _marks(device: object) -> Marks:
@@ -47,19 +44,18 @@ def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
     if workers != [*range(2, len(devices))] or not all(0 < len(side) <= 3 for side in sides):
         return ()
     below = [
-        (x, 0.4 + 0.6 * at / max(1, len(side) - 1))
+        (x, 0.3 + 0.7 * at / max(1, len(side) - 1))
         for x, side in enumerate(sides)
         for at in range(len(side))
     ]
-    return [(0.1, 0), (0.5, 0), *below]
+    return [(0.3, 0), (0.7, 0), *below]
 
 
 PICTURE = Picture(
     places=_places,
     marks=_marks,
     sentences={
-        "books": "{device} has counted {value} books",
-        "mapper": "{device} becomes a mapper",
+        "books": "{device} has mapped {value} books",
         "part": "{device} becomes the reducer of partition {value}",
         "results": "{device} has {value} results",
         "fetched": "{device} has fetched its part from {value} mappers",

@@ -1,5 +1,8 @@
 """The marks that lectures 0 to 9 declare: what they show of a device at the end of a run."""
 
+import random
+from types import SimpleNamespace
+
 import pytest
 
 from emulators.course.catalog import LECTURES
@@ -55,3 +58,27 @@ def test_marks_show_what_a_device_has_achieved(lecture, algorithm, devices, opti
     device = result.devices[index]
     assert shown(lecture, device) == marks
     assert shown(lecture, object.__new__(type(device))) == {}, "before its __init__ it has none"
+
+
+NAMES = """is_ping rec_ping rec_pong
+secrets routing_table neighbors waiting state grants heard granted
+has_token request_time voting_set voted token rn ln queue leader application history hb_q received
+seq_numbers g_seq s_seq groups n_vect acceptor proposer promised_id accepted_id proposed_id promises
+consensus v decision metadata localchunks chunkservers records_stored role M_stored_results
+M_number_files M_files_to_process number_finished_reducers number_partitions result_files"""
+UNUSUAL = [None, -1, 2, True, "a", [], [None], ("a", 1), {1}, {0: ()}, {0: [[1], 2]}, {(): 1}]
+
+
+@pytest.mark.parametrize("lecture", [0, 1, 2, 4, 5, 6, 7, 8, 9])
+def test_a_student_may_keep_anything_in_the_attributes(lecture):
+    draw, picture = random.Random(1), LECTURES[lecture].picture
+
+    def holder(*contents):
+        names = draw.sample(NAMES.split(), draw.choice((10, 40)))
+        attributes = {name: draw.choice(contents) for name in names}
+        return SimpleNamespace(_id=1, _number_of_devices=3, **attributes)
+
+    for _ in range(200):
+        device = holder(*UNUSUAL, holder(*UNUSUAL), SimpleNamespace(name="MAPPER"))
+        for read in filter(None, (picture.marks, picture.message_marks)):
+            marks_of(read(device))
