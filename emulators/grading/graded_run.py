@@ -276,8 +276,9 @@ class GradedRun:
     def length(self) -> int:
         """Number of events up to the violation, to find the shortest failed run."""
         guilty = {identity(event) for one in self.violations[:1] for event in one.events}
+        called = max((time for kind, time, *_ in guilty if kind == "call"), default=-1)  # no event
         events = enumerate(self.trace if guilty else (), start=1)
-        places = (n for n, event in events if identity(event) in guilty)
+        places = (n for n, event in events if identity(event) in guilty or event[1] <= called)
         return max(places, default=len(self.trace))
 
     @property

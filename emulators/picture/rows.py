@@ -9,11 +9,12 @@ from types import SimpleNamespace
 
 from msgspec.structs import replace
 
+from emulators.check.describe_violations import message_label
 from emulators.course.layout import Layout
 from emulators.errors import Unresponsive
 from emulators.picture.description import EventRow, Mark
 from emulators.picture.looks import Looks
-from emulators.picture.sentences import event_text, message_label, shown
+from emulators.picture.sentences import event_text, shown
 from emulators.picture.student_calls import StudentCalls
 from emulators.trace.events import MESSAGE_KINDS, RawEnvelope, RawEvent, open_envelope
 
@@ -30,6 +31,8 @@ class EventRows:
         self._layout, self._looks, self._student_calls = layout, looks, student_calls
         self._sent: dict[int, EventRow] = {}
         self._first_round = 0
+        self._only_asks: dict[int | None, bool] = {}
+        """Whether a client's operation has no argument, so that even None is its result."""
 
     def add(self, event: RawEvent, step: int, line: int) -> None:
         """Add an event of a step, which has happened at a line of the program."""
@@ -39,6 +42,10 @@ class EventRows:
             rows.append(self._of_message(event, device, step, line))
         elif kind != "round":
             text = shown(event_text(kind, subject))
+            if kind == "invoke":
+                self._only_asks[device] = subject[1] is None
+            elif kind == "respond" and subject is None and self._only_asks.get(device):
+                text = "None"
             rows.append(EventRow(len(rows), kind, time, device, step, text, line))
         elif rows and rows[-1].kind == kind and rows[-1].step == step:
             rows[-1] = replace(rows[-1], time=time, text=f"Rounds {self._first_round} to {subject}")

@@ -12,7 +12,7 @@ from typing import Any
 from emulators.errors import Failure, legible, listed, safe_str
 from emulators.picture.description import DeviceView, EventRow, Part, Sentence
 from emulators.trace.console_and_log_files import LIAR, groups_as_text
-from emulators.trace.events import is_of_framework, open_envelope
+from emulators.trace.events import is_of_framework
 
 Names = Mapping[int, str]
 """What devices are called that have a name of their own, or lie."""
@@ -49,27 +49,6 @@ SENTENCES = {
 """By kind of event. A `{device}` is the one at which it happens; a failure is that of all."""
 
 _MOST = 300
-_ROUTE = re.compile(
-    r"^(?P<type>[^:]*?)\W*\b\d+\s*(?:->|→|to)\s*\d+\b[\s:,;]*(?P<content>.*)$", re.DOTALL
-)
-
-_ONE_FIELD = re.compile(r"^\w+=([^\s,]*)$")
-
-
-def message_label(envelope: Any) -> str:
-    """Return a short label for a message: its text without sender and destination."""
-    text = safe_str(open_envelope(envelope))
-    route = _ROUTE.match(text)
-    if route is not None:
-        content, name = route["content"].strip(), route["type"].strip()
-        content = _ONE_FIELD.sub(r"\1", content)
-        if not content:
-            text = name.removesuffix("Message")
-        else:
-            says = name.endswith("Message") and not content.startswith("(")
-            text = content if says else f"{name.removesuffix('Message')} {content}"
-    text = text.strip() or envelope[4].__name__
-    return text if len(text) <= _MOST else f"{text[: _MOST - 1]}…"
 
 
 def event_text(kind: str, subject: Any) -> str:
@@ -147,6 +126,8 @@ def sentence_of(event: EventRow, names: Names, template: str = "") -> Sentence:
     kind = "failure" if event.kind == "fail" and event.device is None else event.kind
     ends = (named(end, names) for end in (event.device, event.source, event.destination))
     template = template or SENTENCES.get(kind, "{device}: {text}")
+    if not event.text:
+        template = template.removesuffix(": {text}")
     return _sentence(template, event.text, kind in ("send", "receive"), *ends)
 
 

@@ -22,7 +22,7 @@ def waits_of(run: Simulation) -> dict[int, list[int]]:
     requests = run.critical_section.requests
     return {
         device: [other for other in run.ids if other in others and other != device]
-        for device, others in sorted(requests._open.items() if requests else ())
+        for device, others in sorted(requests.unanswered.items() if requests else ())
     }
 
 

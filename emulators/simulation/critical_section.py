@@ -65,6 +65,11 @@ class OpenRequests(Observer):
         """Whether some device waits for the critical section."""
         return bool(self._open)
 
+    @property
+    def unanswered(self) -> dict[int, list[int]]:
+        """For each device that waits: those that have not answered its request."""
+        return {device: list(others) for device, others in self._open.items()}
+
     def is_served_at_once(self, device: int, time: int) -> bool:
         """Return whether a device has asked at this time, and waits no more."""
         return self._asked.get(device) == time and device not in self._open

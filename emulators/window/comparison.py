@@ -5,10 +5,11 @@ from __future__ import annotations
 import contextlib
 import sys
 
+from emulators.check.describe_violations import message_label
 from emulators.errors import UsageError
 from emulators.picture.description import STEPS, EventRow
 from emulators.picture.lookahead import Lookahead
-from emulators.picture.sentences import message_label, names_of, plain, with_devices
+from emulators.picture.sentences import names_of, plain, with_devices
 from emulators.runs.breakpoints import violated
 from emulators.runs.run import RunConfig, in_steps
 from emulators.runs.stepper import Stepper, without_output

@@ -132,6 +132,8 @@ def contents(run):
 class StaysUntilAllAreServed(Liar):
     """A client that tells no server to quit: others may still wait for their answers."""
 
+    is_truthful = True
+
     def sends(self, message):
         """Return the message, unless it says to quit."""
         return [] if type(message).__name__ == "QuitMessage" else [message]
@@ -436,6 +438,7 @@ def test_many_clients_append_at_the_same_time(submission):
 class LosesAnswers(Liar):
     """The first answer to each client is lost."""
 
+    is_truthful = True
     answered: frozenset = frozenset()
 
     def sends(self, message):
