@@ -6,10 +6,24 @@ from collections.abc import Sequence
 from typing import Any
 
 from emulators.course import Picture
-from emulators.course.attributes import kept
+from emulators.course.attributes import kept, size_of
 
 _DIGITS = 4
 """So much of its hash names a block."""
+_IN_A_TABLE = range(7, 13)
+"""With so many devices only a table has room for all chains."""
+
+
+def _places(devices: Sequence[object]) -> Sequence[tuple[float, float]]:
+    from emulators.course.layout import column
+
+    return column(devices) if len(devices) in _IN_A_TABLE else ()
+
+
+def _partners(device: object) -> Sequence[int]:
+    """Return the miner of a client; a miner deals with all miners, which have the even indices."""
+    miner = kept(device, "my_miner", int)
+    return range(0, size_of(device), 2) if miner is None else [miner]
 
 
 def _chain(holder: object) -> Sequence[tuple[str, str]]:
@@ -31,6 +45,8 @@ def _marks(device: object) -> dict[str, Any]:
 
 
 PICTURE = Picture(
+    places=_places,
+    partners=_partners,
     chain=_chain,
     marks=_marks,
     sentences={

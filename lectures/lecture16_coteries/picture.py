@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence, Sized
+from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from emulators.course import Picture
-from emulators.course.attributes import index_of
+from emulators.course.attributes import SEVERAL, index_of, kept
 
 if TYPE_CHECKING:
     from emulators.Device import Device
@@ -23,16 +23,14 @@ def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
 
 
 def _marks(device: Device) -> dict[str, Any]:
-    state = vars(device)
-    votes, coterie, queue = state.get("yes_votes"), _coterie(device), state.get("queue")
+    votes, coterie = kept(device, "yes_votes", int), kept(device, "coterie", SEVERAL)
     marks: dict[str, Any] = {}
-    is_asking = state.get("waiting") or state.get("inside")
-    if is_asking and isinstance(votes, int) and isinstance(coterie, Sized):
+    if (kept(device, "waiting") or kept(device, "inside")) and votes is not None and coterie:
         marks["pips"] = {"votes": (max(votes, 0), len(coterie))}  # an Inquire may overtake its Yes
-    candidate = _askers([state.get("candidate")])
+    candidate = _askers([kept(device, "candidate")])
     if candidate and candidate != [index_of(device)]:
         marks["points"] = {"vote": candidate}
-    if isinstance(queue, list) and (deferred := _askers(queue)):
+    if deferred := _askers(kept(device, "queue", list) or ()):
         marks["cells"] = {"queue": deferred}
     return marks
 
