@@ -159,6 +159,8 @@ class Scene:
         before = self._before.get(index, look)
         role = "" if look.own.get("name") else self._roles.get(index, "")
         view = view_of(index, look, before, flags, role)
+        if view.changes and any(look.marks for look in self._seen.values()):
+            view = replace(view, changes=())
         is_repeated = view.text and any(mark.text == view.text for mark in view.marks)
         return replace(view, text="") if is_repeated else view
 
