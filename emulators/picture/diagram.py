@@ -241,7 +241,7 @@ class Diagram:
             text = "✗ " * (weight == 3) + self._history.rows[arrow.start].text
             style = {3: _WRONG, 2: Style("on_color", ink, ink, True)}.get(weight)
             arc = Box(*line.top, 0, line.rise)
-            places = around(arc, 0.15) if line.rise else along(line.tail, line.tip)
+            places = around(arc, 0.35) if line.rise else along(line.tail, line.tip)
             most = math.inf if weight else 2.9 if is_fitted else 0.85
             if arrow.group not in self._said and self.labels.add(
                 text, style or Style(ink, outline=ink), places, most, arrow.group

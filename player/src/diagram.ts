@@ -125,7 +125,7 @@ export class Diagram {
     for (const { arrow, weight, tail, tip, rise } of isFitted ? lines : lines.slice(0, 6)) {
       const [ink, text] = [inkOf(arrow.source), (weight === 3 ? "✗ " : "") + this.story.rows[arrow.start]!.text];
       const style = weight === 3 ? WRONG : weight === 2 ? { ...WRONG, fill: ink, outline: ink } : { ink, outline: ink };
-      const places = rise ? around([(tail[0] + tip[0]) / 2, tail[1] - rise, 0, rise], 0.15) : along(tail, tip);
+      const places = rise ? around([(tail[0] + tip[0]) / 2, tail[1] - rise, 0, rise], 0.35) : along(tail, tip);
       if (!this.said.has(arrow.group) && this.labels.add(text, style, places, weight ? Infinity : isFitted ? 2.9 : 0.85, arrow.group))
         this.said.add(arrow.group);
     }
