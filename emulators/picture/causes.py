@@ -44,7 +44,9 @@ class CausalCone:
 def relation_to(history: EventIndex, row: int) -> Callable[[int], str] | None:
     """Return a function that says what any event is to this one, if this one has a cone."""
     cone = causal_cone(history, row)
-    return cone and (lambda other: cone.relation(other, device_of_step(history, other)))
+    if cone is None:
+        return None
+    return lambda other: cone.relation(other, device_of_step(history, other))
 
 
 def causal_cone(history: EventIndex, row: int) -> CausalCone | None:

@@ -64,7 +64,7 @@ def lanes(grid: Grid, spans: Sequence[Span], selected: int) -> Iterator[Shape]:
     for span in spans:
         if span.kind == "partition":
             left, right = stretch(grid, span)
-            area = left, TOP, right - left, grid.bottom - TOP, 0
+            area = left, TOP, right - left, grid.bottom - TOP, 0.0
             yield Shape("box", area, fill="bad", opacity=0.1)
             yield Shape("line", (left, TOP, left, grid.bottom), "bad", dash="dashed")
     height = min(1.2, grid.lane / 2)

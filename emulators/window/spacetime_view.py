@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, cast
 
 from PyQt6.QtCore import QEvent, QPointF, Qt
 from PyQt6.QtGui import (
-    QFontInfo,
     QHelpEvent,
     QKeyEvent,
     QMouseEvent,
@@ -27,17 +26,17 @@ from emulators.picture.diagram_grid import AFTER, COLUMN, Grid, Viewport, focus_
 from emulators.picture.diagram_ground import strip
 from emulators.picture.diagram_labels import wrapped
 from emulators.picture.history import FLYING, LOST, NOBODY, EventIndex
+from emulators.picture.network_layout import em_of
 from emulators.picture.sentences import names_of, words_of
 from emulators.picture.shapes import Point
 from emulators.window.painting import paint
-from emulators.window.theme import as_tooltip, color
+from emulators.window.theme import LEAST_TYPE, as_tooltip, color
 from emulators.window.widgets import describe_widget
 
 if TYPE_CHECKING:
     from emulators.window.session import Session
     from emulators.window.snapshot import Snapshot
 
-_LEAST_EM = 16
 _WIDEST, _NARROWEST = 6.0, 0.0001
 _BEFORE = 6
 """Events before the first difference that a comparison shows."""
@@ -102,7 +101,8 @@ class SpaceTimeView(QAbstractScrollArea):
     @property
     def em(self) -> float:
         """The size of the letters in pixels."""
-        return max(_LEAST_EM * self._session.theme.font_scale, QFontInfo(self.font()).pixelSize())
+        least = LEAST_TYPE * self._session.theme.font_scale
+        return em_of(self.surface.width(), self.surface.height(), least)
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         if (snapshot.branch, snapshot.position) != self._compared_at:

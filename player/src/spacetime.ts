@@ -4,6 +4,7 @@ import type { Step } from "./description";
 import { Diagram } from "./diagram";
 import { AFTER, COLUMN, focusOf, gridOf } from "./diagram_grid";
 import { painted } from "./drawing";
+import { emOf } from "./network_layout";
 import type { Run } from "./run";
 
 export class SpaceTimeView {
@@ -40,7 +41,7 @@ export class SpaceTimeView {
     const { width, height } = this.svg.getBoundingClientRect();
     if (!width || !height) return;
     const { story } = this.run, focus = focusOf(step);
-    const em = this.em = parseFloat(getComputedStyle(this.svg).fontSize);
+    const em = this.em = emOf(width, height, parseFloat(getComputedStyle(this.svg).fontSize));
     this.shown = [step, selected, causes, together];
     this.isUnfolded &&= !!focus;
     const relation = causes ? relationTo(this.run, step.event) : null;
