@@ -1,6 +1,7 @@
 """Draws the pictures of the lectures from real runs: python3 docs/lectures/pictures/draw_runs.py.
 
 A picture shows all events of a short run, or only the messages whose text matches a pattern.
+It marks no failure.
 """
 
 import re
@@ -18,6 +19,8 @@ from emulators.start.bootstrap import ensure  # noqa: E402
 
 if __name__ == "__main__":
     ensure()
+
+from msgspec.structs import replace  # noqa: E402
 
 from emulators.cli.main import main  # noqa: E402
 from emulators.page.export_formats import recorded_data  # noqa: E402
@@ -65,6 +68,7 @@ def picture(lecture: str) -> str:
         main([*run, "--exercises", str(exercises), "--quiet", "--record", str(recording)])
         data, _ = recorded_data(recording, exercises)
     story = story_in(data)
+    story = replace(story, steps=(replace(story.steps[-1], failure=None),))
     return svg_of(story, [event.row for event in story.rows if explains(event, shown)])
 
 
