@@ -16,13 +16,13 @@ from emulators.course.layout import MOST_DEVICES, Places
 from emulators.network.topology import circle
 from emulators.picture import links
 from emulators.picture.block_tree import trees_of
-from emulators.picture.cards import FEW, SOME, Card, Face, card_of
+from emulators.picture.cards import FEW, SOME, Card, Face, card_of, disc_of
 from emulators.picture.description import DeviceView, EventRow, Mark, Network, Step
 from emulators.picture.drawing import Shape
 from emulators.picture.links import Link
 from emulators.picture.mark_table import Table, tables_of
 from emulators.picture.mark_tiles import Company, center_of, hexagon, legend_of_cells
-from emulators.picture.tiles import Tile, fitted, room_for, words
+from emulators.picture.tiles import Tile, beside, fitted, room_for, words
 
 
 class Stage(Struct, frozen=True):
@@ -43,6 +43,7 @@ class Stage(Struct, frozen=True):
 class Board(Struct, frozen=True):
     """The network at a step. Those in `front` are the acting device and the guilty ones.
 
+    If a device acts, its disc is `acting`.
     `links` are always drawn, and of `routes` that of the selected or acting device. The messages
     at hand are `together` if a broadcast is one step. Of `tables` and of `trees` of blocks the
     first that fits is shown; `notes` stand below the picture.
@@ -51,6 +52,7 @@ class Board(Struct, frozen=True):
     stage: Stage
     cards: tuple[Card, ...]
     front: tuple[int, ...] = ()
+    acting: tuple[Shape, ...] = ()
     messages: tuple[Link, ...] = ()
     together: tuple[Link, ...] = ()
     notes: tuple[Tile, ...] = ()
@@ -64,64 +66,80 @@ class Boards:
     """Makes the boards of the steps of a run. What has not changed is not drawn again."""
 
     def __init__(self) -> None:
+        self._shown: object = None
+        self._board = Board(Stage((), 0, ()), ())
         self._setting: object = None
-        self._drawn: dict[int, tuple[DeviceView, tuple[bool, bool], Face, Card]] = {}
-        self._cards: tuple[Card, ...] = ()
+        self._drawn: dict[int, tuple[DeviceView, bool, Face, Card]] = {}
 
     def of(self, step: Step, rows: Sequence[EventRow], flying: int) -> Board:
         """Return the board of a step, at which so many messages are `flying`."""
+        indices = range(len(step.devices))
+        accused = step.failure.devices if step.failure and step.is_focused else ()
+        guilty = tuple(index for index in accused if index in indices)
+        shown = step.devices, step.network, step.blocks, step.failure, guilty
+        if shown != self._shown:
+            self._shown, self._board = shown, self._at_rest(step, guilty)
+        board, acting = self._board, tuple[Shape, ...]()
+        if step.actor in indices:
+            acting = disc_of(step.devices[step.actor], board.stage.radius, True, step.actor in guilty)
+        return replace(
+            board,
+            front=tuple(dict.fromkeys((step.actor, *guilty))) if acting else guilty,
+            acting=acting,
+            messages=links.messages_of(step, rows, together=False),
+            together=links.messages_of(step, rows, together=True) if step.broadcast else (),
+            notes=board.notes + _on_their_way(flying),
+        )
+
+    def _at_rest(self, step: Step, guilty: Sequence[int]) -> Board:
+        """Return the board of a step without its acting device and its messages."""
         views, network = step.devices, step.network
         labels = tuple([view.label for view in views])
         stage, line = _stage(network, labels)
-        guilty = step.failure.devices if step.failure and step.is_focused else ()
-        guilty = tuple(index for index in guilty if 0 <= index < len(views))
         few = views if len(views) <= MOST_DEVICES else ()
         pointers = tuple(tuple(m for m in view.marks if m.kind == "points") for view in few)
         arrows = () if line else tuple(link for _, link in links.arrows_of(pointers))
-        routes, folded = tuple[tuple[Link, ...], ...](), 0
+        routes, folded = tuple[tuple[Link, ...], ...](), ""
         if len(arrows) > links.MOST_POINTERS:
-            routes, folded = links.routes_of(pointers), len(arrows)
+            routes, folded = links.routes_of(pointers), f"{len(arrows)} pointers, some shown"
             arrows = tuple(link for link in arrows if {link.source, link.destination} & {*guilty})
         if not line and not any(pointers):
             routes = links.partners_of(tuple(view.related for view in few))
         logs = _logs(few)
         company = Company(labels, tuple((name, center_of(marks)) for name, marks in logs.items()))
-        faces = self._draw(step, company, stage, guilty, has_arrows=not line)
-        has_final = any(mark.numbers for marks in logs.values() for mark in marks)
-        legend = (legend_of_cells(),) if has_final else ()
-        crowd = 0 if stage.room else sum(bool(face.marks) for face in faces)
+        faces, cards = self._draw(views, company, stage, guilty, has_arrows=not line)
+        notes = _partitions(network, labels)
+        if not stage.room and any(face.marks for face in faces):
+            folded = f"{len(faces) - 1} others folded"
+        elif any(mark.numbers for marks in logs.values() for mark in marks):
+            notes += (legend_of_cells(),)
         return Board(
             stage,
-            self._cards,
-            tuple(dict.fromkeys(at for at in (step.actor, *guilty) if 0 <= at < len(views))),
-            links.messages_of(step, rows, together=False),
-            links.messages_of(step, rows, together=True) if step.broadcast else (),
-            (*_partitions(network, labels), *_counts(flying, folded, crowd), *legend),
-            (*links.waits_of(step), *arrows),
-            routes,
-            tables_of(faces, company, line == "row", bool(guilty)) if line else (),
-            trees_of(step.blocks),
+            cards,
+            notes=(*notes, words(folded, "muted")) if folded else notes,
+            links=(*links.waits_of(step), *arrows),
+            routes=routes,
+            tables=tables_of(faces, company, line == "row", bool(guilty)) if line else (),
+            trees=trees_of(step.blocks),
         )
 
     def _draw(
-        self, step: Step, company: Company, stage: Stage, guilty: Sequence[int], has_arrows: bool
-    ) -> tuple[Face, ...]:
-        """Bring the cards up to date, and return what they show."""
-        kinds = Counter(map(_kind, step.devices[:MOST_DEVICES]))
+        self, views: Sequence[DeviceView], company: Company, stage: Stage, guilty: Sequence[int], has_arrows: bool
+    ) -> tuple[tuple[Face, ...], tuple[Card, ...]]:
+        """Return what the devices show, and their cards."""
+        kinds = Counter(map(_kind, views[:MOST_DEVICES]))
         usual = max(kinds, key=kinds.__getitem__, default="")
         setting = company, stage.radius, stage.ring, has_arrows, usual
         if setting != self._setting:
             self._setting, self._drawn = setting, {}
-        drawn, is_new, accused = self._drawn, False, set(guilty)
-        for index, view in enumerate(step.devices):
-            part, known = (index == step.actor, index in accused), drawn.get(index)
-            if known is None or known[0] is not view or known[1] != part:
+        drawn, accused = self._drawn, set(guilty)
+        for index, view in enumerate(views):
+            is_guilty, known = index in accused, drawn.get(index)
+            if known is None or known[0] is not view or known[1] != is_guilty:
                 face = _face(view, usual, index in stage.ring, has_arrows)
-                card = card_of(view, face, company, stage.radius, *part)
-                drawn[index], is_new = (view, part, face, card), True
-        if is_new:
-            self._cards = tuple([entry[3] for entry in drawn.values()])
-        return tuple([entry[2] for entry in drawn.values()])
+                card = card_of(view, face, company, stage.radius, is_guilty)
+                drawn[index] = view, is_guilty, face, card
+        return tuple([at[2] for at in drawn.values()]), tuple([at[3] for at in drawn.values()])
 
 
 def _kind(view: DeviceView) -> str:
@@ -171,7 +189,7 @@ def _stage(network: Network, labels: tuple[str, ...]) -> tuple[Stage, str]:
         places if network.ring else _centered(places),
         round(min(2.2, max(usual, widest / 2 + 0.15)), 2),
         links.channels_of(replace(network, places=places)),
-        (6.6, 4.6) if count <= FEW else (6.0, 3.5) if count <= SOME else (),
+        (6.6, 4.6) if count <= FEW else (6.0, 3.6) if count <= SOME else (),
         network.ring,
     )
     return stage, line if count <= SOME else ""
@@ -199,10 +217,7 @@ def _partitions(network: Network, labels: tuple[str, ...]) -> tuple[Tile, ...]:
 
 
 @lru_cache(maxsize=256)
-def _counts(messages: int, pointers: int, cards: int) -> tuple[Tile, ...]:
-    """Return how many messages are on their way, and of how many things only some are shown."""
-    texts = (
-        {0: "", 1: "1 message on its way"}.get(messages, f"{messages} messages on their way"),
-        f"{cards} cards folded" if cards else f"{pointers} pointers folded" if pointers else "",
-    )
-    return tuple(words(text, "muted") for text in texts if text)
+def _on_their_way(count: int) -> tuple[Tile, ...]:
+    text = "1 on its way" if count == 1 else f"{count} on their way"
+    head = Tile(0.9, 0.8, (Shape("polygon", (0, 0, 0.9, 0.4, 0, 0.8), fill="muted"),))
+    return (beside((head, words(text, "muted"))),) if count else ()

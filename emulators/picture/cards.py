@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+from collections.abc import Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
@@ -25,17 +26,21 @@ from emulators.picture.tiles import (
 
 FEW, SOME = 6, 12
 """Up to so many devices show all their marks, and their first ones."""
-WIDE, NARROW = 11.8, 6.6
-_MOST_VALUES = 3
-_ALARMS = {"crashed": "text", "failed": "bad", "liar": "bad"}
-_STATUS, _HOLDS = "status", "holds"
+WIDE, NARROW, FLAT = 11.8, 6.6, 18.0
+"""The widths of cards. In a flat one the marks stand side by side."""
+WHOLE = 3
+"""So many of the first ways to show a device leave out no more than its crowd demands."""
+_MOST_VALUES, _MOST_KEPT = 3, 5
+ALARMS = {"crashed": "text", "failed": "bad", "liar": "bad"}
+"""The flags that are shown as badges, with their colors."""
+_ALARM, _STATUS, _HOLDS = "alarm", "status", "holds"
 
 
 class Card(Struct, frozen=True):
     """A device: its `disc` around the origin, and its color where there is only room for a dot.
 
-    `front` are the ways to show an acting, selected or guilty device, two with all its marks
-    and then folded ones; `back` are those for any other.
+    `front` are the ways to show an acting, selected or guilty device, whole ones and then
+    folded ones; `back` are those for any other.
     """
 
     disc: tuple[Shape, ...]
@@ -64,11 +69,11 @@ class Entry(NamedTuple):
 
 def entries_of(face: Face, width: float, company: Company) -> list[Entry]:
     """Return what a device shows, the most important first."""
-    alarms = [flag for flag in face.flags if flag in _ALARMS]
+    alarms = [flag for flag in face.flags if flag in ALARMS]
     entries = []
     for flag in alarms:
         word = face.condition if face.condition.startswith(flag) else flag
-        entries.append(Entry("alarm", badge(word, width, _ALARMS[flag], bold=True)))
+        entries.append(Entry(_ALARM, badge(word, width, ALARMS[flag], bold=True)))
     if face.kind:
         entries.append(Entry(_STATUS, wrapped(face.kind, width, "muted", most=2)))
     marks = sorted(face.marks, key=lambda mark: (mark.kind != "role", mark.kind != _HOLDS))
@@ -101,42 +106,43 @@ def stacked(entries: list[Entry], folded: int, width: float) -> Rows:
 def folds_of(face: Face, company: Company) -> tuple[tuple[Rows, ...], tuple[Rows, ...]]:
     """Return the ways to show a device in front and in the back, by the rules for crowds."""
     count = len(company.labels)
-    wide, narrow = (entries_of(face, width, company) for width in (WIDE, NARROW))
+    entries = {width: entries_of(face, width, company) for width in (WIDE, NARROW, FLAT)}
+    kinds = [entry.kind for entry in entries[WIDE]]
 
-    def ways(chosen: list[int], widths: tuple[float, ...]) -> tuple[Rows, ...]:
-        found = [
-            stacked(
-                [(wide if width == WIDE else narrow)[at] for at in chosen[:kept]],
-                len(wide) - kept,
-                width,
-            )
-            for kept in (len(chosen), *range(min(len(chosen) - 1, 6), -1, -1))
-            for width in widths
-        ]
-        return (*found[:2], *dict.fromkeys(found[2:])) if wide else ()
+    def way(chosen: Sequence[int], width: float) -> Rows:
+        rows = stacked([entries[width][at] for at in chosen], len(kinds) - len(chosen), width)
+        return flowed(rows, width, 0.9) if width == FLAT else rows
 
-    kinds = [entry.kind for entry in wide]
-    front = ways([*range(len(kinds))], (NARROW, WIDE) if FEW < count <= SOME else (WIDE, NARROW))
+    def ways(chosen: Sequence[int], widths: Sequence[float]) -> tuple[Rows, ...]:
+        counts = range(min(len(chosen) - 1, _MOST_KEPT), -1, -1)
+        folded = (way(chosen[:kept], width) for kept in counts for width in widths[:2])
+        return (*(way(chosen, width) for width in widths), *dict.fromkeys(folded)) if kinds else ()
+
+    widths = (NARROW, WIDE, FLAT) if FEW < count <= SOME else (WIDE, NARROW, FLAT)
+    front = ways(range(len(kinds)), widths)
     if count <= FEW:
         late = [at for at, kind in enumerate(kinds) if kind == "values"][_MOST_VALUES:]
         usual = [at for at in range(len(kinds)) if at not in late]
-        return front, ways(usual, (WIDE, NARROW)) if late else front
+        return front, ways(usual, widths) if late else front
     if count <= SOME:
-        early = sum(kind in ("alarm", _STATUS, "role", _HOLDS) for kind in kinds)
-        return front, ways([*range(min(len(kinds), early + 1))], (NARROW,))
-    urgent = stacked([entry for entry in narrow if entry.kind in ("alarm", _HOLDS)], 0, NARROW)
-    return front, (urgent,) if urgent else ()
+        early = sum(kind in (_ALARM, _STATUS, "role", _HOLDS) for kind in kinds)
+        return front, ways(range(min(len(kinds), early + 1)), widths)
+    urgent = [entry for entry in entries[NARROW] if entry.kind in (_ALARM, _HOLDS)]
+    return front, (stacked(urgent, 0, NARROW),) if urgent else ()
 
 
-def card_of(
-    view: DeviceView, face: Face, company: Company, radius: float, is_acting: bool, is_guilty: bool
-) -> Card:
+def card_of(view: DeviceView, face: Face, company: Company, radius: float, is_guilty: bool) -> Card:
     """Return the card of a device."""
+    is_bad = is_guilty or not ALARMS.keys().isdisjoint(view.flags)
+    ink = "bad" if is_bad else f"device {view.index}"
+    return Card(disc_of(view, radius, False, is_guilty), ink, *folds_of(face, company))
+
+
+def disc_of(view: DeviceView, radius: float, is_acting: bool, is_guilty: bool) -> tuple[Shape, ...]:
+    """Return the disc of a device, with the signs of how it stands."""
     holds = any(mark.kind == _HOLDS for mark in view.marks)
     look = DeviceView(view.index, view.label, flags=view.flags, color=view.color, shape=view.shape)
-    is_bad = is_guilty or not _ALARMS.keys().isdisjoint(view.flags)
-    ink = "bad" if is_bad else f"device {view.index}"
-    return Card(_disc(look, radius, holds, is_acting, is_guilty), ink, *folds_of(face, company))
+    return _disc(look, radius, holds, is_acting, is_guilty)
 
 
 @lru_cache(maxsize=4096)
@@ -171,10 +177,10 @@ def _disc(
     shapes.append(Shape("text", (0, 0), on_fill, "", label, True, "middle", size))
     corner = round(0.85 * radius, 2)
     if holds:
-        shapes += hexagon(corner + 0.1, -corner)
+        shapes += hexagon(corner, -corner)
     if is_guilty:
-        shapes.append(Shape("disc", (-corner - 0.1, -corner, 0.58), "surface", "bad"))
-        shapes += _cross(-corner - 0.1, -corner, 0.22, "on_color", 0.15)
+        shapes.append(Shape("disc", (-corner, -corner, 0.58), "surface", "bad"))
+        shapes += _cross(-corner, -corner, 0.22, "on_color", 0.15)
     return tuple(shapes)
 
 

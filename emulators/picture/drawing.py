@@ -36,7 +36,7 @@ _WIDTHS = {letter: width for width, letters in _LETTERS.items() for letter in le
 _BOLD = 1.14
 
 
-class Shape(Struct, frozen=True):
+class Shape(Struct, frozen=True, gc=False):
     """A shape of some `kind`, with the numbers `at` that it needs.
 
     A box has x, y, width, height and the radius of its corners; a disc its center and radius; a

@@ -19,6 +19,8 @@ from emulators.picture.sheet import Piece, Sheet
 from emulators.picture.tiles import shifted
 
 _MOST_PILLS, _MOST_PLAIN, _MOST_FLIGHTS = 4, 12, 200
+_GAPS = ((-1, 0.3, 0.9, 1.7), (2.8, 4))
+"""How far from its way a message may stand: a short text near it is better than one far off."""
 
 
 class Flight(NamedTuple):
@@ -35,6 +37,11 @@ class Way(NamedTuple):
     start: Point
     control: Point
     end: Point
+
+    @property
+    def is_bent(self) -> bool:
+        """Whether the way is no straight line."""
+        return math.dist(self.control, self.start.part_way(self.end, 0.5)) > 0.1
 
     def at(self, share: float, aside: float = 0.0) -> Point:
         """Return the point after a share of the way, and so far to the right of it."""
@@ -148,9 +155,20 @@ class LinkLayout:
         self, way: Way, shares: Sequence[float], gaps: Sequence[float], width: float, height: float
     ) -> Box | None:
         """Return a free box beside a way, with a gap to it. A gap below 0 is on the way."""
-        for gap, share, side in itertools.product(gaps, shares, (1, -1)):
+        middle = way.start.part_way(way.end, 0.5)
+        outer = (
+            -1
+            if math.dist(way.at(0.5, 1), middle) < math.dist(way.at(0.5, -1), middle) - 0.1
+            else 1
+        )
+        for gap, share, side in itertools.product(gaps, shares, (outer, -outer)):
             on, off = way.at(share), way.at(share, 1)
-            reach = abs(off.x - on.x) * width / 2 + abs(off.y - on.y) * height / 2
+            across, down = abs(off.x - on.x), abs(off.y - on.y)
+            reach, covered = (across * width + down * height) / 2, down * width + across * height
+            if gap < 0 and (
+                way.is_bent or covered > 1.8 * share * math.dist(way.start, way.end) - 3.5
+            ):
+                continue
             center = on if gap < 0 else way.at(share, side * (reach + gap))
             box = Box.around(center, width, height).moved_into(self._sheet.frame)
             if self._sheet.is_free(box):
@@ -178,14 +196,13 @@ class LinkLayout:
                 self._sheet.taken.append(spot)
             self._label(link, way)
             if pill not in said and len(said) < _MOST_PILLS:
-                is_long = math.dist(way.start, way.end) * link.reach > 6.5
-                near, far = (-1, 0.3, 0.9, 1.7)[not is_long :], (2.8, 4)
                 shares = (share, share - 0.15, share + 0.15)
                 if any(
-                    self._pill(link.row, way, shares, gaps, link.pen.ink, True)
-                    for gaps in (near, far)
+                    self._pill(link.row, way, shares, gaps, link.pen.ink, True) for gaps in _GAPS
                 ):
                     said.append(pill)
+        for way in ways[:_MOST_PILLS]:
+            self._sheet.taken += [Box.around(way.at(part / 8), 0.2, 0.2) for part in range(8)]
 
     def _pill(
         self,
@@ -224,7 +241,7 @@ class LinkLayout:
         for source, destination, row in flights:
             ends, ink = (source, destination), f"device {source}"
             way = ways[ends] = ways.get(ends) or self._way(*ends)
-            if not before[ends] and math.dist(way.control, way.start.part_way(way.end, 0.5)) > 0.1:
+            if not before[ends] and way.is_bent:
                 sheet.back.append(Piece([Shape("curve", sum(way, ()), "lane", width=0.07)]))
             share = 0.08 + 0.34 / (1 + before[ends] / 3)
             before[ends] += 1

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from msgspec import Struct
 
 from emulators.picture import mark_tiles
-from emulators.picture.cards import WIDE, Face, entries_of, stacked
+from emulators.picture.cards import ALARMS, FLAT, Face, entries_of, stacked
 from emulators.picture.description import Mark
 from emulators.picture.drawing import Shape
 from emulators.picture.mark_tiles import CELL_GAP, MOST_COLUMNS, Company, length_of, parts_of
@@ -19,6 +19,7 @@ from emulators.picture.tiles import (
     LINE,
     Rows,
     Tile,
+    badge,
     below,
     fitted,
     flowed,
@@ -28,17 +29,26 @@ from emulators.picture.tiles import (
     wrapped,
 )
 
-_FRAMES = (42.0, 31.0, 25.0)
+_FRAMES = (39.0, 31.0, 25.0)
 """The widths for which there is a table."""
 _BEFORE_STRIPS = 6.0
 """In a column: the least room for arcs and discs."""
-_HEAD, _LEAST_COLUMN, _WIDEST_COLUMN, _LEAST_LOG = 6.3, 5.0, 9.0, 10.0
+_HEAD, _LEAST_COLUMN, _WIDEST_COLUMN = 6.3, 5.0, 9.0
 _ROW_HEIGHTS = (18.0, 14.0)
 _Key = tuple[str, str]
+_ROLE = "role", "role"
+
+
+class Spot(Struct, frozen=True, gc=False):
+    """A tile at a point of a strip."""
+
+    tile: Tile
+    x: float
+    y: float
 
 
 class Table(Struct, frozen=True):
-    """A table with a strip for each device: below it in a row, or else to the right of it.
+    """A table with a strip of one `size` for each device: below it in a row, or else to the right of it.
 
     The `legend` has the names of the marks, and stands before the strips. `rests` are the ways to
     show what each strip has folded. A `band` is the left and the width of a column that is guilty.
@@ -46,7 +56,8 @@ class Table(Struct, frozen=True):
 
     is_row: bool
     legend: Tile
-    strips: tuple[Tile, ...]
+    size: tuple[float, float]
+    strips: tuple[tuple[Spot, ...], ...]
     rests: tuple[tuple[Rows, ...], ...]
     band: tuple[float, ...] = ()
 
@@ -68,7 +79,11 @@ def tables_of(
             continue
         for lines in (2,) if count <= 5 else (2, 1) if count <= 9 else (1,):
             tables.append(_column(faces, company, frame - _BEFORE_STRIPS, lines, is_focused))
-    return tuple(dict.fromkeys(tables))
+    return tuple(table for at, table in enumerate(tables) if table not in tables[at + 1 :])
+
+
+def _spot(tile: Tile, x: float, y: float) -> Spot:
+    return Spot(tile, round(x, 2), round(y, 2))
 
 
 def _keys(faces: Sequence[Face]) -> list[_Key]:
@@ -102,12 +117,24 @@ def _rest(
         tile = below(rows if align else flowed(rows, width, 0.7), align, 0.1)
         if tile.height <= height + 0.01:
             break
-    folded = entries_of(face, 1.5 * WIDE, company)[kept:] if kept < len(entries) else []
+    folded = entries_of(face, FLAT, company)[kept:] if kept < len(entries) else []
     counts = range(len(folded), -1, -1) if folded else ()
-    return tile, tuple(stacked(folded[:count], len(folded) - count, 1.5 * WIDE) for count in counts)
+    return tile, tuple(stacked(folded[:count], len(folded) - count, FLAT) for count in counts)
 
 
 # -- in a row
+
+
+@lru_cache(maxsize=1024)
+def _head(face: Face, width: float, company: Company) -> tuple[Tile, Face]:
+    """Return the badge below a disc, an alarm or else the role, and the face without it."""
+    alarm = next((flag for flag in face.flags if flag in ALARMS), None)
+    if alarm is None:
+        (role,) = _marks([face], _ROLE)
+        return _part(role, width, company), _without(face, [_ROLE])
+    flags = tuple(flag for flag in face.flags if flag != alarm)
+    rest = face._replace(flags=flags, condition="" if face.condition == alarm else face.condition)
+    return badge(alarm, width, ALARMS[alarm], bold=True)[0], rest
 
 
 def _row(
@@ -116,12 +143,11 @@ def _row(
     shared = _keys(faces)
     usual = 4.8 + sum(2.0 if kind in ("values", "points") else 3.3 for kind, _ in shared)
     highest = min(highest, max(10.0, round(usual, 1)))
-    roles = _marks(faces, ("role", "role"))
-    heads = [_part(mark, width - 0.05, company) for mark in roles]
-    strips = [[*shifted(head.shapes, (width - head.width) / 2, 0)] for head in heads]
+    heads, faces = zip(*(_head(face, width - 0.05, company) for face in faces), strict=True)
+    strips = [[_spot(head, (width - head.width) / 2, 0)] for head in heads]
     y = max(LINE, *(head.height for head in heads)) + 0.4
     legend: list[Shape] = []
-    keys = [("role", "role")]
+    keys: list[_Key] = []
     for key in shared:
         name = below(wrapped(key[1], names - 0.1, "muted", most=2))
         parts = [_part(mark, width - 0.4, company) for mark in _marks(faces, key)]
@@ -132,15 +158,16 @@ def _row(
         legend.append(Shape("line", (0, y, names + width * len(faces), y), "line", width=0.08))
         legend += shifted(name.shapes, 0, y + (height - name.height) / 2)
         for strip, part in zip(strips, parts, strict=True):
-            strip += shifted(part.shapes, (width - part.width) / 2, y + (height - part.height) / 2)
+            strip.append(_spot(part, (width - part.width) / 2, y + (height - part.height) / 2))
         y = round(y + height, 2)
     rests = [_rest(_without(face, keys), width - 0.1, highest - y, company, 0.5) for face in faces]
     for strip, (rest, _) in zip(strips, rests, strict=True):
-        strip += shifted(rest.shapes, (width - rest.width) / 2, y)
+        strip.append(_spot(rest, (width - rest.width) / 2, y))
     return Table(
         True,
         Tile(names, highest, tuple(legend)),
-        tuple(Tile(width, highest, tuple(strip)) for strip in strips),
+        (width, highest),
+        tuple(map(tuple, strips)),
         tuple(ways for _, ways in rests),
     )
 
@@ -162,35 +189,39 @@ def _column(
 ) -> Table:
     height, shared = 1.6 if lines == 1 else 2.9, _keys(faces)
     log = next((key for key in shared if key[0] == "cells"), None)
+    if log:  # the others have its room for their marks
+        shared = _keys([face for face, mark in zip(faces, _marks(faces, log), strict=True) if mark])
     columns: dict[_Key, _Column] = {}
-    left = width - _HEAD
+    head = _HEAD if lines > 1 else _HEAD + 1.5
+    marks = [mark for mark in _marks(faces, log) if mark] if log else []
+    left, least = width - head, 0 if not marks else 16 if marks[0].numbers else 10
     in_head = next((key for key in shared if key[0] == "values"), None) if lines > 1 else None
     for key in (key for key in shared if not log or key not in (log, in_head)):
-        room = min(12.0, left - 0.5 - (_LEAST_LOG if log else 0))
-        column = _plain(key, _marks(faces, key), max(2, room), company)
+        room = min(12.0, left - 0.5 - least)
+        column = _plain(key, _marks(faces, key), max(6, room), company)
         if column.width <= room + 0.5 and all(part.height <= height + 0.5 for part in column.parts):
             columns[key], left = column, left - column.width
     if log:
         columns = {log: _logs(_marks(faces, log), left, lines, is_focused), **columns}
-    head = _HEAD if log else min(9.0, _HEAD + left) if columns else width
+    head = head if log else min(9.0, head + left) if columns else width
     legend, strips, rests = list[Shape](), [], []
     for face in faces:
         rest = _without(face, [*columns])
         tile, ways = _rest(rest, head if rest != face else width, height, company, 0)
-        strips.append([*shifted(tile.shapes, 0, (height - tile.height) / 2)])
+        strips.append([_spot(tile, 0, (height - tile.height) / 2)])
         rests.append(ways)
     x, band = head, tuple[float, ...]()
     for column in columns.values():
         legend += shifted(column.head.shapes, x, 0)
         for strip, part in zip(strips, column.parts, strict=True):
-            strip += shifted(part.shapes, x, (height - part.height) / 2)
+            strip.append(_spot(part, x, (height - part.height) / 2))
         band = (round(x + column.band[0], 2), column.band[1]) if column.band else band
         x += column.width
     if log:
         name = words(fitted(log[1], _HEAD - 0.3), "muted", anchor="end")
         legend += shifted(name.shapes, head - 0.3 - name.width, 0)
-    tiles = tuple(Tile(width, height, tuple(strip)) for strip in strips)
-    return Table(False, Tile(width, LINE, tuple(legend)), tiles, tuple(rests), band)
+    names = Tile(width, LINE, tuple(legend))
+    return Table(False, names, (width, height), tuple(map(tuple, strips)), tuple(rests), band)
 
 
 def _plain(key: _Key, marks: Sequence[Mark | None], room: float, company: Company) -> _Column:
@@ -198,11 +229,13 @@ def _plain(key: _Key, marks: Sequence[Mark | None], room: float, company: Compan
     tiles = [words(name, "muted", anchor="middle"), *(_part(mark, room, company) for mark in marks)]
     width = max(tiles[0].width, *(math.ceil(tile.width) for tile in tiles[1:]))
     width = 0.5 + (max(width, room) if kind == "cells" else width)
-    head, *parts = (
-        Tile(width, tile.height, shifted(tile.shapes, (width + 0.5 - tile.width) / 2, 0))
-        for tile in tiles
-    )
+    head, *parts = (_centered(tile, width) for tile in tiles)
     return _Column(width, head, parts)
+
+
+@lru_cache(maxsize=1024)
+def _centered(tile: Tile, width: float) -> Tile:
+    return Tile(width, tile.height, shifted(tile.shapes, (width + 0.5 - tile.width) / 2, 0))
 
 
 def _logs(marks: Sequence[Mark | None], room: float, lines: int, is_focused: bool) -> _Column:

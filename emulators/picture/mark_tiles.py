@@ -84,7 +84,7 @@ def parts_of(mark: Mark, width: float, company: Company) -> Rows:
 def hexagon(x: float, y: float) -> tuple[Shape, ...]:
     """Return the sign of a thing that is held, around a point."""
     turns = [math.tau * corner / 6 for corner in range(6)]
-    corners = [(x + 0.68 * math.sin(turn), y + 0.68 * math.cos(turn)) for turn in turns]
+    corners = [(x + 0.62 * math.sin(turn), y + 0.62 * math.cos(turn)) for turn in turns]
     at = tuple(round(number, 2) for corner in corners for number in corner)
     return Shape("polygon", at, _BLACK, _GOLD), Shape("disc", (x, y, 0.16), fill=_BLACK)
 
@@ -114,7 +114,7 @@ def _pips(count: int, wanted: int, width: float, is_changed: bool) -> Rows:
         if count:
             full = round(wide * min(1, count / wanted), 2)
             shapes.append(Shape("box", (0, 0.05, full, 0.4, 0.1), fill="text"))
-        return (below((Tile(wide, 0.45, tuple(shapes)), said), gap=0.05),)
+        return (below((Tile(wide, 0.45, tuple(shapes)), said), gap=0.12),)
     box = (0, 0.1, round(min(1.1, width / wanted - 0.22), 2), 0.8, 0.15)
     fills = ("text" if number < count else "surface" for number in range(wanted))
     pips = [Tile(box[2], 1.0, (Shape("box", box, "text", fill, width=0.08),)) for fill in fills]
@@ -162,8 +162,11 @@ def cell_at(mark: Mark, index: int, width: float, has_caption: bool) -> Tile:
     """Return one cell of a mark: solid if it is final, and the last such with the commit mark."""
     cell = mark.cells[index - mark.skipped]
     texts = [cell.text, cell.caption] if has_caption else [cell.text]
-    tile = _cell(tuple(texts), width, _color_of(cell.caption), index < sum(mark.numbers))
-    return _ended(lit(tile, index - mark.skipped in mark.new), index + 1 == sum(mark.numbers))
+    is_new, final = index - mark.skipped in mark.new, sum(mark.numbers)
+    tile = _cell(tuple(texts), width, _color_of(cell.caption), index < final)
+    if is_new and index >= final:
+        tile = Tile(tile.width, tile.height, tile.shapes[1:])  # yellow in place of its tint
+    return _ended(lit(tile, is_new), index + 1 == final)
 
 
 def folded_start(mark: Mark, count: int, width: float = 0, lines: int = 1) -> Tile:
@@ -207,11 +210,12 @@ def _cell(texts: Sequence[str], width: float, color: str, is_final: bool, lines:
     box = (0, 0, width, height, 0.15)
     shapes = [Shape("box", box, fill=color, opacity=1.0 if is_final else 0.15)]
     shapes.append(Shape("box", box, color, width=0.08))
+    ink = "on_color" if is_final else ""
     for number, text in enumerate(texts):
         y = 0.8 + 1.15 * number if all(texts) else height / 2
         bold = number == 0 and room_for(text, True) <= width - 0.2
-        ink, text = "on_color" if is_final else "", fitted(text, width - 0.2, bold)
-        shapes += [Shape("text", (width / 2, y), ink, "", text, bold, "middle")] if text else []
+        if said := fitted(text, width - 0.2, bold):
+            shapes.append(Shape("text", (width / 2, y), ink, "", said, bold, "middle"))
     return Tile(width, height, tuple(shapes))
 
 

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from emulators.network.topology import Graph, circle
 from emulators.picture.board import Board
-from emulators.picture.cards import FEW
+from emulators.picture.cards import FEW, WHOLE
 from emulators.picture.drawing import Shape
 from emulators.picture.link_layout import Flight, LinkLayout
 from emulators.picture.links import Pill
@@ -35,7 +35,7 @@ def positions(count: int, layout: str = "circle") -> tuple[tuple[float, float], 
 
 
 def em_of(width: float, height: float, least: float) -> float:
-    """Return the size of the letters in a frame of so many pixels. They grow more slowly than it."""
+    """Return the size of letters in a frame of so many pixels. They grow more slowly than it."""
     return max(round(least), math.floor(math.sqrt(16 * min(width / 34, height / 30))))
 
 
@@ -130,32 +130,32 @@ class NetworkPicture:
     def _spare(self, table: Table) -> float:
         """Return how much of the frame's height a table leaves; less than 0 if it has no room."""
         _, _, width, height = self._sheet.frame
-        strip, count, disc = table.strips[0], len(table.strips), 2 * self._stage.radius
+        (wide, high), count, disc = table.size, len(table.strips), 2 * self._stage.radius
         if table.is_row:
             return (
-                height - strip.height - 6
-                if table.legend.width + count * strip.width <= width
+                height - high - 6
+                if table.legend.width + count * wide <= width
                 else -1
             )
-        pitch = max(strip.height + 0.15, disc + 0.1)
-        return height - LINE - count * pitch if strip.width + disc + 3 <= width else -1
+        pitch = max(high + 0.15, disc + 0.1)
+        return height - LINE - count * pitch if wide + disc + 3 <= width else -1
 
     def _in_line(self, table: Table) -> list[Point]:
         """Return the places of devices that stand in a table, and put its legend."""
-        sheet, strip, count, radius = self._sheet, table.strips[0], len(table.strips), self._radius
+        sheet, (wide, high), count, radius = self._sheet, table.size, len(table.strips), self._radius
         left, top, width, height = sheet.frame
         if self._spare(table) >= _PANEL:
             height -= _PANEL
             self._panel = Box(left, top + height, width, _PANEL)
         if table.is_row:
-            x = left + (width - table.legend.width - count * strip.width) / 2
-            y = top + min(0.36 * height, height - strip.height - radius - 0.5)
+            x = left + (width - table.legend.width - count * wide) / 2
+            y = top + min(0.36 * height, height - high - radius - 0.5)
             sheet.put(table.legend, x, y + radius + 0.5)
             return [
-                Point(x + table.legend.width + (at + 0.5) * strip.width, y) for at in range(count)
+                Point(x + table.legend.width + (at + 0.5) * wide, y) for at in range(count)
             ]
         pitch = min(5.5, (height - LINE) / count)
-        x, y = left + min(width - strip.width, 12), top + (height - LINE - count * pitch) / 2
+        x, y = left + min(width - wide, 12), top + (height - LINE - count * pitch) / 2
         if table.band:
             band = (x + table.band[0], y, table.band[1], LINE + count * pitch, 0.3)
             sheet.back.append(Piece([Shape("box", band, fill="bad", opacity=0.13)]))
@@ -178,12 +178,16 @@ class NetworkPicture:
 
     # -- devices
 
+    def _disc(self, index: int) -> Sequence[Shape]:
+        board = self._board
+        return board.acting if board.acting and index == board.front[0] else board.cards[index].disc
+
     def _discs(self, selected: int) -> None:
         sheet, cards, radius = self._sheet, self._board.cards, self._radius
         for index, (center, card) in enumerate(zip(self.centers, cards, strict=True)):
             box = Box.around(center, 2 * radius, 2 * radius)
             is_whole = radius == self._stage.radius
-            shapes = card.disc if is_whole else [Shape("disc", (0, 0, radius), fill=card.ink)]
+            shapes = self._disc(index) if is_whole else [Shape("disc", (0, 0, radius), fill=card.ink)]
             sheet.front.append(Piece(shapes, center, box, index))
             if len(cards) <= MOST_DISCS:
                 sheet.taken.append(box.grown(RIM))
@@ -191,11 +195,11 @@ class NetworkPicture:
                 sheet.front.append(Piece([Shape("disc", (0, 0, radius + 0.45), "text")], center))
 
     def _strips(self, table: Table) -> None:
+        (wide, high), away = table.size, self._radius + 0.5
         for (x, y), strip in zip(self.centers, table.strips, strict=True):
-            if table.is_row:
-                self._sheet.put(strip, x - strip.width / 2, y + self._radius + 0.5)
-            else:
-                self._sheet.put(strip, x + self._radius + 0.6, y - strip.height / 2)
+            left, top = (x - wide / 2, y + away) if table.is_row else (x + away + 0.1, y - high / 2)
+            self._sheet.front += [Piece(spot.tile.shapes, Point(left + spot.x, top + spot.y)) for spot in strip]
+            self._sheet.taken.append(Box(left, top, wide, high))
         self._enlarge({index: table.rests[index] for index in self._front if table.rests[index]})
 
     def _cards(self) -> None:
@@ -205,7 +209,7 @@ class NetworkPicture:
             sides = sides_of(stage, tuple(self.centers), self._sheet.frame)
             for index in dict.fromkeys((*front, *range(len(cards)))):
                 ways = cards[index].front if index in front else cards[index].back
-                at_home = ways[:-1] if index not in front and len(cards) > FEW else ways[:2]
+                at_home = ways[:-1] if index not in front and len(cards) > FEW else ways[:WHOLE]
                 self._card(self.centers[index], ways, at_home, sides[index])
         if not stage.room:
             self._enlarge({index: cards[index].front or ((),) for index in self._front})
@@ -223,8 +227,8 @@ class NetworkPicture:
         """Put a card on its own side in one of some ways, or else on any side, or else folded."""
         tries = itertools.chain(
             itertools.product(at_home, sides[:1]),
-            ((rows, side) for side in sides for rows in ways[:2]),
-            itertools.product(ways[2:], sides),
+            ((rows, side) for side in sides for rows in ways[:WHOLE]),
+            itertools.product(ways[WHOLE:], sides),
         )
         for rows, side in tries:
             height = sum(row.height + LEADING for row in rows) - LEADING
@@ -251,7 +255,7 @@ class NetworkPicture:
                 Piece([Shape("box", (left, top, width, high, 0.5), "lane", width=0.07)])
             )
             sheet.front.append(
-                Piece(self._board.cards[index].disc, Point(left + 0.2 + size / 2, top + size / 2))
+                Piece(self._disc(index), Point(left + 0.2 + size / 2, top + size / 2))
             )
             for row, x, y in fit[0]:
                 sheet.put(row, left + indent + x, top + drop + y)

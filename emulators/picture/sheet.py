@@ -26,7 +26,7 @@ class Piece(NamedTuple):
 
 
 class Sheet:
-    """Lines in the `back`, discs and texts in the `front`, and the `frame` that is left for more."""
+    """Lines in the `back`, discs and texts in the `front`, and the `frame` that is left."""
 
     def __init__(self, frame: Box) -> None:
         self.frame = frame

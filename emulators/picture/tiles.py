@@ -16,7 +16,7 @@ LINE = 1.4
 GAP = 0.3
 
 
-class Tile(Struct, frozen=True):
+class Tile(Struct, frozen=True, gc=False):
     """Shapes within a rectangle, whose upper left corner is the origin."""
 
     width: float = 0.0

@@ -5,7 +5,8 @@ import type { Shape } from "./drawing";
 export interface Tile { width: number; height: number; shapes: Shape[] }
 export type Rows = Tile[];
 export interface Card { disc: Shape[]; ink: string; front: Rows[]; back: Rows[] }
-export interface Table { is_row: boolean; legend: Tile; strips: Tile[]; rests: Rows[][]; band: number[] }
+export interface Spot { tile: Tile; x: number; y: number }
+export interface Table { is_row: boolean; legend: Tile; size: [number, number]; strips: Spot[][]; rests: Rows[][]; band: number[] }
 
 export interface Link {
   source: number; destination: number; pen: Shape; head: string; reach: number; label: Tile | null; row: number; is_bent: boolean;
@@ -15,6 +16,6 @@ export interface Pill { sayings: { text: string; width: number; marks: Tile }[];
 export interface Stage { places: [number, number][]; radius: number; channels: Link[]; room: number[]; ring: number[]; token: Shape[] }
 
 export interface Board {
-  stage: Stage; cards: Card[]; front: number[]; messages: Link[]; together: Link[]; notes: Tile[]; links: Link[];
+  stage: Stage; cards: Card[]; front: number[]; acting: Shape[]; messages: Link[]; together: Link[]; notes: Tile[]; links: Link[];
   routes: Link[][]; tables: Table[]; trees: Tile[];
 }

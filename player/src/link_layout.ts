@@ -6,8 +6,11 @@ import { MOST_DISCS } from "./placing";
 import { abs, around, type Box, distance, grown, isInside, max, min, movedInto, partWay, type Point, type Sheet, towards } from "./sheet";
 
 const [MOST_PILLS, MOST_PLAIN, MOST_FLIGHTS] = [4, 12, 200];
+const GAPS = [[-1, 0.3, 0.9, 1.7], [2.8, 4]];
 export type Flight = [source: number, destination: number, row: number];
 type Way = [start: Point, control: Point, end: Point];
+
+const isBent = ([start, control, end]: Way) => distance(control, partWay(start, end, 0.5)) > 0.1;
 
 function along([start, control, end]: Way, share: number, aside = 0): Point {
   const [near, far] = [partWay(start, control, share), partWay(control, end, share)];
@@ -43,7 +46,7 @@ export class LinkLayout {
     this.flights(others.sort((a, b) => rank(a) - rank(b)).slice(0, MOST_FLIGHTS), chosen);
   }
 
-  private way(source: number, destination: number, isBent = false): Way {
+  private way(source: number, destination: number, bends = false): Way {
     const [start, end, rim, table] = [this.centers[source]!, this.centers[destination], this.radius + 0.25, this.table];
     const [[x, y], [left, top, width, height]] = [start, this.sheet.frame];
     if (destination === source || !end) {
@@ -53,17 +56,17 @@ export class LinkLayout {
     }
     const length = distance(start, end);
     let control = partWay(start, end, 0.5);
-    if (!table) control = this.around([start, control, end], isBent);
+    if (!table) control = this.around([start, control, end], bends);
     else if (!table.is_row) control[0] = x - min(2 * (x - left) - 2, 3 + 0.35 * length);
-    else if (isBent || abs(source - destination) > 1) control[1] = y - min(2 * (y - top) - 3, 2.5 + 0.33 * length);
+    else if (bends || abs(source - destination) > 1) control[1] = y - min(2 * (y - top) - 3, 2.5 + 0.33 * length);
     return [towards(start, control, rim), control, towards(end, control, rim)];
   }
 
-  private around(line: Way, isBent: boolean): Point {
+  private around(line: Way, bends: boolean): Point {
     const [start, , end] = line;
     const others = this.centers.length <= MOST_DISCS ? this.centers : [];
     const near = others.filter((center) => center !== start && center !== end && distanceToLine(center, start, end) < 5);
-    const controls = (isBent ? [2.2, -2.2, 4.5, -4.5] : [0, 4.5, -4.5, 7, -7]).map((bend) => along(line, 0.5, bend));
+    const controls = (bends ? [2.2, -2.2, 4.5, -4.5] : [0, 4.5, -4.5, 7, -7]).map((bend) => along(line, 0.5, bend));
     return controls.find((control) => {
       const points = [0, 1, 2, 3, 4].map((part) => along([start, control, end], part / 4));
       return isInside([...points[2]!, 0, 0], this.sheet.frame) &&
@@ -90,9 +93,13 @@ export class LinkLayout {
   }
 
   private near(way: Way, shares: number[], gaps: number[], width: number, height: number): Box | null {
-    for (const gap of gaps) for (const share of shares) for (const side of [1, -1]) {
+    const middle = partWay(way[0], way[2], 0.5);
+    const outer = distance(along(way, 0.5, 1), middle) < distance(along(way, 0.5, -1), middle) - 0.1 ? -1 : 1;
+    for (const gap of gaps) for (const share of shares) for (const side of [outer, -outer]) {
       const [on, off] = [along(way, share), along(way, share, 1)];
-      const reach = (abs(off[0] - on[0]) * width) / 2 + (abs(off[1] - on[1]) * height) / 2;
+      const [across, down] = [abs(off[0] - on[0]), abs(off[1] - on[1])];
+      const [reach, covered] = [(across * width + down * height) / 2, down * width + across * height];
+      if (gap < 0 && (isBent(way) || covered > 1.8 * share * distance(way[0], way[2]) - 3.5)) continue;
       const box = movedInto(around(gap < 0 ? on : along(way, share, side * (reach + gap)), width, height), this.sheet.frame);
       if (this.sheet.isFree(box)) return box;
     }
@@ -121,9 +128,10 @@ export class LinkLayout {
       }
       this.label(link, way);
       if (said.has(pill) || said.size >= MOST_PILLS) return;
-      const near = [-1, 0.3, 0.9, 1.7].slice(distance(way[0], way[2]) * reach > 6.5 ? 0 : 1);
-      if ([near, [2.8, 4]].some((gaps) => this.pill(row, way, [share, share - 0.15, share + 0.15], gaps, pen.ink!, true))) said.add(pill);
+      if (GAPS.some((gaps) => this.pill(row, way, [share, share - 0.15, share + 0.15], gaps, pen.ink!, true))) said.add(pill);
     });
+    for (const way of ways.slice(0, MOST_PILLS))
+      for (let part = 0; part < 8; part++) this.sheet.taken.push(around(along(way, part / 8), 0.2, 0.2));
   }
 
   private pill(row: number, way: Way, shares: number[], gaps: number[], ink: string, isAtHand: boolean): boolean {
@@ -153,8 +161,7 @@ export class LinkLayout {
     const spots = flights.map(([source, destination, row]) => {
       const [ends, ink, way] = [`${source} ${destination}`, `device ${source}`, this.way(source, destination)];
       const rank = before.get(ends) ?? 0;
-      if (!rank && distance(way[1], partWay(way[0], way[2], 0.5)) > 0.1)
-        sheet.back.push({ shapes: [{ kind: "curve", at: way.flat(), ink: "lane", width: 0.07 }] });
+      if (!rank && isBent(way)) sheet.back.push({ shapes: [{ kind: "curve", at: way.flat(), ink: "lane", width: 0.07 }] });
       before.set(ends, rank + 1);
       const share = 0.08 + 0.34 / (1 + rank / 3);
       const spot = along(way, share, aside);

@@ -1,11 +1,12 @@
 /** Puts the board of a step into a frame. `emulators/picture/network_layout.py` explains it. */
 
 import type { Board, Pill, Rows, Table, Tile } from "./board";
+import type { Shape } from "./drawing";
 import { type Flight, LinkLayout } from "./link_layout";
 import { arranged, beside, MOST_DISCS, RIM, sidesOf } from "./placing";
 import { abs, around, type Box, grown, LEADING, LINE, max, min, type Piece, type Point, Sheet } from "./sheet";
 
-const [FEW, EDGE, PANEL, WIDE_PANEL] = [6, 0.3, 3.4, 14];
+const [FEW, WHOLE, EDGE, PANEL, WIDE_PANEL] = [6, 3, 0.3, 3.4, 14];
 const ZERO: Tile = { width: 2.2, height: 1.2, shapes: [{ kind: "text", at: [1.1, 0.6], ink: "muted", text: "id 0", anchor: "middle" }] };
 
 export function emOf(width: number, height: number, least: number): number {
@@ -58,28 +59,28 @@ export class NetworkPicture {
     sheet.frame = [left, top, width, height - 0.1];
   }
 
-  private spare({ strips, legend, is_row }: Table): number {
-    const [[, , width, height], strip, disc] = [this.sheet.frame, strips[0]!, 2 * this.board.stage.radius];
-    if (is_row) return legend.width + strips.length * strip.width <= width ? height - strip.height - 6 : -1;
-    return strip.width + disc + 3 <= width ? height - LINE - strips.length * max(strip.height + 0.15, disc + 0.1) : -1;
+  private spare({ size: [wide, high], strips, legend, is_row }: Table): number {
+    const [[, , width, height], disc] = [this.sheet.frame, 2 * this.board.stage.radius];
+    if (is_row) return legend.width + strips.length * wide <= width ? height - high - 6 : -1;
+    return wide + disc + 3 <= width ? height - LINE - strips.length * max(high + 0.15, disc + 0.1) : -1;
   }
 
   private inLine(table: Table): Point[] {
     const [{ sheet, radius }, { strips, legend, band }] = [this, table];
-    const [[left, top, width], strip, count] = [sheet.frame, strips[0]!, strips.length];
+    const [[left, top, width], [wide, high], count] = [sheet.frame, table.size, strips.length];
     let height = sheet.frame[3];
     if (this.spare(table) >= PANEL) {
       height -= PANEL;
       this.panel = [left, top + height, width, PANEL];
     }
     if (table.is_row) {
-      const x = left + (width - legend.width - count * strip.width) / 2;
-      const y = top + min(0.36 * height, height - strip.height - radius - 0.5);
+      const x = left + (width - legend.width - count * wide) / 2;
+      const y = top + min(0.36 * height, height - high - radius - 0.5);
       sheet.put(legend, x, y + radius + 0.5);
-      return strips.map((_, at) => [x + legend.width + (at + 0.5) * strip.width, y]);
+      return strips.map((_, at) => [x + legend.width + (at + 0.5) * wide, y]);
     }
     const pitch = min(5.5, (height - LINE) / count);
-    const [x, y] = [left + min(width - strip.width, 12), top + (height - LINE - count * pitch) / 2];
+    const [x, y] = [left + min(width - wide, 12), top + (height - LINE - count * pitch) / 2];
     if (band.length) sheet.back.push({ shapes: [{ kind: "box", at: [x + band[0]!, y, band[1]!, LINE + count * pitch, 0.3], fill: "bad", opacity: 0.13 }] });
     sheet.put(legend, x, y);
     return strips.map((_, at) => [x - radius - 0.6, y + LINE + (at + 0.5) * pitch]);
@@ -98,22 +99,28 @@ export class NetworkPicture {
     return centers;
   }
 
+  private disc(index: number): Shape[] {
+    const { acting, front, cards } = this.board;
+    return acting.length && index === front[0] ? acting : cards[index]!.disc;
+  }
+
   private discs(selected: number): void {
     const { sheet, radius, board: { cards, stage } } = this;
-    cards.forEach(({ disc, ink }, device) => {
+    cards.forEach(({ ink }, device) => {
       const at = this.centers[device]!;
       const box = around(at, 2 * radius, 2 * radius);
-      sheet.front.push({ shapes: radius === stage.radius ? disc : [{ kind: "disc", at: [0, 0, radius], fill: ink }], at, box, device });
+      sheet.front.push({ shapes: radius === stage.radius ? this.disc(device) : [{ kind: "disc", at: [0, 0, radius], fill: ink }], at, box, device });
       if (cards.length <= MOST_DISCS) sheet.taken.push(grown(box, RIM));
       if (device === selected) sheet.front.push({ shapes: [{ kind: "disc", at: [0, 0, radius + 0.45], ink: "text" }], at });
     });
   }
 
-  private strips({ strips, rests, is_row }: Table): void {
-    strips.forEach((strip, index) => {
-      const [x, y] = this.centers[index]!;
-      if (is_row) this.sheet.put(strip, x - strip.width / 2, y + this.radius + 0.5);
-      else this.sheet.put(strip, x + this.radius + 0.6, y - strip.height / 2);
+  private strips({ size: [wide, high], strips, rests, is_row }: Table): void {
+    const away = this.radius + 0.5;
+    this.centers.forEach(([x, y], index) => {
+      const [left, top] = is_row ? [x - wide / 2, y + away] : [x + away + 0.1, y - high / 2];
+      for (const spot of strips[index]!) this.sheet.front.push({ shapes: spot.tile.shapes, at: [left + spot.x, top + spot.y] });
+      this.sheet.taken.push([left, top, wide, high]);
     });
     this.enlarge(this.front.filter((index) => rests[index]!.length), (index) => rests[index]!);
   }
@@ -125,7 +132,7 @@ export class NetworkPicture {
       const sides = sidesOf(stage, this.centers, sheet.frame);
       for (const index of new Set([...front, ...cards.keys()])) {
         const ways = cards[index]![front.includes(index) ? "front" : "back"];
-        this.card(this.centers[index]!, ways, ways.slice(0, !front.includes(index) && cards.length > FEW ? -1 : 2), sides[index]!);
+        this.card(this.centers[index]!, ways, ways.slice(0, !front.includes(index) && cards.length > FEW ? -1 : WHOLE), sides[index]!);
       }
     }
     if (!stage.room.length) this.enlarge(this.front, (index) => (cards[index]!.front.length ? cards[index]!.front : [[]]));
@@ -145,8 +152,8 @@ export class NetworkPicture {
       this.sheet.write(rows, box, side[0] > 0 ? 0 : side[0] ? 1 : 0.5);
       return true;
     };
-    if (atHome.some((rows) => put(rows, sides[0]!)) || sides.some((side) => ways.slice(0, 2).some((rows) => put(rows, side)))) return;
-    ways.slice(2).some((rows) => sides.some((side) => put(rows, side)));
+    if (atHome.some((rows) => put(rows, sides[0]!)) || sides.some((side) => ways.slice(0, WHOLE).some((rows) => put(rows, side)))) return;
+    ways.slice(WHOLE).some((rows) => sides.some((side) => put(rows, side)));
   }
 
   private enlarge(devices: number[], ways: (index: number) => Rows[]): void {
@@ -159,7 +166,7 @@ export class NetworkPicture {
       if (!fit) return;
       const high = max(size, drop + fit[1] + 0.2);
       sheet.back.push({ shapes: [{ kind: "box", at: [left, top, width, high, 0.5], ink: "lane", width: 0.07 }] });
-      sheet.front.push({ shapes: board.cards[index]!.disc, at: [left + 0.2 + size / 2, top + size / 2] });
+      sheet.front.push({ shapes: this.disc(index), at: [left + 0.2 + size / 2, top + size / 2] });
       for (const [row, x, y] of fit[0]) sheet.put(row, left + indent + x, top + drop + y);
       sheet.taken.push([left, top, width, high]);
       [top, height] = [top + high + 0.4, height - high - 0.4];

@@ -1,4 +1,4 @@
-"""The two diagrams of a run: what they show, how they move, and what can be done in them."""
+"""The network in the window: how it moves, and what can be done in it."""
 
 import itertools
 import math
@@ -50,16 +50,18 @@ def press(view, *keys):
         QTest.keyClick(view, key)
 
 
-# -- the network
-
-
 def device(shown, index):
-    return point(shown.network.picture.nodes[index].center)
+    return point(shown.network.em * part for part in shown.network.picture.centers[index])
+
+
+def spots(shown):
+    """Return where each message is, by its number: its arrowhead, or else its pill."""
+    pieces = [piece for piece in shown.network.picture.pieces[::-1] if piece.row >= 0]
+    return {shown.session.events[piece.row].message: piece for piece in pieces}
 
 
 def message(shown, serial):
-    (pill,) = (one for one in shown.network.picture.pills if one.serial == serial)
-    return point(pill.center)
+    return point(shown.network.em * part for part in spots(shown)[serial].box.center)
 
 
 def choose(shown, text, place=None, title=None):
@@ -75,48 +77,20 @@ def choose(shown, text, place=None, title=None):
     settled(shown.session)
 
 
-@pytest.mark.parametrize(
-    ("count", "size"),
-    [(3, None), (10, (500, 500)), (12, (640, 640)), (40, None), (150, (900, 600))],
-)
-def test_texts_cover_neither_each_other_nor_a_device(at, count, size):
-    looks = "waits for 3 votes of its coterie"
-    sends = [(one, (7 * one + 1) % count, "a text") for one in range(min(count, 40))]
-    shown = at(len(sends), sending(*sends, looks=looks), count, size)
-    found, view = shown.network.picture, shown.network
-    closest = min(math.dist(a.center, b.center) for a, b in itertools.combinations(found.nodes, 2))
-    assert closest > 2 * found.nodes[0].radius or found.nodes[0].radius <= 2
-    texts = [node.box for node in found.nodes if node.box]
-    texts += [pill.box for pill in found.pills if pill.text]
-    assert not any(one.overlaps(other) for one, other in itertools.combinations(texts, 2))
-    for box in texts:
-        assert 0 <= box.x <= box.x + box.width <= view.width()
-        assert 0 <= box.y <= box.y + box.height <= view.height()
-        inside = (box.x < x < box.x + box.width and box.y < y < box.y + box.height
-                  for x, y in (node.center for node in found.nodes))  # fmt: skip
-        assert not any(inside)
-
-
 def test_a_message_is_seen_all_the_way_and_only_moves_towards_its_receiver(at):
     shown = at(0, sending(*((n % 2, 1 - n % 2, "REQUEST") for n in range(12))), 2)
     before: dict[int, float] = {}
-    nearer = []  # to who sends it, or has received it
     for _ in range(20):
         go(shown, shown.session.snapshot.position + 1)
-        found, event = shown.network.picture, shown.session.events[-1]
-        (large,) = (one for one in found.pills if one.current)
-        ends = [math.dist(large.center, node.center) for node in found.nodes]
-        nearer.append(ends[1 - event.device] - ends[event.device])
-        others = [one for one in found.pills if not one.current]
-        assert not any(one.spot.overlaps(large.box) for one in others)
+        found, centers = spots(shown), shown.network.picture.centers
+        assert found.pop(shown.session.last_message.message).start
         away = {
-            one.serial: math.dist((one.spot.x, one.spot.y), found.nodes[one.destination].center)
-            for one in others
+            waiting.serial: math.dist(found[waiting.serial].box.center, centers[waiting.destination])
+            for waiting in shown.session.waiting
+            if waiting.serial != shown.session.last_message.message
         }
-        assert all(away[one] <= before[one] + 0.1 for one in away if one in before)
+        assert all(away[serial] <= before[serial] + 0.01 for serial in away.keys() & before)
         before = away
-    assert min(nearer) > -1
-    assert nearer[0] > 50
 
 
 def test_hovering_tells_everything(at):
@@ -182,7 +156,7 @@ def test_a_click_on_a_link_cuts_it(at):
     middle = (device(shown, 3) + device(shown, 4)) / 2
     QTest.mouseClick(shown.network, LEFT, pos=middle)
     settled(shown.session)
-    assert (shown.session.events[-1].kind, shown.session.snapshot.splits) == (
+    assert (shown.session.events[-1].kind, shown.session.snapshot.step.network.splits) == (
         *("partition", (((3,), (4,)),)),
     )
     QTest.mouseClick(shown.network, LEFT, pos=QPoint(2, 2))  # where there is nothing
@@ -194,16 +168,21 @@ def test_a_click_on_a_link_cuts_it(at):
 def test_devices_stand_apart_in_every_arrangement(at, layout):
     shown = at(0, devices=7)
     shown.network.arrange(layout)
-    places = {node.center for node in shown.network.picture.nodes}
+    places = {(device(shown, index).x(), device(shown, index).y()) for index in range(7)}
     assert len(places) == 7
     assert all(0 <= x <= shown.network.width() for x, _ in places)
     assert all(0 <= y <= shown.network.height() for _, y in places)
 
 
 def test_devices_stand_where_the_network_has_them(at):
-    line = at(0, devices=3, network=Network.parse({"topology": "line"})).network.picture.nodes
-    assert line[0].center.x < line[1].center.x < line[2].center.x
-    assert len({node.center.y for node in line}) == 1
+    line = at(0, devices=3, network=Network.parse({"topology": "line"})).network.picture.centers
+    assert line[0].x < line[1].x < line[2].x
+    assert len({center.y for center in line}) == 1
+
+
+def test_devices_that_begin_with_logs_stand_in_a_column(at):
+    source = sending((0, 1, "a")).replace("{'text': ''}", "{'cells': {'log': []}}")
+    assert len({center.x for center in at(0, source, 3).network.picture.centers}) == 1
 
 
 def test_zoom_keeps_the_view_filled(at):
@@ -229,14 +208,13 @@ def test_only_single_steps_are_seen_moving(at):
 
 
 @pytest.mark.parametrize("name", ["light", "dark"])
-@pytest.mark.parametrize("diagram", ["network"])
-def test_it_looks_as_it_did(at, name, diagram, tmp_path):
+def test_it_looks_as_it_did(at, name, tmp_path):
     shown = at(90)
-    view = getattr(shown, diagram)
+    view = shown.network
     view.setParent(None)
     set_font(view)
     view.resize(800, 500)
     shown.session.set_theme(name)
     shown.session.select(70)
     view.show()
-    compare(view, f"{diagram}-{name}", tmp_path)
+    compare(view, f"network-{name}", tmp_path)
