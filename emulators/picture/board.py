@@ -81,7 +81,9 @@ class Boards:
             self._shown, self._board = shown, self._at_rest(step, guilty)
         board, acting = self._board, tuple[Shape, ...]()
         if step.actor in indices:
-            acting = disc_of(step.devices[step.actor], board.stage.radius, True, step.actor in guilty)
+            acting = disc_of(
+                step.devices[step.actor], board.stage.radius, True, step.actor in guilty
+            )
         return replace(
             board,
             front=tuple(dict.fromkeys((step.actor, *guilty))) if acting else guilty,
@@ -124,7 +126,12 @@ class Boards:
         )
 
     def _draw(
-        self, views: Sequence[DeviceView], company: Company, stage: Stage, guilty: Sequence[int], has_arrows: bool
+        self,
+        views: Sequence[DeviceView],
+        company: Company,
+        stage: Stage,
+        guilty: Sequence[int],
+        has_arrows: bool,
     ) -> tuple[tuple[Face, ...], tuple[Card, ...]]:
         """Return what the devices show, and their cards."""
         kinds = Counter(map(_kind, views[:MOST_DEVICES]))

@@ -48,7 +48,7 @@ class Spot(Struct, frozen=True, gc=False):
 
 
 class Table(Struct, frozen=True):
-    """A table with a strip of one `size` for each device: below it in a row, or else to the right of it.
+    """A table with a strip of one `size` for each device: below it in a row, or else beside it.
 
     The `legend` has the names of the marks, and stands before the strips. `rests` are the ways to
     show what each strip has folded. A `band` is the left and the width of a column that is guilty.

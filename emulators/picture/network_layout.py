@@ -132,17 +132,18 @@ class NetworkPicture:
         _, _, width, height = self._sheet.frame
         (wide, high), count, disc = table.size, len(table.strips), 2 * self._stage.radius
         if table.is_row:
-            return (
-                height - high - 6
-                if table.legend.width + count * wide <= width
-                else -1
-            )
+            return height - high - 6 if table.legend.width + count * wide <= width else -1
         pitch = max(high + 0.15, disc + 0.1)
         return height - LINE - count * pitch if wide + disc + 3 <= width else -1
 
     def _in_line(self, table: Table) -> list[Point]:
         """Return the places of devices that stand in a table, and put its legend."""
-        sheet, (wide, high), count, radius = self._sheet, table.size, len(table.strips), self._radius
+        sheet, (wide, high), count, radius = (
+            self._sheet,
+            table.size,
+            len(table.strips),
+            self._radius,
+        )
         left, top, width, height = sheet.frame
         if self._spare(table) >= _PANEL:
             height -= _PANEL
@@ -151,9 +152,7 @@ class NetworkPicture:
             x = left + (width - table.legend.width - count * wide) / 2
             y = top + min(0.36 * height, height - high - radius - 0.5)
             sheet.put(table.legend, x, y + radius + 0.5)
-            return [
-                Point(x + table.legend.width + (at + 0.5) * wide, y) for at in range(count)
-            ]
+            return [Point(x + table.legend.width + (at + 0.5) * wide, y) for at in range(count)]
         pitch = min(5.5, (height - LINE) / count)
         x, y = left + min(width - wide, 12), top + (height - LINE - count * pitch) / 2
         if table.band:
@@ -187,7 +186,9 @@ class NetworkPicture:
         for index, (center, card) in enumerate(zip(self.centers, cards, strict=True)):
             box = Box.around(center, 2 * radius, 2 * radius)
             is_whole = radius == self._stage.radius
-            shapes = self._disc(index) if is_whole else [Shape("disc", (0, 0, radius), fill=card.ink)]
+            shapes = (
+                self._disc(index) if is_whole else [Shape("disc", (0, 0, radius), fill=card.ink)]
+            )
             sheet.front.append(Piece(shapes, center, box, index))
             if len(cards) <= MOST_DISCS:
                 sheet.taken.append(box.grown(RIM))
@@ -198,7 +199,9 @@ class NetworkPicture:
         (wide, high), away = table.size, self._radius + 0.5
         for (x, y), strip in zip(self.centers, table.strips, strict=True):
             left, top = (x - wide / 2, y + away) if table.is_row else (x + away + 0.1, y - high / 2)
-            self._sheet.front += [Piece(spot.tile.shapes, Point(left + spot.x, top + spot.y)) for spot in strip]
+            self._sheet.front += [
+                Piece(spot.tile.shapes, Point(left + spot.x, top + spot.y)) for spot in strip
+            ]
             self._sheet.taken.append(Box(left, top, wide, high))
         self._enlarge({index: table.rests[index] for index in self._front if table.rests[index]})
 

@@ -8,15 +8,14 @@ from __future__ import annotations
 
 import html
 import os
-from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from PyQt6.QtCore import QEvent, QPointF, QRectF, QSettings, Qt
-from PyQt6.QtGui import QColor, QFont, QFontMetricsF, QPainter, QPalette, QPen, QPolygonF
+from PyQt6.QtCore import QEvent, QPointF, QSettings, Qt
+from PyQt6.QtGui import QColor, QFont, QPainter, QPalette, QPen
 from PyQt6.QtWidgets import QApplication, QToolTip
 
 from emulators.check.judgement import BAD, GOOD, OPEN
-from emulators.picture.shapes import Box, Point
+from emulators.picture.shapes import Point
 
 LEAST_TYPE = 16
 """Pixels of the smallest letters that the last row has to read."""
@@ -211,16 +210,6 @@ def qpoint(point: Point) -> QPointF:
     return QPointF(point.x, point.y)
 
 
-def qrect(box: Box) -> QRectF:
-    """Convert a rectangle to Qt."""
-    return QRectF(box.x, box.y, box.width, box.height)
-
-
-def qpolygon(points: Sequence[Point]) -> QPolygonF:
-    """Convert a list of corners to Qt."""
-    return QPolygonF([QPointF(point.x, point.y) for point in points])
-
-
 def draw_cross(painter: QPainter, center: QPointF, size: float) -> None:
     """Draw a cross at a point."""
     x, y = center.x(), center.y()
@@ -234,20 +223,6 @@ def sized(font: QFont, pixels: float, bold: bool = False) -> QFont:
     made.setPixelSize(max(5, round(pixels)))
     made.setBold(bold)
     return made
-
-
-class Ruler:
-    """Measures texts in a font; bold from a size on, as the network diagram writes them."""
-
-    def __init__(self, font: QFont) -> None:
-        self._font = font
-        self._metrics: dict[float, QFontMetricsF] = {}
-
-    def __call__(self, text: str, size: float) -> float:
-        """Return the width of a text in letters of a size."""
-        if size not in self._metrics:
-            self._metrics[size] = QFontMetricsF(sized(self._font, size, bold=True))
-        return self._metrics[size].horizontalAdvance(text)
 
 
 _MOST_SHOWN = 2000

@@ -5,10 +5,15 @@ import { painted } from "./drawing";
 import { emOf, NetworkPicture } from "./network_layout";
 import type { Run } from "./run";
 import type { Piece } from "./sheet";
-import { draw } from "./svg";
 
 /** The least size of letters: in a hall, and in a frame that is narrower than so many pixels. */
 const [HALL, SMALL, NARROW] = [16, 13, 1200];
+
+function draw(tag: string, ...inside: (Node | string)[]): SVGElement {
+  const element = document.createElementNS("http://www.w3.org/2000/svg", tag);
+  element.append(...inside);
+  return element;
+}
 
 export class NetworkView {
   private shown: Step | undefined;
@@ -30,7 +35,7 @@ export class NetworkView {
   }
 
   private element({ shapes, at: [x, y] = [0, 0], device, row, start }: Piece, em: number, arrow: Arrow | undefined, moves: boolean): SVGElement {
-    const group = draw("g", {}, ...shapes.map((shape) => painted(shape, em)));
+    const group = draw("g", ...shapes.map((shape) => painted(shape, em)));
     const { destroy } = this;
     if (device !== undefined) {
       group.classList.add("device");
@@ -39,7 +44,7 @@ export class NetworkView {
     else {
       const { text, source, destination } = this.run.story.rows[row]!;
       if (shapes.some((shape) => shape.kind === "text")) group.classList.add("pill");
-      group.append(draw("title", {}, `${text}, ${source} → ${destination}${arrow && destroy ? " (click to destroy it)" : ""}`));
+      group.append(draw("title", `${text}, ${source} → ${destination}${arrow && destroy ? " (click to destroy it)" : ""}`));
       if (arrow && destroy) {
         group.setAttribute("cursor", "pointer");
         group.addEventListener("click", () => destroy(arrow));
@@ -49,6 +54,8 @@ export class NetworkView {
       group.classList.add("current");
       group.style.setProperty("--from", `${em * (start[0] - x)}px ${em * (start[1] - y)}px`);
     }
-    return draw("g", { transform: `translate(${(em * x).toFixed(1)} ${(em * y).toFixed(1)})` }, group);
+    const placed = draw("g", group);
+    placed.setAttribute("transform", `translate(${(em * x).toFixed(1)} ${(em * y).toFixed(1)})`);
+    return placed;
   }
 }

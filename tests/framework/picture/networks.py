@@ -44,7 +44,9 @@ def network(arrangement, count, dice=random):
 
 def step_of(appearances, arrangement="circle", **fields):
     views = (DeviceView(at, str(at), marks=marks_of(said)) for at, said in enumerate(appearances))
-    return Step(1, 0, devices=tuple(views), network=network(arrangement, len(appearances)), **fields)
+    return Step(
+        1, 0, devices=tuple(views), network=network(arrangement, len(appearances)), **fields
+    )
 
 
 def _all_marks(dice, count):

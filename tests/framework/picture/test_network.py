@@ -9,14 +9,17 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
+from benchmarks.stress_raft import DATA, NO_LECTURE
 from emulators.course.declaration import Picture
 from emulators.course.layout import Layout
+from emulators.page.run_data import RunRecorder
 from emulators.picture.description import EventRow, Failure, Focus
 from emulators.picture.drawing import text_width
 from emulators.picture.link_layout import Flight
 from emulators.picture.marks import compared, marks_of
 from emulators.picture.shapes import Box, Point
 from emulators.picture.tiles import shifted
+from emulators.runs.run import RunConfig, prepared
 from tests.framework.picture.networks import ARRANGEMENTS, HALLS, busy, picture_of, step_of
 
 
@@ -44,9 +47,13 @@ def assert_tidy(seed, count, arrangement, size):
     assert all(shape.size >= 1 for shape in written)
     assert all(box.is_inside(Box(0, 0, *size)) for box in (*boxes, *discs))
     assert not [(boxes[a], boxes[b]) for a, b in itertools.combinations(boxes, 2) if a.overlaps(b)]
-    assert all(math.dist(a.center, b.center) >= a.width for a, b in itertools.combinations(discs, 2))
+    assert all(
+        math.dist(a.center, b.center) >= a.width for a, b in itertools.combinations(discs, 2)
+    )
     for index, disc in enumerate(discs):
-        assert [text for box, text in boxes.items() if box.overlaps(disc.grown(-0.3))] == [str(index)]
+        assert [text for box, text in boxes.items() if box.overlaps(disc.grown(-0.3))] == [
+            str(index)
+        ]
 
 
 @pytest.mark.parametrize(("count", "arrangement"), [(3, "row"), (10, "circle"), (25, "ring")])
@@ -57,7 +64,9 @@ def test_no_texts_or_discs_overlap_and_none_leaves_the_frame(count, arrangement)
 @pytest.mark.slow
 @settings(max_examples=100, deadline=None)
 @given(st.integers(0, 9999), *map(st.sampled_from, ([3, 10, 25], ARRANGEMENTS, HALLS)))
-def test_whatever_the_marks_say_nothing_overlaps_or_leaves_the_frame(seed, count, arrangement, size):
+def test_whatever_the_marks_say_nothing_overlaps_or_leaves_the_frame(
+    seed, count, arrangement, size
+):
     assert_tidy(seed, count, arrangement, size)
 
 
@@ -95,7 +104,9 @@ def test_only_the_new_dot_is_yellow_and_underlined():
     picture = picture_of(replace(step, devices=views))
     (ground,), (line,) = shapes(picture, fill="lit"), shapes(picture, kind="line", ink="text")
     area = Box(*ground.at[:4])
-    assert [text.text for text in shapes(picture, kind="text") if box_of(text).overlaps(area)] == ["1"]
+    assert [text.text for text in shapes(picture, kind="text") if box_of(text).overlaps(area)] == [
+        "1"
+    ]
     assert Box(*line.at[:2], 0, 0).is_inside(area)
 
 
@@ -119,14 +130,18 @@ def test_in_a_row_names_stand_once_and_values_below_their_devices():
     picture = picture_of(step_of([{"values": {"promised": f"#{at}"}} for at in range(5)], "row"))
     assert texts(picture).count("promised") == 1
     for index, center in enumerate(picture.centers):
-        assert box_of(shapes(picture, text=f"#{index}")[0]).center.x == pytest.approx(center.x, abs=0.1)
+        assert box_of(shapes(picture, text=f"#{index}")[0]).center.x == pytest.approx(
+            center.x, abs=0.1
+        )
 
 
 def test_devices_and_cards_stay_where_they_are_from_step_to_step():
     steps = [step_of([{"values": {"term": 7**at}}] * 5, actor=at) for at in range(5)]
     pictures = [*map(picture_of, steps)]
     assert len({tuple(picture.centers) for picture in pictures}) == 1
-    assert len({tuple(sorted(text.at[1] for text in shapes(p, text="term"))) for p in pictures}) == 1
+    assert (
+        len({tuple(sorted(text.at[1] for text in shapes(p, text="term"))) for p in pictures}) == 1
+    )
 
 
 def event(kind, **marks):
@@ -138,7 +153,9 @@ def test_a_lost_message_is_crossed_and_the_decisive_one_is_red():
     assert {"lost", "Hello"} <= {*texts(picture_of(step, [event("lose")]))}
     failure = Failure("wrong", (), 1, focus=Focus((), (), decisive=0))
     for is_focused in (True, False):
-        picture = picture_of(replace(step, event=0, failure=failure, is_focused=is_focused), [event("receive")])
+        picture = picture_of(
+            replace(step, event=0, failure=failure, is_focused=is_focused), [event("receive")]
+        )
         assert bool(shapes(picture, kind="curve", ink="bad")) == is_focused
 
 
@@ -159,3 +176,12 @@ def test_close_nodes_of_a_ring_move_just_enough():
 def test_a_thousand_devices_are_dots_beside_an_enlarged_one():
     picture = picture_of(step_of([{"role": "peer"}] * 1000, actor=7))
     assert texts(picture) == ["999 others folded", "7", "peer"]
+
+
+def test_devices_that_begin_with_logs_stand_in_a_column():
+    recorder = RunRecorder()
+    config = RunConfig(NO_LECTURE, "Raft", devices=5, exercises=DATA / "raft.py", max_messages=2)
+    with prepared(config, observers=[recorder], quiet=True) as run:
+        recorder.watch(run.emulator)
+        steps = recorder.story(run.go()).steps
+    assert {x for step in steps for x, _ in step.network.places} == {0.5}

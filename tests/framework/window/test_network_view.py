@@ -1,6 +1,5 @@
 """The network in the window: how it moves, and what can be done in it."""
 
-import itertools
 import math
 
 import pytest
@@ -85,7 +84,9 @@ def test_a_message_is_seen_all_the_way_and_only_moves_towards_its_receiver(at):
         found, centers = spots(shown), shown.network.picture.centers
         assert found.pop(shown.session.last_message.message).start
         away = {
-            waiting.serial: math.dist(found[waiting.serial].box.center, centers[waiting.destination])
+            waiting.serial: math.dist(
+                found[waiting.serial].box.center, centers[waiting.destination]
+            )
             for waiting in shown.session.waiting
             if waiting.serial != shown.session.last_message.message
         }
@@ -116,7 +117,7 @@ def test_a_click_delivers_a_message_and_the_menus_offer_what_can_be_done(at):
     for text, kind in (("Crash", "crash"), ("Restart", "restart")):
         choose(shown, text, device(shown, 3))
         assert (session.events[-1].kind, session.events[-1].device) == (kind, 3)
-    choose(shown, "Inspect", device(shown, 3))
+    choose(shown, "Select", device(shown, 3))
     assert session.selected_device == 3
 
 
@@ -131,7 +132,7 @@ def test_the_keyboard_reaches_devices_and_messages(at):
     ):
         press(view, key)
         assert session.selected_device == wanted
-    choose(shown, "Inspect", title="Device 3")
+    choose(shown, "Select", title="device 3")
     for key, wanted in ((Key.Key_Down, 1), (Key.Key_Down, 2), (Key.Key_Up, 1)):
         press(view, key)
         assert session.selected_message == wanted
@@ -178,11 +179,6 @@ def test_devices_stand_where_the_network_has_them(at):
     line = at(0, devices=3, network=Network.parse({"topology": "line"})).network.picture.centers
     assert line[0].x < line[1].x < line[2].x
     assert len({center.y for center in line}) == 1
-
-
-def test_devices_that_begin_with_logs_stand_in_a_column(at):
-    source = sending((0, 1, "a")).replace("{'text': ''}", "{'cells': {'log': []}}")
-    assert len({center.x for center in at(0, source, 3).network.picture.centers}) == 1
 
 
 def test_zoom_keeps_the_view_filled(at):
