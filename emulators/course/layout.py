@@ -42,9 +42,13 @@ class Layout:
         words = [re.findall(r"[A-Z]+(?![a-z])|[A-Z]?[a-z0-9]+", name) for name in names]
         while all(len(name) > 1 and name[0] == words[0][0] for name in words):
             words = [name[1:] for name in words]
-        for index, address in self._addresses(devices).items():
-            words[index].append(str(address))
-        return {index: " ".join(name).lower() for index, name in enumerate(words)}
+        addresses = self._addresses(devices)
+        by_address = {names[index] for index in addresses}
+        return {  # the index of a node that has no address yet would be taken for one
+            index: " ".join([*name, str(addresses.get(index, ""))]).lower().strip()
+            for index, name in enumerate(words)
+            if index in addresses or names[index] not in by_address
+        }
 
     def partners(self, device: Device | None) -> tuple[int, ...] | None:
         """Return the devices that a device deals with: those declared, or its `neighbors`."""
@@ -118,7 +122,8 @@ class Layout:
 
     def _by_roles(self, devices: Sequence[Device]) -> Places:
         """Return positions with the most common role at the bottom, and the others on top."""
-        known = [*self.roles(devices).values()]
+        roles = self.roles(devices)
+        known = [roles.get(index, "") for index in range(len(devices) if roles else 0)]
         common = max(known, key=known.count, default="")
         if 2 * known.count(common) <= len(known):
             return ()
