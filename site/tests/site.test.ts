@@ -221,11 +221,21 @@ test("a click destroys a message, and the run goes on without it", { skip }, asy
   const read = /It reads (first|second)/;
   const [, taken] = read.exec((await output())!)!;
   const player = page.frameLocator("#player");
-  await player.locator("#next").click();
+  while (!(await player.locator("#sentence").textContent())!.includes(taken!)) await player.locator("#next").click();
   await player.locator("g.pill", { hasText: taken! }).click();
   await page.waitForFunction((other) => document.getElementById("output")!.textContent!.includes(`It reads ${other}`),
     taken === "first" ? "second" : "first", LONG);
   await page.selectOption("#type", "async");
+});
+
+test("a run that fails for a destroyed message stays on the page, at the step of the loss", { skip }, async () => {
+  await write(0, TWO_LETTERS.replace(/^.*"second".*\n/m, ""));
+  await click("#go");
+  const player = page.frameLocator("#player");
+  await player.locator("#next").click();
+  await player.locator("g.pill", { hasText: "first" }).click();
+  await player.locator("#sentence", { hasText: "is lost" }).waitFor({ timeout: 120_000 });
+  assert.equal(await page.getAttribute("#verdict", "data-tone"), "bad");
 });
 
 test("the game says the score, and has its own numbers of clients and nodes", { skip }, async () => {
