@@ -135,7 +135,7 @@ class Boards:
     ) -> tuple[tuple[Face, ...], tuple[Card, ...]]:
         """Return what the devices show, and their cards."""
         kinds = Counter(map(_kind, views[:MOST_DEVICES]))
-        usual = max(kinds, key=kinds.__getitem__, default="")
+        usual = next((kind for kind in kinds if 2 * kinds[kind] > kinds.total()), "")
         setting = company, stage.radius, stage.ring, has_arrows, usual
         if setting != self._setting:
             self._setting, self._drawn = setting, {}
@@ -196,7 +196,7 @@ def _stage(network: Network, labels: tuple[str, ...]) -> tuple[Stage, str]:
         places if network.ring else _centered(places),
         round(min(2.2, max(usual, widest / 2 + 0.15)), 2),
         links.channels_of(replace(network, places=places)),
-        (6.6, 4.6) if count <= FEW else (6.0, 3.6) if count <= SOME else (),
+        (7.0, 4.6) if count <= FEW else (6.0, 3.6) if count <= SOME else (),
         network.ring,
     )
     return stage, line if count <= SOME else ""

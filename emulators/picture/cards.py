@@ -26,7 +26,7 @@ from emulators.picture.tiles import (
 
 FEW, SOME = 6, 12
 """Up to so many devices show all their marks, and their first ones."""
-WIDE, NARROW, FLAT = 11.8, 6.6, 18.0
+WIDE, NARROW, FLAT = 11.8, 7.3, 18.0
 """The widths of cards. In a flat one the marks stand side by side."""
 WHOLE = 3
 """So many of the first ways to show a device leave out no more than its crowd demands."""
@@ -82,8 +82,8 @@ def entries_of(face: Face, width: float, company: Company) -> list[Entry]:
     is_said = any(mark.kind == "role" and mark.text == face.condition for mark in marks)
     if face.condition and not is_said and not face.condition.startswith(tuple(alarms)):
         is_inside = "inside" in face.flags
-        words = face.condition if room_for(face.condition) <= width else face.condition.split()[0]
-        rows = wrapped(words, width, "inside" if is_inside else "muted", is_inside)
+        said = face.condition if room_for(face.condition) <= width else face.condition.split()[0]
+        rows = wrapped(said, width, "inside" if is_inside else "muted", is_inside)
         entries.insert(len(entries) - is_early.count(False), Entry(_STATUS, rows))
     if face.text:
         entries.append(Entry("text", wrapped(face.text, width, most=4)))
@@ -98,7 +98,10 @@ def stacked(entries: list[Entry], folded: int, width: float) -> Rows:
     if len(entries) > 1 and entries[0].kind == _STATUS and entries[1].kind == "role":
         rows[:2] = flowed(rows[:2], width)
     if folded:
-        rows[-1:] = flowed((*rows[-1:], more(folded)), width)
+        count = more(folded)
+        if entries and entries[-1].kind == "cells":  # which have counts of their own
+            count = words(f"+{folded} mark{'s' * (folded > 1)}", "muted")
+        rows[-1:] = flowed((*rows[-1:], count), width)
     return tuple(rows)
 
 

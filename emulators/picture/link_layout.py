@@ -19,6 +19,8 @@ from emulators.picture.sheet import Piece, Sheet
 from emulators.picture.tiles import shifted
 
 _MOST_PILLS, _MOST_PLAIN, _MOST_FLIGHTS = 4, 12, 200
+_STRAIGHT, _BENT = (0, 4.5, -4.5, 7, -7), (2.2, 4.5, -8)
+"""How far aside the control point of a way may be. Bent ways to and fro never coincide."""
 _GAPS = ((-1, 0.3, 0.9, 1.7), (2.8, 4))
 """How far from its way a message may stand: a short text near it is better than one far off."""
 
@@ -76,17 +78,23 @@ class LinkLayout:
     ) -> None:
         """Draw links, the messages at hand, and the others: first those of the `chosen` device."""
         ways = [*map(self._line, links)]
+        at_hand, known = {link.row for link in messages}, range(len(self._centers))
+        others = [
+            flight
+            for flight in flights
+            if flight.row not in at_hand and flight.source in known and flight.destination in known
+        ]
+        others.sort(key=lambda flight: chosen not in flight[:2])
+        spots = self._flights(others[:_MOST_FLIGHTS], chosen)
         self._messages(messages)
         for link, way in zip(links, ways, strict=True):
             self._label(link, way)
-        at_hand, count = {link.row for link in messages}, len(self._centers)
-        others = [
-            f for f in flights if f.row not in at_hand and 0 <= min(f[:2]) <= max(f[:2]) < count
-        ]
-        others.sort(key=lambda flight: chosen not in flight[:2])
-        self._flights(others[:_MOST_FLIGHTS], chosen)
+        for row, way, share, ink in spots if len(spots) <= _MOST_PILLS else ():
+            self._pill(row, way, (share,), (1.0,), ink, False)
 
-    def _way(self, source: int, destination: int, is_bent: bool = False) -> Way:
+    def _way(
+        self, source: int, destination: int, is_bent: bool = False, cards: Sequence[Box] = ()
+    ) -> Way:
         """Return the way between two devices: an arc where others stand in between."""
         start, rim, table = self._centers[source], self._radius + 0.25, self._table
         left, top, width, height = self._sheet.frame
@@ -103,33 +111,37 @@ class LinkLayout:
         end = self._centers[destination]
         length, control = math.dist(start, end), start.part_way(end, 0.5)
         if not table:
-            control = self._around(Way(start, control, end), is_bent)
+            control = self._around(Way(start, control, end), is_bent, cards)
         elif not table.is_row:
             control = Point(start.x - min(2 * (start.x - left) - 2, 3 + 0.35 * length), control.y)
         elif is_bent or abs(source - destination) > 1:
             control = Point(control.x, start.y - min(2 * (start.y - top) - 3, 2.5 + 0.33 * length))
         return Way(start.towards(control, rim), control, end.towards(control, rim))
 
-    def _around(self, line: Way, is_bent: bool) -> Point:
-        """Return the control point with which a way passes no other disc, if there is one."""
+    def _around(self, line: Way, is_bent: bool, cards: Sequence[Box]) -> Point:
+        """Return the control point of a way that passes no other disc, and if it can no card."""
         start, _, end = line
         others = self._centers if len(self._centers) <= MOST_DISCS else ()
         near = [c for c in others if c not in (start, end) and distance_to_line(c, start, end) < 5]
-        bends = (2.2, -2.2, 4.5, -4.5) if is_bent else (0, 4.5, -4.5, 7, -7)
-        for bend in bends:
-            way = Way(start, line.at(0.5, bend), end)
-            points = [way.at(part / 4) for part in range(5)]
-            if Box(*points[2], 0, 0).is_inside(self._sheet.frame) and all(
+        controls = [line.at(0.5, bend) for bend in (_BENT if is_bent else _STRAIGHT)]
+        clear = []
+        for control in controls:
+            points = [Way(start, control, end).at(part / 4) for part in range(5)]
+            spots = [Box.around(point, 0.4, 0.4) for point in points[1:4]]
+            if spots[1].is_inside(self._sheet.frame) and all(
                 distance_to_line(center, *part) > self._radius + 0.15
                 for center in near
                 for part in itertools.pairwise(points)
             ):
-                return way.control
-        return line.at(0.5, bends[0])
+                if not any(card.overlaps(spot) for card in cards for spot in spots):
+                    return control
+                clear.append(control)
+        return (clear or controls)[0]
 
     def _line(self, link: Link) -> Way:
         """Draw a link with its head, and return its way."""
-        way, pen = self._way(link.source, link.destination, link.is_bent), link.pen
+        cards = self._sheet.written if link.is_bent or link.head == "solid" else ()
+        way, pen = self._way(link.source, link.destination, link.is_bent, cards), link.pen
         reach = 1.0 if link.source == link.destination else link.reach
         tip, control = way.at(reach), way.start.part_way(way.control, reach)
         size = min(1.1 if link.head == "solid" else 0.75, 0.5 + 0.5 * math.dist(control, tip))
@@ -233,8 +245,11 @@ class LinkLayout:
                 return True
         return False
 
-    def _flights(self, flights: Sequence[Flight], chosen: int) -> None:
-        """Draw the messages on their way; each moves up as those before it arrive."""
+    def _flights(self, flights: Sequence[Flight], chosen: int) -> list[tuple[int, Way, float, str]]:
+        """Draw the messages on their way, and return where they are, each with its color.
+
+        A message moves up as those before it arrive.
+        """
         sheet, aside = self._sheet, 0 if self._table else 0.4
         ways: dict[tuple[int, int], Way] = {}
         before, spots = Counter[tuple[int, int]](), []
@@ -250,11 +265,8 @@ class LinkLayout:
             opacity = 1.0 if len(flights) <= _MOST_PLAIN or chosen in ends else 0.3
             piece = Piece([Shape("polygon", sum(head, ()), fill=ink, opacity=opacity)])
             piece = Piece(self._token, spot) if self._pills(row).holds else piece
-            sheet.back.append(piece._replace(box=Box.around(spot, 0.9, 0.9), row=row))
+            box = Box.around(spot, 0.9, 0.9)
+            sheet.back.append(piece._replace(box=box, row=row))
+            sheet.taken += [box] if len(flights) <= _MOST_PILLS else []
             spots.append((row, way, share, ink))
-        if len(spots) <= _MOST_PILLS:
-            sheet.taken += [
-                Box.around(way.at(share, aside), 0.9, 0.9) for _, way, share, _ in spots
-            ]
-            for row, way, share, ink in spots:
-                self._pill(row, way, (share,), (1.0,), ink, False)
+        return spots

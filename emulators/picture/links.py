@@ -26,7 +26,8 @@ class Link(Struct, frozen=True):
     """A line from a device to another, in the style of its `pen`.
 
     Its `head` is ``open``, ``solid``, a ``cross`` or none, and comes after a share of the way, its
-    `reach`. Links with the same `label` need only one. A message has the `row` of an event of it.
+    `reach`. Links with the same `label` need only one. A message has the `row` of an event of it,
+    counted back from the end of its step, -1 for the last: so steps that look alike share it.
     """
 
     source: int
@@ -35,7 +36,7 @@ class Link(Struct, frozen=True):
     head: str = ""
     reach: float = 1.0
     label: Tile | None = None
-    row: int = -1
+    row: int = 0
     is_bent: bool = False
 
 
@@ -149,7 +150,7 @@ def messages_of(step: Step, rows: Sequence[EventRow], together: bool) -> tuple[L
     links: dict[int, Link] = {}
     for at in (*own, decisive, *lost):
         if 0 <= at < len(rows) and rows[at].source in range(len(step.devices)):
-            links[rows[at].message] = _message(rows[at], at == decisive)
+            links[rows[at].message] = _message(rows[at], at - step.rows, at == decisive)
     return tuple(links.values())
 
 
@@ -159,13 +160,13 @@ def ends_of(row: EventRow) -> tuple[int, int]:
     return source, to
 
 
-def _message(row: EventRow, is_decisive: bool) -> Link:
+def _message(row: EventRow, back: int, is_decisive: bool) -> Link:
     source, to = ends_of(row)
     if row.kind in ("lose", "undeliverable"):
         label = words("lost" if row.kind == "lose" else "nobody there", "bad", True, "middle")
-        return Link(source, to, _pen("bad", 0.22, "dashed"), "cross", 0.6, label, row.row)
+        return Link(source, to, _pen("bad", 0.22, "dashed"), "cross", 0.6, label, back)
     pen = _pen("bad", 0.34) if is_decisive else _pen(f"device {source}", 0.26)
-    return Link(source, to, pen, "solid", 0.75 if row.kind == "send" else 1.0, row=row.row)
+    return Link(source, to, pen, "solid", 0.75 if row.kind == "send" else 1.0, row=back)
 
 
 @lru_cache(maxsize=4096)

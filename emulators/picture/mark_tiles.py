@@ -100,7 +100,10 @@ def _dots(mark: Mark, width: float, devices: int) -> Rows:
         lit(dot(index), index in mark.new) if index in mark.numbers else _HOLLOW
         for index in range(places)
     ]
-    return tuple(lit(row, mark.changed and not mark.new) for row in flowed(dots, width, 0.06))
+    pitch = LINE + 0.06
+    lines = math.ceil(places / max(1, (width + 0.06) // pitch))
+    rows = flowed(dots, pitch * math.ceil(places / lines), 0.06)
+    return tuple(lit(row, mark.changed and not mark.new) for row in rows)
 
 
 def _pips(count: int, wanted: int, width: float, is_changed: bool) -> Rows:

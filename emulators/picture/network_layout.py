@@ -42,8 +42,8 @@ def em_of(width: float, height: float, least: float) -> float:
 class NetworkPicture:
     """The network in a frame: `pieces` from the back to the front, and the devices' `centers`.
 
-    `pills` says what the message of a row says. `moved` are the devices that a person has put
-    elsewhere, as shares of the frame.
+    `pills` says what the message of a row says, and the step has so many `rows`. `moved` are the
+    devices that a person has put elsewhere, as shares of the frame.
     """
 
     def __init__(
@@ -53,6 +53,7 @@ class NetworkPicture:
         flights: Sequence[Flight],
         pills: Callable[[int], Pill],
         *,
+        rows: int = 0,
         selected: int = -1,
         together: bool = False,
         moved: Mapping[int, Point] | None = None,
@@ -90,9 +91,10 @@ class NetworkPicture:
             self._cards()
         chosen = self._front[0] if self._front else -1
         route = board.routes[chosen] if board.routes and self._front else ()
+        messages = (board.together if together else ()) or board.messages
         LinkLayout(sheet, self.centers, self._radius, table, pills, board.stage.token).draw(
             [*dict.fromkeys((*board.links, *route))],
-            (board.together if together else ()) or board.messages,
+            [replace(link, row=rows + link.row) for link in messages],
             flights,
             chosen,
         )
@@ -145,7 +147,7 @@ class NetworkPicture:
             self._radius,
         )
         left, top, width, height = sheet.frame
-        if self._spare(table) >= _PANEL:
+        if self._spare(table) >= _PANEL + 2 * table.is_row:
             height -= _PANEL
             self._panel = Box(left, top + height, width, _PANEL)
         if table.is_row:
@@ -166,7 +168,7 @@ class NetworkPicture:
         sheet = self._sheet
         left, top, width, height = sheet.frame
         if not self._stage.room and width > 0.9 * height:
-            wide = 12.8 if width > 39 else min(7.8, width / 3)
+            wide = 12.8 if width > 39 else min(8.2, width / 3)
             self._panel = Box(left + width - wide, top, wide, height)
             sheet.frame = Box(left, top, width - wide - 0.3, height)
         elif not self._stage.room:
@@ -192,7 +194,7 @@ class NetworkPicture:
             sheet.front.append(Piece(shapes, center, box, index))
             if len(cards) <= MOST_DISCS:
                 sheet.taken.append(box.grown(RIM))
-            if index == selected:
+            if index == selected or (not is_whole and index in self._front):
                 sheet.front.append(Piece([Shape("disc", (0, 0, radius + 0.45), "text")], center))
 
     def _strips(self, table: Table) -> None:

@@ -18,6 +18,8 @@ from emulators.picture.tiles import LINE
 RIM = 0.35
 """The room around a disc for its halo and its signs."""
 MOST_DISCS = 100
+_MARGIN = 0.24
+"""The share of the height that the cards above the devices get at most, and those below."""
 Side = tuple[int, int]
 """Where a card is, across and down: 2 is beyond the disc, 1 level with its edge, 0 its middle."""
 _SIDES = (
@@ -40,9 +42,9 @@ def arranged(stage: Stage, frame: Box) -> Arrangement:
     left, top, width, height = frame
     places, rim = stage.places, stage.radius + RIM + 0.1
     wide, high = stage.room or (0, 0)
-    aside = min(0.26 * width, rim + 7)
+    aside = min(0.29 * width, rim + 7.4)
     across = max(1.0, width - 2 * (max(rim, aside) if wide else rim))
-    down = max(1.0, height - 2 * max(rim, min(0.23 * height, rim + high)))
+    down = max(1.0, height - 2 * max(rim, min(_MARGIN * height, rim + high)))
     across, down = min(across, 1.7 * down), min(down, 1.5 * across)
     middle, ring = frame.center, tuple[float, ...]()
     if stage.ring:
@@ -95,7 +97,9 @@ def beside(center: Point, radius: float, side: Side, size: Sequence[float], fram
 def sides_of(stage: Stage, centers: tuple[Point, ...], frame: Box) -> list[list[Side]]:
     """Return the sides of each device: first its own, where a usual card is far from all others."""
     taken = [Box(*center, 0, 0).grown(stage.radius + RIM) for center in centers]
-    size, found = stage.room or (5, LINE), []
+    wide, high = stage.room or (5, LINE)
+    margin = _MARGIN * frame.height - stage.radius - RIM - 0.2
+    size, found = (wide, max(LINE, min(high, margin))), []
     for center in centers:
         boxes = {side: beside(center, stage.radius, side, size, frame) for side in _SIDES}
         costs = {}

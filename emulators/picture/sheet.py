@@ -33,6 +33,7 @@ class Sheet:
         self.back: list[Piece] = []
         self.front: list[Piece] = []
         self.taken: list[Box] = []
+        self.written: list[Box] = []
 
     def is_free(self, box: Box) -> bool:
         """Return whether a box is inside the frame, and covers nothing."""
@@ -51,4 +52,5 @@ class Sheet:
             at = Point(box.x + align * (box.width - row.width), y)
             self.front.append(Piece((ground, *row.shapes), at))
             y += row.height + LEADING
-        self.taken.append(box.grown(0.2))
+        self.written.append(box)
+        self.taken.append(Box(box.x - 0.5, box.y - 0.2, box.width + 1, box.height + 0.4))

@@ -111,6 +111,7 @@ class NetworkView(QWidget):
             (self.width() / self.em, self.height() / self.em),
             [Flight(*ends_of(row), row.row) for row in flying],
             lambda row: pill_of(rows[row].text, rows[row].marks, count),
+            rows=step.rows,
             selected=session.selected_device,
             together=session.step_filter.broadcasts,
             moved=self._moved,

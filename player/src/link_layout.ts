@@ -3,7 +3,7 @@
 import type { Link, Pill, Table } from "./board";
 import type { Shape } from "./drawing";
 import { MOST_DISCS } from "./placing";
-import { abs, around, type Box, distance, grown, isInside, max, min, movedInto, partWay, type Point, type Sheet, towards } from "./sheet";
+import { abs, around, type Box, distance, grown, isInside, max, min, movedInto, overlaps, partWay, type Point, type Sheet, towards } from "./sheet";
 
 const [MOST_PILLS, MOST_PLAIN, MOST_FLIGHTS] = [4, 12, 200];
 const GAPS = [[-1, 0.3, 0.9, 1.7], [2.8, 4]];
@@ -38,15 +38,16 @@ export class LinkLayout {
 
   draw(links: Link[], messages: Link[], flights: Flight[], chosen: number): void {
     const ways = links.map((link) => this.line(link));
-    this.messages(messages);
-    links.forEach((link, at) => this.label(link, ways[at]!));
     const atHand = new Set(messages.map(({ row }) => row));
     const others = flights.filter(([source, to, row]) => !atHand.has(row) && this.centers[source] && this.centers[to]);
     const rank = ([source, to]: Flight) => Number(source !== chosen && to !== chosen);
-    this.flights(others.sort((a, b) => rank(a) - rank(b)).slice(0, MOST_FLIGHTS), chosen);
+    const spots = this.flights(others.sort((a, b) => rank(a) - rank(b)).slice(0, MOST_FLIGHTS), chosen);
+    this.messages(messages);
+    links.forEach((link, at) => this.label(link, ways[at]!));
+    if (spots.length <= MOST_PILLS) for (const { row, way, share, ink } of spots) this.pill(row, way, [share], [1], ink, false);
   }
 
-  private way(source: number, destination: number, bends = false): Way {
+  private way(source: number, destination: number, bends = false, cards: Box[] = []): Way {
     const [start, end, rim, table] = [this.centers[source]!, this.centers[destination], this.radius + 0.25, this.table];
     const [[x, y], [left, top, width, height]] = [start, this.sheet.frame];
     if (destination === source || !end) {
@@ -56,27 +57,32 @@ export class LinkLayout {
     }
     const length = distance(start, end);
     let control = partWay(start, end, 0.5);
-    if (!table) control = this.around([start, control, end], bends);
+    if (!table) control = this.around([start, control, end], bends, cards);
     else if (!table.is_row) control[0] = x - min(2 * (x - left) - 2, 3 + 0.35 * length);
     else if (bends || abs(source - destination) > 1) control[1] = y - min(2 * (y - top) - 3, 2.5 + 0.33 * length);
     return [towards(start, control, rim), control, towards(end, control, rim)];
   }
 
-  private around(line: Way, bends: boolean): Point {
+  private around(line: Way, bends: boolean, cards: Box[]): Point {
     const [start, , end] = line;
     const others = this.centers.length <= MOST_DISCS ? this.centers : [];
     const near = others.filter((center) => center !== start && center !== end && distanceToLine(center, start, end) < 5);
-    const controls = (bends ? [2.2, -2.2, 4.5, -4.5] : [0, 4.5, -4.5, 7, -7]).map((bend) => along(line, 0.5, bend));
-    return controls.find((control) => {
+    const controls = (bends ? [2.2, 4.5, -8] : [0, 4.5, -4.5, 7, -7]).map((bend) => along(line, 0.5, bend));
+    const clear: Point[] = [];
+    for (const control of controls) {
       const points = [0, 1, 2, 3, 4].map((part) => along([start, control, end], part / 4));
-      return isInside([...points[2]!, 0, 0], this.sheet.frame) &&
-        near.every((center) => points.slice(1).every((point, at) => distanceToLine(center, points[at]!, point) > this.radius + 0.15));
-    }) ?? controls[0]!;
+      const spots = points.slice(1, 4).map((point) => around(point, 0.4, 0.4));
+      if (!isInside(spots[1]!, this.sheet.frame) ||
+        near.some((center) => points.slice(1).some((point, at) => distanceToLine(center, points[at]!, point) <= this.radius + 0.15))) continue;
+      if (!cards.some((card) => spots.some((spot) => overlaps(card, spot)))) return control;
+      clear.push(control);
+    }
+    return clear[0] ?? controls[0]!;
   }
 
   private line(link: Link): Way {
     const { pen, head, source, destination } = link;
-    const way = this.way(source, destination, link.is_bent);
+    const way = this.way(source, destination, link.is_bent, link.is_bent || head === "solid" ? this.sheet.written : []);
     const reach = source === destination ? 1 : link.reach;
     const [tip, control] = [along(way, reach), partWay(way[0], way[1], reach)];
     const size = min(head === "solid" ? 1.1 : 0.75, 0.5 + 0.5 * distance(control, tip));
@@ -155,10 +161,10 @@ export class LinkLayout {
     });
   }
 
-  private flights(flights: Flight[], chosen: number): void {
+  private flights(flights: Flight[], chosen: number) {
     const [sheet, aside] = [this.sheet, this.table ? 0 : 0.4];
     const before = new Map<string, number>();
-    const spots = flights.map(([source, destination, row]) => {
+    return flights.map(([source, destination, row]) => {
       const [ends, ink, way] = [`${source} ${destination}`, `device ${source}`, this.way(source, destination)];
       const rank = before.get(ends) ?? 0;
       if (!rank && isBent(way)) sheet.back.push({ shapes: [{ kind: "curve", at: way.flat(), ink: "lane", width: 0.07 }] });
@@ -170,10 +176,8 @@ export class LinkLayout {
       const box = around(spot, 0.9, 0.9);
       sheet.back.push(this.pills(row).holds ? { shapes: this.token, at: spot, box, row } :
         { shapes: [{ kind: "polygon", at: head, fill: ink, opacity }], box, row });
-      return { row, way, share, ink, box };
+      if (flights.length <= MOST_PILLS) sheet.taken.push(box);
+      return { row, way, share, ink };
     });
-    if (spots.length > MOST_PILLS) return;
-    sheet.taken.push(...spots.map(({ box }) => box));
-    for (const { row, way, share, ink } of spots) this.pill(row, way, [share], [1], ink, false);
   }
 }

@@ -27,7 +27,7 @@ export class NetworkView {
     const em = emOf(width, height, window.innerWidth < NARROW ? SMALL : HALL);
     const flying = this.run.inTransit(step);
     const { pieces } = new NetworkPicture(boards[this.run.placeOf(step.number)]!, [width / em, height / em],
-      flying.map(({ source, destination, start }) => [source, destination, start]), (row) => pills[row]!, selected, together);
+      flying.map(({ source, destination, start }) => [source, destination, start]), (row) => pills[row]!, step.rows, selected, together);
     const arrows = new Map(flying.map((arrow) => [arrow.start, arrow]));
     const moves = step !== this.shown;
     this.shown = step;

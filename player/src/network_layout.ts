@@ -22,7 +22,8 @@ export class NetworkPicture {
   private panel: Box = [0, 0, 0, 0];
   private ring: number[] = [];
 
-  constructor(private readonly board: Board, size: Point, flights: Flight[], pills: (row: number) => Pill, selected: number, together: boolean) {
+  constructor(private readonly board: Board, size: Point, flights: Flight[], pills: (row: number) => Pill, rows: number,
+    selected: number, together: boolean) {
     this.front = [...new Set([selected, ...board.front])].filter((index) => board.cards[index]);
     const sheet = (this.sheet = new Sheet(grown([0, 0, ...size], -EDGE)));
     this.bottom();
@@ -38,7 +39,7 @@ export class NetworkPicture {
     else this.cards();
     const chosen = this.front[0] ?? -1;
     new LinkLayout(sheet, centers, this.radius, table, pills, board.stage.token).draw([...new Set([...board.links, ...(board.routes[chosen] ?? [])])],
-      together && board.together.length ? board.together : board.messages, flights, chosen);
+      (together && board.together.length ? board.together : board.messages).map((link) => ({ ...link, row: rows + link.row })), flights, chosen);
     this.pieces = [...sheet.back, ...sheet.front];
   }
 
@@ -69,7 +70,7 @@ export class NetworkPicture {
     const [{ sheet, radius }, { strips, legend, band }] = [this, table];
     const [[left, top, width], [wide, high], count] = [sheet.frame, table.size, strips.length];
     let height = sheet.frame[3];
-    if (this.spare(table) >= PANEL) {
+    if (this.spare(table) >= PANEL + (table.is_row ? 2 : 0)) {
       height -= PANEL;
       this.panel = [left, top + height, width, PANEL];
     }
@@ -90,7 +91,7 @@ export class NetworkPicture {
     const { sheet, board: { stage } } = this;
     const [left, top, width, height] = sheet.frame;
     if (!stage.room.length && width > 0.9 * height) {
-      const wide = width > 39 ? 12.8 : min(7.8, width / 3);
+      const wide = width > 39 ? 12.8 : min(8.2, width / 3);
       [this.panel, sheet.frame] = [[left + width - wide, top, wide, height], [left, top, width - wide - 0.3, height]];
     } else if (!stage.room.length)
       [this.panel, sheet.frame] = [[left, top + height - 2 * PANEL, width, 2 * PANEL], [left, top, width, height - 2 * PANEL]];
@@ -111,7 +112,8 @@ export class NetworkPicture {
       const box = around(at, 2 * radius, 2 * radius);
       sheet.front.push({ shapes: radius === stage.radius ? this.disc(device) : [{ kind: "disc", at: [0, 0, radius], fill: ink }], at, box, device });
       if (cards.length <= MOST_DISCS) sheet.taken.push(grown(box, RIM));
-      if (device === selected) sheet.front.push({ shapes: [{ kind: "disc", at: [0, 0, radius + 0.45], ink: "text" }], at });
+      if (device === selected || (radius !== stage.radius && this.front.includes(device)))
+        sheet.front.push({ shapes: [{ kind: "disc", at: [0, 0, radius + 0.45], ink: "text" }], at });
     });
   }
 

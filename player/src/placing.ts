@@ -5,15 +5,16 @@ import { around, type Box, centerOf, distance, grown, LINE, max, min, movedInto,
 
 export const RIM = 0.35;
 export const MOST_DISCS = 100;
+const MARGIN = 0.24;
 const SIDES: Point[] = [[2, 0], [-2, 0], [0, 2], [0, -2], [1, 2], [-1, 2], [1, -2], [-1, -2], [2, 1], [-2, 1], [2, -1], [-2, -1]];
 
 export function arranged(stage: Stage, frame: Box): [centers: Point[], radius: number, ring: number[]] {
   const [left, top, width, height] = frame;
   const { places, radius, room: [wide = 0, high = 0] } = stage;
   const rim = radius + RIM + 0.1;
-  const aside = min(0.26 * width, rim + 7);
+  const aside = min(0.29 * width, rim + 7.4);
   let across = max(1, width - 2 * (wide ? max(rim, aside) : rim));
-  let down = max(1, height - 2 * max(rim, min(0.23 * height, rim + high)));
+  let down = max(1, height - 2 * max(rim, min(MARGIN * height, rim + high)));
   [across, down] = [min(across, 1.7 * down), min(down, 1.5 * across)];
   const [u, v] = centerOf(frame);
   const gap = wide || stage.ring.length === places.length ? 0 : 2 * rim;
@@ -52,7 +53,7 @@ export function beside([x, y]: Point, radius: number, side: Point, [width, heigh
 export function sidesOf({ radius, room: [wide = 5, high = LINE] }: Stage, centers: Point[], frame: Box): Point[][] {
   const taken = centers.map((center) => grown([...center, 0, 0], radius + RIM));
   return centers.map((center) => {
-    const box = (side: Point) => beside(center, radius, side, [wide, high], frame);
+    const box = (side: Point) => beside(center, radius, side, [wide, max(LINE, min(high, MARGIN * frame[3] - radius - RIM - 0.2))], frame);
     const costs = new Map(SIDES.map((side) => {
       const probe = towards(center, [center[0] + side[0], center[1] + side[1]], 2);
       const crowd = centers.reduce((sum, other) => sum + 1 / (1 + distance(probe, other)), 0);

@@ -25,6 +25,7 @@ export class Sheet {
   readonly back: Piece[] = [];
   readonly front: Piece[] = [];
   readonly taken: Box[] = [];
+  readonly written: Box[] = [];
 
   constructor(public frame: Box) {}
 
@@ -44,6 +45,7 @@ export class Sheet {
       this.front.push({ shapes: [ground, ...shapes], at: [box[0] + align * (box[2] - width), y] });
       y += height + LEADING;
     }
-    this.taken.push(grown(box, 0.2));
+    this.written.push(box);
+    this.taken.push([box[0] - 0.5, box[1] - 0.2, box[2] + 1, box[3] + 0.4]);
   }
 }

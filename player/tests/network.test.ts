@@ -21,7 +21,7 @@ test("the page lays the network out as the window does", { skip }, () => {
   python("-m", "tests.framework.picture.networks", `${folder}/networks.json`);
   for (const { given, size, flights, pieces: wanted } of JSON.parse(readFileSync(`${folder}/networks.json`, "utf8")) as Case[]) {
     const [board, pills] = unpacked<[Board, Pill[]]>(given);
-    const { pieces } = new NetworkPicture(board, size, flights, (row) => pills[row]!, 2, false);
+    const { pieces } = new NetworkPicture(board, size, flights, (row) => pills[row]!, pills.length, 2, false);
     assert.deepEqual(pieces.map(looks), wanted.map(looks));
     for (const [place, piece] of wanted.entries()) {
       const found = numbers(pieces[place]!);

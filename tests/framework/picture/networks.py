@@ -99,7 +99,7 @@ def busy(seed, count, arrangement):
 def picture_of(step, rows=(), flights=(), size=HALLS[1], **options):
     pills = [pill_of(event.text, event.marks, len(step.devices)) for event in rows]
     board = Boards().of(step, rows, len(flights))
-    return NetworkPicture(board, size, flights, pills.__getitem__, **options)
+    return NetworkPicture(board, size, flights, pills.__getitem__, rows=step.rows, **options)
 
 
 def _case(seed, count, arrangement, size):
