@@ -21,6 +21,7 @@ from emulators.picture.tiles import (
     lit,
     more,
     room_for,
+    words,
     wrapped,
 )
 
