@@ -2,6 +2,8 @@
 
 type Item = string | number | boolean | null;
 
+const TUPLE = -1;
+
 export interface Packed {
   types: { name: string; fields: string[]; defaults: Item[] }[];
   pool: (string | Item[])[];
@@ -11,16 +13,15 @@ export interface Packed {
 export function unpacked<T>({ types, pool }: Packed): T {
   const values: unknown[] = [];
   const value = (item: Item | undefined) => (typeof item === "string" ? values[parseInt(item, 36)] : item);
+  const blanks: Record<string, unknown>[] = []; // of each type, with its defaults: a copy is made quickly
   for (const entry of pool) {
-    const type = typeof entry === "string" ? undefined : types[entry[0] as number];
     if (typeof entry === "string") values.push(entry);
-    else if (!type) values.push(entry.slice(1).map(value));
+    else if (entry[0] === TUPLE) values.push(entry.slice(1).map(value));
     else {
-      const made: Record<string, unknown> = {};
-      const required = type.fields.length - type.defaults.length;
-      type.fields.forEach((field, at) => {
-        made[field] = value(at + 1 < entry.length ? entry[at + 1] : type.defaults[at - required]);
-      });
+      const { fields, defaults } = types[entry[0] as number]!;
+      const made = { ...blanks[entry[0] as number] ??=
+        Object.fromEntries(fields.map((field, at) => [field, value(defaults[at - fields.length + defaults.length])])) };
+      for (let at = 1; at < entry.length; at++) made[fields[at - 1]!] = value(entry[at]);
       values.push(made);
     }
   }

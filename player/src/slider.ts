@@ -6,6 +6,8 @@ import type { Run } from "./run";
 const HARMFUL = ["crash", "fail", "lose", "partition"];
 const REMARKABLE = new Set([...HARMFUL, "enter", "restart", "heal", "cut"]);
 const MOST = 300;
+/** More harmless events than this are not remarkable. */
+const MOST_HARMLESS = 60;
 
 export function sliderMarks(run: Run): HTMLElement[] {
   const { rows, steps, captions } = run.story;
@@ -14,7 +16,9 @@ export function sliderMarks(run: Run): HTMLElement[] {
     made.style.left = `${(100 * run.placeOf(step)) / Math.max(1, steps.length - 1)}%`;
     return made;
   };
-  const events = captions.length ? [] : rows.filter(({ kind }) => REMARKABLE.has(kind));
+  const remarkable = captions.length ? [] : rows.filter(({ kind }) => REMARKABLE.has(kind));
+  const harmful = remarkable.filter(({ kind }) => HARMFUL.includes(kind));
+  const events = remarkable.length - harmful.length > MOST_HARMLESS ? harmful : remarkable;
   const every = Math.ceil(events.length / MOST);
   const { failure } = steps.at(-1)!;
   return [

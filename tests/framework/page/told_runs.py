@@ -58,13 +58,13 @@ def words(sentence):
 
 
 def _seen(step, last):
-    signs = {True: "✓", False: "✗", None: "○"}
+    failure, signs = step.failure, {True: "✓", False: "✗", None: "○"}
     return {
         "count": f"step {min(step.number, last)} of {last}",
         "above": words(step.above),
         "sentence": words(step.sentence),
         "detail": step.detail,
-        "failure": f"✗ {step.failure.title}: {words(step.failure.sentence)}" if step.failure else "",
+        "failure": f"✗ {failure.title}: {words(failure.sentence)}" if failure else "",
         "lights": [f"{signs[light.holds]} {light.title}" for light in step.lights],
     }
 
