@@ -93,7 +93,7 @@ class LinkLayout:
             self._pill(row, way, (share,), (1.0,), ink, False)
 
     def _way(
-        self, source: int, destination: int, is_bent: bool = False, cards: Sequence[Box] = ()
+        self, source: int, destination: int, bends: Sequence[float], cards: Sequence[Box] = ()
     ) -> Way:
         """Return the way between two devices: an arc where others stand in between."""
         start, rim, table = self._centers[source], self._radius + 0.25, self._table
@@ -110,20 +110,20 @@ class LinkLayout:
             )
         end = self._centers[destination]
         length, control = math.dist(start, end), start.part_way(end, 0.5)
-        if not table:
-            control = self._around(Way(start, control, end), is_bent, cards)
-        elif not table.is_row:
+        if not table and any(bends):
+            control = self._around(Way(start, control, end), bends, cards)
+        elif table and not table.is_row:
             control = Point(start.x - min(2 * (start.x - left) - 2, 3 + 0.35 * length), control.y)
-        elif is_bent or abs(source - destination) > 1:
+        elif table and (bends[0] or abs(source - destination) > 1):
             control = Point(control.x, start.y - min(2 * (start.y - top) - 3, 2.5 + 0.33 * length))
         return Way(start.towards(control, rim), control, end.towards(control, rim))
 
-    def _around(self, line: Way, is_bent: bool, cards: Sequence[Box]) -> Point:
+    def _around(self, line: Way, bends: Sequence[float], cards: Sequence[Box]) -> Point:
         """Return the control point of a way that passes no other disc, and if it can no card."""
         start, _, end = line
         others = self._centers if len(self._centers) <= MOST_DISCS else ()
         near = [c for c in others if c not in (start, end) and distance_to_line(c, start, end) < 5]
-        controls = [line.at(0.5, bend) for bend in (_BENT if is_bent else _STRAIGHT)]
+        controls = [line.at(0.5, bend) for bend in bends]
         clear = []
         for control in controls:
             points = [Way(start, control, end).at(part / 4) for part in range(5)]
@@ -140,8 +140,9 @@ class LinkLayout:
 
     def _line(self, link: Link) -> Way:
         """Draw a link with its head, and return its way."""
+        bends = _BENT if link.is_bent else _STRAIGHT
         cards = self._sheet.written if link.is_bent or link.head == "solid" else ()
-        way, pen = self._way(link.source, link.destination, link.is_bent, cards), link.pen
+        way, pen = self._way(link.source, link.destination, bends, cards), link.pen
         reach = 1.0 if link.source == link.destination else link.reach
         tip, control = way.at(reach), way.start.part_way(way.control, reach)
         size = min(1.1 if link.head == "solid" else 0.75, 0.5 + 0.5 * math.dist(control, tip))
@@ -251,18 +252,19 @@ class LinkLayout:
         A message moves up as those before it arrive.
         """
         sheet, aside = self._sheet, 0 if self._table else 0.4
+        is_plain = len(flights) <= _MOST_PLAIN
         ways: dict[tuple[int, int], Way] = {}
         before, spots = Counter[tuple[int, int]](), []
         for source, destination, row in flights:
             ends, ink = (source, destination), f"device {source}"
-            way = ways[ends] = ways.get(ends) or self._way(*ends)
+            way = ways[ends] = ways.get(ends) or self._way(*ends, _STRAIGHT if is_plain else (0,))
             if not before[ends] and way.is_bent:
                 sheet.back.append(Piece([Shape("curve", sum(way, ()), "lane", width=0.07)]))
             share = 0.08 + 0.34 / (1 + before[ends] / 3)
             before[ends] += 1
             spot = way.at(share, aside)
             head = arrow_head(spot.towards(way.at(share + 0.02, aside), 0.5), spot, 1.0)
-            opacity = 1.0 if len(flights) <= _MOST_PLAIN or chosen in ends else 0.3
+            opacity = 1.0 if is_plain or chosen in ends else 0.3
             piece = Piece([Shape("polygon", sum(head, ()), fill=ink, opacity=opacity)])
             piece = Piece(self._token, spot) if self._pills(row).holds else piece
             box = Box.around(spot, 0.9, 0.9)

@@ -197,7 +197,7 @@ def _column(
     left, least = width - head, 0 if not marks else 16 if marks[0].numbers else 10
     in_head = next((key for key in shared if key[0] == "values"), None) if lines > 1 else None
     for key in (key for key in shared if not log or key not in (log, in_head)):
-        room = min(12.0, left - 0.5 - least)
+        room = min(12.0, left - 0.5 - (10 if log and key[0] == "cells" else least))
         column = _plain(key, _marks(faces, key), max(6, room), company)
         if column.width <= room + 0.5 and all(part.height <= height + 0.5 for part in column.parts):
             columns[key], left = column, left - column.width

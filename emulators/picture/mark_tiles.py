@@ -78,7 +78,7 @@ def parts_of(mark: Mark, width: float, company: Company) -> Rows:
         texts = {"holds": mark.name, "points": f"→ {targets}" if targets else NO_VALUE}
         text = texts.get(mark.kind, mark.text) or NO_VALUE
         parts = wrapped(text, width, "muted" if text == NO_VALUE else "", text != NO_VALUE)
-    return tuple(lit(part, mark.changed) for part in parts)
+    return tuple(lit(part, mark.changed, 0.25 if mark.kind == "role" else 0.15) for part in parts)
 
 
 def hexagon(x: float, y: float) -> tuple[Shape, ...]:
@@ -169,7 +169,7 @@ def cell_at(mark: Mark, index: int, width: float, has_caption: bool) -> Tile:
     tile = _cell(tuple(texts), width, _color_of(cell.caption), index < final)
     if is_new and index >= final:
         tile = Tile(tile.width, tile.height, tile.shapes[1:])  # yellow in place of its tint
-    return _ended(lit(tile, is_new), index + 1 == final)
+    return _ended(lit(tile, is_new, 0.2), index + 1 == final)
 
 
 def folded_start(mark: Mark, count: int, width: float = 0, lines: int = 1) -> Tile:

@@ -80,12 +80,12 @@ def badge(text: str, width: float, fill: str = "line", bold: bool = False) -> Ro
     return (Tile(wide, LINE * len(lines), tuple(shapes)),)
 
 
-def lit(tile: Tile, is_changed: bool = True) -> Tile:
+def lit(tile: Tile, is_changed: bool = True, rim: float = 0.12) -> Tile:
     """Return a tile on yellow and underlined, if it has changed. Its size stays."""
     if not is_changed:
         return tile
     width, height = tile.width, tile.height
-    ground = Shape("box", (-0.12, -0.08, width + 0.24, height + 0.26, 0.2), fill="lit")
+    ground = Shape("box", (-rim, 0.04 - rim, width + 2 * rim, height + rim + 0.14, 0.2), fill="lit")
     line = Shape("line", (0.1, height + 0.06, width - 0.1, height + 0.06), "text", width=0.12)
     return Tile(width, height, (ground, *tile.shapes, line))
 

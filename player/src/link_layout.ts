@@ -6,6 +6,7 @@ import { MOST_DISCS } from "./placing";
 import { abs, around, type Box, distance, grown, isInside, max, min, movedInto, overlaps, partWay, type Point, type Sheet, towards } from "./sheet";
 
 const [MOST_PILLS, MOST_PLAIN, MOST_FLIGHTS] = [4, 12, 200];
+const [STRAIGHT, BENT] = [[0, 4.5, -4.5, 7, -7], [2.2, 4.5, -8]];
 const GAPS = [[-1, 0.3, 0.9, 1.7], [2.8, 4]];
 export type Flight = [source: number, destination: number, row: number];
 type Way = [start: Point, control: Point, end: Point];
@@ -47,7 +48,7 @@ export class LinkLayout {
     if (spots.length <= MOST_PILLS) for (const { row, way, share, ink } of spots) this.pill(row, way, [share], [1], ink, false);
   }
 
-  private way(source: number, destination: number, bends = false, cards: Box[] = []): Way {
+  private way(source: number, destination: number, bends: number[], cards: Box[] = []): Way {
     const [start, end, rim, table] = [this.centers[source]!, this.centers[destination], this.radius + 0.25, this.table];
     const [[x, y], [left, top, width, height]] = [start, this.sheet.frame];
     if (destination === source || !end) {
@@ -57,17 +58,17 @@ export class LinkLayout {
     }
     const length = distance(start, end);
     let control = partWay(start, end, 0.5);
-    if (!table) control = this.around([start, control, end], bends, cards);
-    else if (!table.is_row) control[0] = x - min(2 * (x - left) - 2, 3 + 0.35 * length);
-    else if (bends || abs(source - destination) > 1) control[1] = y - min(2 * (y - top) - 3, 2.5 + 0.33 * length);
+    if (!table && bends.some(Boolean)) control = this.around([start, control, end], bends, cards);
+    else if (table && !table.is_row) control[0] = x - min(2 * (x - left) - 2, 3 + 0.35 * length);
+    else if (table && (bends[0] || abs(source - destination) > 1)) control[1] = y - min(2 * (y - top) - 3, 2.5 + 0.33 * length);
     return [towards(start, control, rim), control, towards(end, control, rim)];
   }
 
-  private around(line: Way, bends: boolean, cards: Box[]): Point {
+  private around(line: Way, bends: number[], cards: Box[]): Point {
     const [start, , end] = line;
     const others = this.centers.length <= MOST_DISCS ? this.centers : [];
     const near = others.filter((center) => center !== start && center !== end && distanceToLine(center, start, end) < 5);
-    const controls = (bends ? [2.2, 4.5, -8] : [0, 4.5, -4.5, 7, -7]).map((bend) => along(line, 0.5, bend));
+    const controls = bends.map((bend) => along(line, 0.5, bend));
     const clear: Point[] = [];
     for (const control of controls) {
       const points = [0, 1, 2, 3, 4].map((part) => along([start, control, end], part / 4));
@@ -82,7 +83,7 @@ export class LinkLayout {
 
   private line(link: Link): Way {
     const { pen, head, source, destination } = link;
-    const way = this.way(source, destination, link.is_bent, link.is_bent || head === "solid" ? this.sheet.written : []);
+    const way = this.way(source, destination, link.is_bent ? BENT : STRAIGHT, link.is_bent || head === "solid" ? this.sheet.written : []);
     const reach = source === destination ? 1 : link.reach;
     const [tip, control] = [along(way, reach), partWay(way[0], way[1], reach)];
     const size = min(head === "solid" ? 1.1 : 0.75, 0.5 + 0.5 * distance(control, tip));
@@ -162,17 +163,17 @@ export class LinkLayout {
   }
 
   private flights(flights: Flight[], chosen: number) {
-    const [sheet, aside] = [this.sheet, this.table ? 0 : 0.4];
+    const [sheet, aside, isPlain] = [this.sheet, this.table ? 0 : 0.4, flights.length <= MOST_PLAIN];
     const before = new Map<string, number>();
     return flights.map(([source, destination, row]) => {
-      const [ends, ink, way] = [`${source} ${destination}`, `device ${source}`, this.way(source, destination)];
+      const [ends, ink, way] = [`${source} ${destination}`, `device ${source}`, this.way(source, destination, isPlain ? STRAIGHT : [0])];
       const rank = before.get(ends) ?? 0;
       if (!rank && isBent(way)) sheet.back.push({ shapes: [{ kind: "curve", at: way.flat(), ink: "lane", width: 0.07 }] });
       before.set(ends, rank + 1);
       const share = 0.08 + 0.34 / (1 + rank / 3);
       const spot = along(way, share, aside);
       const head = arrowHead(towards(spot, along(way, share + 0.02, aside), 0.5), spot, 1).flat();
-      const opacity = flights.length <= MOST_PLAIN || chosen === source || chosen === destination ? 1 : 0.3;
+      const opacity = isPlain || chosen === source || chosen === destination ? 1 : 0.3;
       const box = around(spot, 0.9, 0.9);
       sheet.back.push(this.pills(row).holds ? { shapes: this.token, at: spot, box, row } :
         { shapes: [{ kind: "polygon", at: head, fill: ink, opacity }], box, row });
