@@ -123,6 +123,7 @@ def grade(options: argparse.Namespace) -> Report:
         seeds=options.seeds,
         out=options.record,
         rests_on=options.template,
+        pages=options.html is not None,
     )
     try:
         file = submission.file

@@ -33,10 +33,10 @@ _HIDDEN = frozenset({"todo", "round"})
 _OF_CODE = frozenset({"send", "receive"})
 
 
-def evidence(run: GradedRun, context: str, recording: Path | None) -> Evidence:
+def evidence(run: GradedRun, context: str, recording: Path | None, page: bool = True) -> Evidence:
     """Return the evidence for a failed run: its last events, and a recording to replay.
 
-    `context` says how many runs failed.
+    `context` says how many runs failed. The data of a `page` take long.
     """
     length, wanted = run.length, recording is not None
     events = _leading_up(run, length)
@@ -45,7 +45,7 @@ def evidence(run: GradedRun, context: str, recording: Path | None) -> Evidence:
     if is_costly:
         recording = None
     else:
-        recording, played = _recorded(run, length, recording, witness)
+        recording, played = _recorded(run, length if page else None, recording, witness)
     replay = replay_of(recording, run.config) if recording is not None else ""
     if is_costly or (wanted and not replay):
         replay = _same_run(run.config)
@@ -73,15 +73,17 @@ class _Witness(SourceLocations):
 
 
 def _recorded(
-    run: GradedRun, length: int, file: Path | None, witness: SourceLocations
+    run: GradedRun, length: int | None, file: Path | None, witness: SourceLocations
 ) -> tuple[Path | None, dict[str, Any] | None]:
-    """Repeat a run; return its recording, if that is complete, and the data of its page."""
-    recorder = RunRecorder(max(0, length - MOST_PLAYED), min(length, MOST_PLAYED))
-    recorder.show_only(exercise_file(run.config).parent, default_exercises())  # nothing of a suite
+    """Repeat a run; return its recording, if that is complete, and a page up to `length` events."""
+    recorder = None
+    if length is not None:
+        recorder = RunRecorder(max(0, length - MOST_PLAYED), min(length, MOST_PLAYED))
+        recorder.show_only(exercise_file(run.config).parent, default_exercises())  # not the suite
     try:
         if file is not None:
             file.parent.mkdir(parents=True, exist_ok=True)
-        again = graded_run(run.config, record=file, observers=[witness], recorder=recorder)
+        graded_run(run.config, record=file, observers=[witness], recorder=recorder)
         if file is not None:
             with contextlib.closing(Recorded(file)) as recorded:
                 file = None if recorded.is_cut else file
@@ -89,7 +91,7 @@ def _recorded(
         if file is None:
             raise
         return _recorded(run, length, None, witness)
-    return file, recorder.data_with(run.violations[0]) if run.violations else again.played
+    return file, recorder and recorder.data_with(next(iter(run.violations), None))
 
 
 def described(config: RunConfig) -> str:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import contextlib
 import re
 import time
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
@@ -216,7 +216,6 @@ class GradedRun:
     violations: list[Violation] = field(default_factory=list)
     hangs: bool = False
     prints_matter: bool = False
-    played: dict[str, Any] | None = None
     warnings: list[Failure] = field(default_factory=list)
     exempted: dict[int, str] = field(default_factory=dict)
     judged: list[str] = field(default_factory=list)
@@ -302,7 +301,7 @@ def graded_run(
     config: RunConfig,
     judgements: Sequence[Judgement] = (),
     record: Path | None = None,
-    observers: Iterable[object] = (),
+    observers: Sequence[object] = (),
     recorder: RunRecorder | None = None,
     repair: Repair | None = None,
     adversary: Adversary | None = None,
@@ -329,7 +328,7 @@ def graded_run(
             trace=True,
             record=record,
             adversary=adversary,
-            source_lines=recorder is not None,
+            source_lines=bool(observers),
         ) as made,
     ):
         effort.watch(made.emulator, growth)
@@ -351,7 +350,8 @@ def graded_run(
             for judge in result.properties
             if judge.violation is not None and (judge.final or not is_cut)
         ]
-        run.played = None if recorder is None else recorder.data(result)
+        if recorder is not None:
+            recorder.end(result)
         run.hangs = effort.reached
         if effort.violation is not None:
             run.violations.append(effort.violation)

@@ -125,6 +125,7 @@ def _new_judging(config: pytest.Config, lecture: int) -> Judging:
         seeds=_option(config, "--grading-seeds"),
         out=Path(out) if out else None,
         rests_on=_option(config, "--template") or "",
+        pages=False,
     )
     names: dict[str, str] = {}
     try:

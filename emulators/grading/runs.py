@@ -65,7 +65,8 @@ class Runs:
     `recording` is the file for the shortest one that fails; `shown`: it is the evidence. What fails
     in the function `judged_apart` does not count: a judgement says more exactly what is wrong.
     The judgements in `always` are asked of every run, after the others. Runs with a `repair` have
-    no evidence: no command plays them again. `adversary` makes the one of a run.
+    no evidence: no command plays them again. `adversary` makes the one of a run. Without
+    `pages` the evidence cannot be played in a page.
     """
 
     configs: list[RunConfig]
@@ -77,6 +78,7 @@ class Runs:
     repair: Repair | None = None
     coverage: Coverage = field(default_factory=Coverage)
     adversary: Callable[[RunConfig], Adversary] | None = None
+    pages: bool = True
 
     def __len__(self) -> int:
         return len(self.configs)
@@ -153,11 +155,12 @@ class Runs:
             f"the run also warned: {warning.problem} ({warning.place}): {warning.hint}"
             for warning in run.warnings[:1]
         ]
+        is_shown = self.shown and not self.repair
         return Failed(
             guilty.reason,
             guilty.sentence,
             "; ".join(filter(None, [guilty.hint or ("" if warned else usual), *warned])),
-            evidence(run, context, self.recording) if self.shown and not self.repair else None,
+            evidence(run, context, self.recording, self.pages) if is_shown else None,
         )
 
     def _shortened(self, run: GradedRun) -> tuple[GradedRun, str]:

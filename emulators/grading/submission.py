@@ -65,6 +65,8 @@ class Submission(FormerMethods):
     case: Case | None = None
     rests_on: str = ""
     coverage: Coverage = field(default_factory=Coverage, compare=False, repr=False)
+    pages: bool = True
+    """Whether the evidence has the data of a page that plays its run."""
 
     @property
     def is_original(self) -> bool:
@@ -228,7 +230,7 @@ class Submission(FormerMethods):
         self._check(configs[0])
         runs = Runs(configs, self._recording(), self.case, self.evidence, judged_apart)
         attacker = None if adversary is None else lambda config: adversary()
-        return replace(runs, coverage=self.coverage, adversary=attacker)
+        return replace(runs, coverage=self.coverage, adversary=attacker, pages=self.pages)
 
     def stress(
         self,

@@ -23,7 +23,7 @@ from emulators.simulation.simulation import Simulation
 from emulators.trace.events import Observer, RawEvent
 
 MOST_EVENTS = 200_000
-"""Later events are left out: a page of 100,000 opens within three seconds."""
+"""Later events are left out."""
 MOST_SEEN = 3_000
 """Steps of a page that show marks and states; later ones have only sentences and messages."""
 
@@ -55,12 +55,16 @@ class RunRecorder(Observer):
         """Add an event to the story."""
         self._narrator.on_event(event)
 
+    def end(self, result: Result) -> None:
+        """Take a last look at the devices of the run, which is over."""
+        if self._result is None:
+            self._narrator.end()
+        self._result = result
+
     def story(self, result: Result, verdict: Verdict | None = None, about: str = "") -> Story:
         """Return the story of the run, which is over; by default with its own verdict."""
         narrator, verdict = self._narrator, verdict or verdict_of(result)
-        if self._result is None:
-            narrator.end()
-        self._result = result
+        self.end(result)
         if narrator.left_out:
             note = f"{narrator.left_out} later events are left out"
             verdict = replace(verdict, notes=[*verdict.notes, note])
@@ -73,9 +77,11 @@ class RunRecorder(Observer):
         """Return the run as JSON values."""
         return data_of(self.story(result, verdict, about))
 
-    def data_with(self, wrong: Violation) -> dict[str, Any]:
-        """Return the data again, with a violation that was found afterwards as the verdict."""
+    def data_with(self, wrong: Violation | None) -> dict[str, Any]:
+        """Return the data after the `end`, with a violation found afterwards as the verdict."""
         assert self._result is not None
+        if wrong is None:
+            return self.data(self._result)
         wrong = replace(wrong, property=wrong.property or "expected")
         judgement = Judgement(wrong.property, wrong.sentence, VIOLATED, wrong.reason, "", wrong)
         reason = wrong.reason.partition("\n")[0]

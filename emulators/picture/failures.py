@@ -138,7 +138,7 @@ class Failures:
 
     def of_deadlock(self) -> Failure:
         """Return the failure of devices that wait for ever."""
-        past, unanswered = self._past(self.last), waits_of(self._run)
+        past, unanswered = self._past(self.last), waits_of(self._run, self._rows)
         waiting = self._among(unanswered or self._run.standing)
         waits = [(device, other) for device in unanswered for other in unanswered[device]]
         setbacks = setbacks_of(self._result, self._run.standing)

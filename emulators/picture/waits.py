@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from itertools import pairwise
 
+from emulators.picture.description import EventRow
 from emulators.simulation.simulation import Simulation
 
 Wait = tuple[int, int]
@@ -14,15 +15,30 @@ _MOST_TRIED = 32
 """Devices from which a circle is searched."""
 
 
-def waits_of(run: Simulation) -> dict[int, list[int]]:
+def waits_of(run: Simulation, events: Iterable[EventRow]) -> dict[int, list[int]]:
     """Return the devices that want to enter the critical section, with those that owe an answer.
 
-    For whom other devices wait, a run does not show.
+    Requests are what a device sends from when it begins to want until it receives something. For
+    whom other devices wait, a run does not show.
     """
-    requests = run.critical_section.requests
+    asked: dict[int | None, set[int | None]] = {}
+    asking: set[int | None] = set()
+    requests: set[int] = set()
+    for event in events:
+        if event.kind == "ask":
+            asked[event.device] = set()
+            asking.add(event.device)
+        elif event.kind == "send" and event.device in asking:
+            asked[event.device].add(event.destination)
+            requests.add(event.message)
+        elif event.kind in ("receive", "enter"):
+            asking.discard(event.device)
+            if event.device in asked and event.message not in requests:
+                asked[event.device].discard(event.source)
+    waiting = run.critical_section.requests.waiting if run.critical_section.requests else ()
     return {
-        device: [other for other in run.ids if other in others and other != device]
-        for device, others in sorted(requests.unanswered.items() if requests else ())
+        device: [other for other in run.ids if other in asked.get(device, ()) and other != device]
+        for device in waiting
     }
 
 

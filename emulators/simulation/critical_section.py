@@ -66,9 +66,9 @@ class OpenRequests(Observer):
         return bool(self._open)
 
     @property
-    def unanswered(self) -> dict[int, list[int]]:
-        """For each device that waits: those that have not answered its request."""
-        return {device: list(others) for device, others in self._open.items()}
+    def waiting(self) -> list[int]:
+        """The devices that wait for the critical section."""
+        return sorted(self._open)
 
     def is_served_at_once(self, device: int, time: int) -> bool:
         """Return whether a device has asked at this time, and waits no more."""
