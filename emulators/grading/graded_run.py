@@ -337,10 +337,9 @@ def graded_run(
         if repair is not None:
             repair(made.emulator.devices)
         result = made.go_as_part()
-        undecided = [fault for _, fault in result.faults if isinstance(fault, CannotTell)]
-        for _, fault in result.faults:
-            if fault not in undecided:
-                raise fault
+        if recorder is not None:
+            recorder.end(result)
+        undecided = _undecided(result)
         printed = _printed(result)
         raise_if_ours(result.failures)
         run = _as_graded(made, result, output.getvalue(), printed)
@@ -350,8 +349,6 @@ def graded_run(
             for judge in result.properties
             if judge.violation is not None and (judge.final or not is_cut)
         ]
-        if recorder is not None:
-            recorder.end(result)
         run.hangs = effort.reached
         if effort.violation is not None:
             run.violations.append(effort.violation)
@@ -403,6 +400,14 @@ def _asked(judgement: Any, run: GradedRun) -> Violation | None:
         given.hint,
         given.at_end,
     )
+
+
+def _undecided(result: Result) -> list[CannotTell]:
+    """Return why properties cannot tell. Raises what a property has raised by mistake."""
+    for _, fault in result.faults:
+        if not isinstance(fault, CannotTell):
+            raise fault
+    return [fault for _, fault in result.faults if isinstance(fault, CannotTell)]
 
 
 def _printed(result: Result) -> list[str]:

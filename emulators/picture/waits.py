@@ -11,6 +11,7 @@ from emulators.simulation.simulation import Simulation
 
 Wait = tuple[int, int]
 """A device, and one whose answer it waits for."""
+_Devices = dict[int | None, set[int | None]]
 _MOST_TRIED = 32
 """Devices from which a circle is searched."""
 
@@ -18,28 +19,35 @@ _MOST_TRIED = 32
 def waits_of(run: Simulation, events: Iterable[EventRow]) -> dict[int, list[int]]:
     """Return the devices that want to enter the critical section, with those that owe an answer.
 
-    Requests are what a device sends from when it begins to want until it receives something. For
-    whom other devices wait, a run does not show.
+    Requests are what a device sends from when it begins to want until it receives something. One
+    that lacks its own answer waits for those that have got it. For whom other devices wait, a run
+    does not show.
     """
-    asked: dict[int | None, set[int | None]] = {}
+    asked: _Devices = {}
+    answered: _Devices = {}
     asking: set[int | None] = set()
     requests: set[int] = set()
     for event in events:
+        device = event.device
         if event.kind == "ask":
-            asked[event.device] = set()
-            asking.add(event.device)
-        elif event.kind == "send" and event.device in asking:
-            asked[event.device].add(event.destination)
+            asked[device], answered[device] = set(), set()
+            asking.add(device)
+        elif event.kind == "send" and device in asking:
+            asked[device].add(event.destination)
             requests.add(event.message)
         elif event.kind in ("receive", "enter"):
-            asking.discard(event.device)
-            if event.device in asked and event.message not in requests:
-                asked[event.device].discard(event.source)
+            asking.discard(device)
+            if event.source in asked.get(device, ()) and event.message not in requests:
+                asked[device].remove(event.source)
+                answered[device].add(event.source)
     waiting = run.critical_section.requests.waiting if run.critical_section.requests else ()
-    return {
-        device: [other for other in run.ids if other in asked.get(device, ()) and other != device]
-        for device in waiting
-    }
+
+    def owes(other: int, device: int) -> bool:
+        has_its_answer = other in waiting and device in answered.get(other, ())
+        lacking = asked.get(device, ())
+        return other != device and (other in lacking or (device in lacking and has_its_answer))
+
+    return {device: [other for other in run.ids if owes(other, device)] for device in waiting}
 
 
 def circle_in(waits: Mapping[int, Sequence[int]]) -> list[Wait]:
