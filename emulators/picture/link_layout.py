@@ -47,10 +47,11 @@ class Way(NamedTuple):
 
     def at(self, share: float, aside: float = 0.0) -> Point:
         """Return the point after a share of the way, and so far to the right of it."""
-        near, far = self.start.part_way(self.control, share), self.control.part_way(self.end, share)
-        x, y = near.part_way(far, share)
-        scale = aside / (math.dist(near, far) or 1.0)
-        return Point(x - scale * (far.y - near.y), y + scale * (far.x - near.x))
+        (x0, y0), (x1, y1), (x2, y2) = self
+        x, y = x0 + (x1 - x0) * share, y0 + (y1 - y0) * share
+        across, down = x1 + (x2 - x1) * share - x, y1 + (y2 - y1) * share - y
+        scale = aside / (math.hypot(across, down) or 1.0)
+        return Point(x + across * share - scale * down, y + down * share + scale * across)
 
 
 class LinkLayout:

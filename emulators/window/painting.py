@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from functools import lru_cache
 
 from PyQt6.QtCore import QPointF, QRectF, Qt
-from PyQt6.QtGui import QBrush, QColor, QFont, QPainter, QPainterPath, QPolygonF
+from PyQt6.QtGui import QBrush, QFont, QPainter, QPainterPath, QPen, QPolygonF
 
 from emulators.picture.drawing import Shape
 from emulators.window.theme import Theme, color, pen, sized
@@ -27,25 +28,21 @@ def paint(painter: QPainter, shapes: Iterable[Shape], theme: Theme, font: QFont,
         if shape.kind == "text":
             share, flag = _ANCHORS[shape.anchor]
             painter.setFont(sized(font, em * shape.size, shape.bold))
-            painter.setPen(_color(shape.ink or "text", shape, theme))
+            painter.setPen(_pen(_color(shape.ink or "text", theme), shape.opacity, 1.0, ""))
             area = QRectF(at[0] - share * _WIDE, at[1] - 2 * em, _WIDE, 4 * em)
             painter.drawText(area, flag | Qt.AlignmentFlag.AlignVCenter, shape.text)
             continue
-        if shape.ink:
-            painter.setPen(
-                pen(_color(shape.ink, shape, theme), em * shape.width, _DASHES[shape.dash])
-            )
-        else:
-            painter.setPen(Qt.PenStyle.NoPen)
-        painter.setBrush(QBrush(_color(shape.fill, shape, theme)) if shape.fill else QBrush())
+        painter.setPen(_pen(_color(shape.ink, theme), shape.opacity, em * shape.width, shape.dash))
+        painter.setBrush(_brush(_color(shape.fill, theme), shape.opacity))
         _outline(painter, shape.kind, at)
 
 
 def _outline(painter: QPainter, kind: str, at: list[float]) -> None:
-    points = [*map(QPointF, at[::2], at[1::2])]
     if kind == "box":
         painter.drawRoundedRect(QRectF(at[0], at[1], at[2], at[3]), at[4], at[4])
-    elif kind == "disc":
+        return
+    points = [*map(QPointF, at[::2], at[1::2])]
+    if kind == "disc":
         painter.drawEllipse(points[0], at[2], at[2])
     elif kind == "curve":
         path = QPainterPath(points[0])
@@ -57,7 +54,17 @@ def _outline(painter: QPainter, kind: str, at: list[float]) -> None:
         painter.drawPolyline(QPolygonF(points))
 
 
-def _color(name: str, shape: Shape, theme: Theme) -> QColor:
+def _color(name: str, theme: Theme) -> str:
     if name.startswith("device "):
-        name = theme.device(int(name.removeprefix("device ")))
-    return color(name if name.startswith("#") else getattr(theme, name), shape.opacity)
+        return theme.device(int(name.removeprefix("device ")))
+    return name if not name or name.startswith("#") else getattr(theme, name)
+
+
+@lru_cache(maxsize=512)
+def _pen(ink: str, opacity: float, width: float, dash: str) -> QPen:
+    return pen(color(ink, opacity), width, _DASHES[dash]) if ink else QPen(Qt.PenStyle.NoPen)
+
+
+@lru_cache(maxsize=512)
+def _brush(fill: str, opacity: float) -> QBrush:
+    return QBrush(color(fill, opacity)) if fill else QBrush()
