@@ -79,12 +79,12 @@ FORMER = {
     "trace.log": "trace.recording",
     "untimed": "kernel.decisions simulation.untimed",
     "window.block_tree": "picture.block_tree",
-    "window.event_index": "picture.history picture.causes picture.rows",
+    "window.event_index": "picture.history picture.causes picture.telling.rows",
     "window.lecture_pictures": "course.layout picture.block_tree",
-    "window.network_layout": "picture.network_layout",
+    "window.network_layout": "picture.network.layout",
     "window.shapes": "picture.shapes",
-    "window.step_reason": "picture.reasons picture.lookahead",
-    "window.student_code_guards": "window.captured_output picture.student_calls",
+    "window.step_reason": "picture.telling.reasons picture.lookahead",
+    "window.student_code_guards": "window.captured_output picture.telling.student_calls",
 }
 """By former name: the modules that have its contents now."""
 MOVED = {
@@ -99,7 +99,7 @@ MOVED = {
     "todo": "course.unfinished course.class_source course.fingerprints",
     "trace.events": "trace.copies",
     "window.run_thread": "window.walk",
-    "window.snapshot": "picture.description picture.scene",
+    "window.snapshot": "picture.description picture.telling.scene",
 }
 """By the name of a module that is still there: the modules that have some of its former names."""
 _RENAMED = {"import_zmq": "zmq_module", "ScheduleOptions": "Plan"}

@@ -12,10 +12,10 @@ from emulators.check.violation import Violation
 from emulators.course.declaration import NO_LECTURE, Picture
 from emulators.former_names import moved_names
 from emulators.page.event_table import event_table
-from emulators.picture.findings import findings_of
-from emulators.picture.narrator import Narrator
+from emulators.picture.failure.findings import findings_of
 from emulators.picture.packing import packed
 from emulators.picture.story import Story, illustrated, story_of
+from emulators.picture.telling.narrator import Narrator
 from emulators.runs.config import OWN_CLOCKS
 from emulators.runs.run import Result
 from emulators.runs.verdict import Verdict, verdict_of

@@ -9,9 +9,9 @@ from typing import Any
 
 from emulators.page.event_table import UNREAD
 from emulators.picture.description import DeviceView, EventRow, Failure, Focus, Part, Step
-from emulators.picture.diagram import Choices, Diagram
-from emulators.picture.diagram_grid import Grid, Viewport, focus_of, grid_of, lane_names
-from emulators.picture.diagram_labels import LINE, wrapped
+from emulators.picture.diagram.grid import Grid, Viewport, focus_of, grid_of, lane_names
+from emulators.picture.diagram.labels import LINE, wrapped
+from emulators.picture.diagram.layout import Choices, Diagram
 from emulators.picture.drawing import Shape
 from emulators.picture.history import FLYING, EventIndex
 from emulators.picture.packing import unpacked

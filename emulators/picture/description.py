@@ -86,7 +86,7 @@ class DeviceView(Struct, frozen=True):
     `label` stands in its circle. `name`, `text`, `color` and `shape` are its own choice, if any;
     `legend` explains the text. `flags` are some of inside, waiting, crashed, failed, paused, ended
     and liar; `condition` says the first of them in words. `related` are the devices that it deals
-    with. `changes` says in short what is `changed` in its `state`, unless the run has `marks` for that.
+    with. In a run without `marks`, `changes` says in short what is `changed` in its `state`.
     """
 
     index: int

@@ -11,11 +11,11 @@ from dataclasses import replace
 from types import ModuleType
 
 from emulators.picture.description import NOBODY, EventRow, Step
-from emulators.picture.findings import Findings, findings_of, judged
-from emulators.picture.narrator import Narrator
-from emulators.picture.scene import MOST_INSPECTED
+from emulators.picture.failure.findings import Findings, findings_of, judged
 from emulators.picture.step_filter import StepFilter
-from emulators.picture.student_calls import StudentCalls
+from emulators.picture.telling.narrator import Narrator
+from emulators.picture.telling.scene import MOST_INSPECTED
+from emulators.picture.telling.student_calls import StudentCalls
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import Result, Run
 from emulators.runs.stepper import Stepper, without_output

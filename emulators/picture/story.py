@@ -9,14 +9,14 @@ from collections.abc import Iterable, Mapping, Sequence
 from msgspec import Struct
 from msgspec.structs import replace
 
-from emulators.picture.board import Board, Boards
 from emulators.picture.causes import pasts
 from emulators.picture.description import EventRow, Step
-from emulators.picture.findings import Findings, judged
+from emulators.picture.failure.findings import Findings, judged
 from emulators.picture.history import Arrow, EventIndex, Span
-from emulators.picture.links import Pill, pill_of
-from emulators.picture.narrator import Narrator
+from emulators.picture.network.board import Board, Boards
+from emulators.picture.network.links import Pill, pill_of
 from emulators.picture.sentences import names_of, shown, words_of
+from emulators.picture.telling.narrator import Narrator
 
 _AROUND = 12
 _MOST_PASTS = 1_000_000

@@ -19,11 +19,11 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
-from emulators.picture.board import Boards
 from emulators.picture.description import EventRow
-from emulators.picture.link_layout import Flight
-from emulators.picture.links import Pill
-from emulators.picture.network_layout import NetworkPicture
+from emulators.picture.network.board import Boards
+from emulators.picture.network.layout import NetworkPicture
+from emulators.picture.network.link_layout import Flight
+from emulators.picture.network.links import Pill
 from emulators.picture.sentences import words_of
 from emulators.window.network_view import paint_pieces
 from emulators.window.session import Session

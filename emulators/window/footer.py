@@ -17,7 +17,7 @@ from PyQt6.QtWidgets import (
 )
 
 from emulators.picture.description import NOBODY, Step
-from emulators.picture.failures import DEADLOCK
+from emulators.picture.failure.failures import DEADLOCK
 from emulators.picture.sentences import named
 from emulators.picture.step_filter import StepFilter
 from emulators.window.actions import Actions

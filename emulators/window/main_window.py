@@ -26,7 +26,7 @@ from PyQt6.QtWidgets import (
 
 from emulators.files import write_whole
 from emulators.page.export_formats import FORMATS
-from emulators.picture.network_layout import LAYOUTS
+from emulators.picture.network.layout import LAYOUTS
 from emulators.picture.story import Story
 from emulators.runs.run import RunConfig
 from emulators.window import theme as themes

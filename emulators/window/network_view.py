@@ -23,14 +23,14 @@ from PyQt6.QtGui import (
 )
 from PyQt6.QtWidgets import QApplication, QStyle, QToolTip, QWidget
 
-from emulators.picture.board import Boards
-from emulators.picture.cards import in_words
 from emulators.picture.drawing import Shape
-from emulators.picture.link_layout import Flight
-from emulators.picture.links import ends_of, pill_of
-from emulators.picture.network_layout import LAYOUTS, NetworkPicture, em_of, positions
+from emulators.picture.network.board import Boards
+from emulators.picture.network.cards import in_words
+from emulators.picture.network.layout import LAYOUTS, NetworkPicture, em_of, positions
+from emulators.picture.network.link_layout import Flight
+from emulators.picture.network.links import ends_of, pill_of
+from emulators.picture.network.sheet import Piece
 from emulators.picture.shapes import Point
-from emulators.picture.sheet import Piece
 from emulators.simulation.stepping_emulator import LINK
 from emulators.window.actions import device_menu, message_menu, open_menu
 from emulators.window.painting import paint

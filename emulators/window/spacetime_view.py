@@ -21,12 +21,12 @@ from PyQt6.QtWidgets import QAbstractScrollArea, QFrame, QScrollBar, QToolTip, Q
 
 from emulators.picture.causes import device_of_step, relation_to
 from emulators.picture.description import EventRow, Step
-from emulators.picture.diagram import Choices, Diagram
-from emulators.picture.diagram_grid import AFTER, COLUMN, Grid, Viewport, focus_of, grid_of
-from emulators.picture.diagram_ground import strip
-from emulators.picture.diagram_labels import wrapped
+from emulators.picture.diagram.grid import AFTER, COLUMN, Grid, Viewport, focus_of, grid_of
+from emulators.picture.diagram.ground import strip
+from emulators.picture.diagram.labels import wrapped
+from emulators.picture.diagram.layout import Choices, Diagram
 from emulators.picture.history import FLYING, LOST, NOBODY, EventIndex
-from emulators.picture.network_layout import em_of
+from emulators.picture.network.layout import em_of
 from emulators.picture.sentences import names_of, words_of
 from emulators.picture.shapes import Point
 from emulators.window.painting import paint

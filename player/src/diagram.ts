@@ -1,4 +1,4 @@
-/** The space-time diagram as shapes. The twin of `emulators/picture/diagram.py`, which explains it. */
+/** The space-time diagram as shapes. The twin of `emulators/picture/diagram/layout.py`, which explains it. */
 
 import type { Arrow, Focus, Span, Step, Story } from "./description";
 import { answerOf, type Grid, operationText, TOP } from "./diagram_grid";

@@ -1,4 +1,4 @@
-/** Places devices that stand freely, and their cards. `emulators/picture/placing.py` explains it. */
+/** Places devices that stand freely, and their cards. `emulators/picture/network/placing.py` explains it. */
 
 import type { Stage } from "./board";
 import { around, type Box, centerOf, distance, grown, LINE, max, min, movedInto, overlaps, partWay, type Point, towards } from "./sheet";

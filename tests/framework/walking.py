@@ -9,7 +9,7 @@ from emulators.Device import WorkerDevice
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import Limits
-from emulators.picture.state import States
+from emulators.picture.telling.state import States
 from emulators.runs.stepper import Stepper
 from emulators.SteppingEmulator import SteppingEmulator
 from emulators.trace.events import Event

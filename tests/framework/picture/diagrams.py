@@ -9,8 +9,8 @@ from msgspec.structs import replace
 
 from emulators.picture.causes import relation_to
 from emulators.picture.description import DeviceView, EventRow, Failure, Focus, Step
-from emulators.picture.diagram import Choices, Diagram
-from emulators.picture.diagram_grid import Viewport, grid_of
+from emulators.picture.diagram.grid import Viewport, grid_of
+from emulators.picture.diagram.layout import Choices, Diagram
 from emulators.picture.history import EventIndex
 from emulators.picture.story import story_from
 

@@ -12,12 +12,12 @@ from emulators.course.declaration import Picture
 from emulators.course.layout import Layout, column, row
 from emulators.network.topology import circle
 from emulators.picture.block_tree import blocks
-from emulators.picture.board import Boards
 from emulators.picture.description import DeviceView, EventRow, Failure, Focus, Network, Step
-from emulators.picture.link_layout import Flight
-from emulators.picture.links import pill_of
 from emulators.picture.marks import compared, marks_of
-from emulators.picture.network_layout import NetworkPicture, positions
+from emulators.picture.network.board import Boards
+from emulators.picture.network.layout import NetworkPicture, positions
+from emulators.picture.network.link_layout import Flight
+from emulators.picture.network.links import pill_of
 from emulators.picture.packing import packed
 
 HALLS = [(32.2, 27.0), (35.4, 33.0), (42.0, 41.0)]

@@ -15,8 +15,8 @@ from emulators.course.layout import Layout
 from emulators.page.run_data import RunRecorder
 from emulators.picture.description import EventRow, Failure, Focus
 from emulators.picture.drawing import text_width
-from emulators.picture.link_layout import Flight
 from emulators.picture.marks import compared, marks_of
+from emulators.picture.network.link_layout import Flight
 from emulators.picture.shapes import Box, Point
 from emulators.picture.tiles import shifted
 from emulators.runs.run import RunConfig, prepared

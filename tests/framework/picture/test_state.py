@@ -12,8 +12,8 @@ import pytest
 
 from emulators.Device import WorkerDevice
 from emulators.MessageStub import MessageStub
-from emulators.picture.state import States
-from emulators.picture.state_changes import changed_lines, in_short
+from emulators.picture.telling.state import States
+from emulators.picture.telling.state_changes import changed_lines, in_short
 
 Phase = enum.Enum("Phase", "IDLE WANTED")
 

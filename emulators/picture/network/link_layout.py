@@ -11,11 +11,11 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from emulators.picture.drawing import Shape
-from emulators.picture.links import Link, Pill
-from emulators.picture.mark_table import Table
-from emulators.picture.placing import MOST_DISCS
+from emulators.picture.network.links import Link, Pill
+from emulators.picture.network.mark_table import Table
+from emulators.picture.network.placing import MOST_DISCS
+from emulators.picture.network.sheet import Piece, Sheet
 from emulators.picture.shapes import Box, Point, arrow_head, distance_to_line
-from emulators.picture.sheet import Piece, Sheet
 from emulators.picture.tiles import shifted
 
 _MOST_PILLS, _MOST_PLAIN, _MOST_FLIGHTS = 4, 12, 200

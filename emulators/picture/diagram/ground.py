@@ -10,8 +10,8 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
-from emulators.picture.diagram_grid import OTHERS, TOP, Grid
-from emulators.picture.diagram_labels import LINE
+from emulators.picture.diagram.grid import OTHERS, TOP, Grid
+from emulators.picture.diagram.labels import LINE
 from emulators.picture.drawing import Shape, text_width
 from emulators.picture.history import EventIndex, Span
 

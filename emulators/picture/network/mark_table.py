@@ -10,11 +10,17 @@ from typing import NamedTuple
 
 from msgspec import Struct
 
-from emulators.picture import mark_tiles
-from emulators.picture.cards import ALARMS, FLAT, Face, entries_of, stacked
 from emulators.picture.description import Mark
 from emulators.picture.drawing import Shape
-from emulators.picture.mark_tiles import CELL_GAP, MOST_COLUMNS, Company, length_of, parts_of
+from emulators.picture.network import mark_tiles
+from emulators.picture.network.cards import ALARMS, FLAT, Face, entries_of, stacked
+from emulators.picture.network.mark_tiles import (
+    CELL_GAP,
+    MOST_COLUMNS,
+    Company,
+    length_of,
+    parts_of,
+)
 from emulators.picture.tiles import (
     LINE,
     Rows,

@@ -12,7 +12,7 @@ from itertools import accumulate
 from typing import NamedTuple
 
 from emulators.picture.description import NOBODY, DeviceView, Focus, Step
-from emulators.picture.diagram_labels import LINE, wrapped
+from emulators.picture.diagram.labels import LINE, wrapped
 from emulators.picture.drawing import text_width
 from emulators.picture.history import EventIndex, Span
 

@@ -29,7 +29,7 @@ from emulators.Device import Device
 from emulators.errors import legible, safe_str
 from emulators.MessageStub import MessageStub
 from emulators.picture.description import StateLine
-from emulators.picture.own_attributes import ENGINE, LIBRARY, OwnAttributes, author_of
+from emulators.picture.telling.own_attributes import ENGINE, LIBRARY, OwnAttributes, author_of
 from emulators.runs.stepper import format_value
 
 VALUE, LIST, TUPLE, SET, DICT = "value", "list", "tuple", "set", "dict"

@@ -27,13 +27,13 @@ from emulators.picture.description import (
     Sentence,
     Step,
 )
-from emulators.picture.headline import Draft, headline
-from emulators.picture.looks import Look, Looks
-from emulators.picture.reasons import Handling, forget_programs, reason_of
-from emulators.picture.rows import EventRows
-from emulators.picture.scene import Scene
-from emulators.picture.sightings import Sightings
-from emulators.picture.student_calls import StudentCalls, beside_run, of_program, stack
+from emulators.picture.telling.headline import Draft, headline
+from emulators.picture.telling.looks import Look, Looks
+from emulators.picture.telling.reasons import Handling, forget_programs, reason_of
+from emulators.picture.telling.rows import EventRows
+from emulators.picture.telling.scene import Scene
+from emulators.picture.telling.sightings import Sightings
+from emulators.picture.telling.student_calls import StudentCalls, beside_run, of_program, stack
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.trace.events import Observer, RawEvent

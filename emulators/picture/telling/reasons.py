@@ -17,7 +17,7 @@ from typing import Any, NamedTuple
 
 from emulators.Device import WorkerDevice
 from emulators.MessageStub import MessageStub
-from emulators.picture.student_calls import is_of_program, stack
+from emulators.picture.telling.student_calls import is_of_program, stack
 from emulators.runs.stepper import format_value
 
 _LONGEST = 70

@@ -15,9 +15,9 @@ from typing import NamedTuple
 from emulators.picture import diagram_ground as ground
 from emulators.picture.causes import CONCURRENT, FUTURE, PAST, SELECTED
 from emulators.picture.description import NOBODY, Focus, Step
-from emulators.picture.diagram_grid import TOP, Grid, answer_of, operation_text
-from emulators.picture.diagram_ground import ink_of, stretch
-from emulators.picture.diagram_labels import WIDEST, Labels, Obstacle, Style, along, around
+from emulators.picture.diagram.grid import TOP, Grid, answer_of, operation_text
+from emulators.picture.diagram.ground import ink_of, stretch
+from emulators.picture.diagram.labels import WIDEST, Labels, Obstacle, Style, along, around
 from emulators.picture.drawing import Shape, text_width
 from emulators.picture.history import FLYING, LOST, RECEIVED, Arrow, EventIndex, Span
 from emulators.picture.history import NOBODY as UNDELIVERABLE

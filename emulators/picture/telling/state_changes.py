@@ -8,7 +8,7 @@ from itertools import islice
 from typing import Any
 
 from emulators.picture.description import Change
-from emulators.picture.state import DICT, FUNCTION, LIST, OBJECT, SET, Node
+from emulators.picture.telling.state import DICT, FUNCTION, LIST, OBJECT, SET, Node
 
 _MOST_TOLD = 2
 _LONGEST = 48

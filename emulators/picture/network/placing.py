@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
-from emulators.picture.board import Stage
+from emulators.picture.network.board import Stage
 from emulators.picture.shapes import Box, Point
 from emulators.picture.tiles import LINE
 

@@ -11,7 +11,7 @@ from msgspec import Struct
 
 from emulators.picture.description import DeviceView, Mark
 from emulators.picture.drawing import Shape
-from emulators.picture.mark_tiles import Company, hexagon, rows_of
+from emulators.picture.network.mark_tiles import Company, hexagon, rows_of
 from emulators.picture.shapes import Point, color_by_name, corners_of, outline_reach, text_color_on
 from emulators.picture.tiles import (
     Rows,

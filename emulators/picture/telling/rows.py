@@ -13,9 +13,9 @@ from emulators.check.describe_violations import message_label
 from emulators.course.layout import Layout
 from emulators.errors import Unresponsive
 from emulators.picture.description import EventRow, Mark
-from emulators.picture.looks import Looks
 from emulators.picture.sentences import event_text, shown
-from emulators.picture.student_calls import StudentCalls
+from emulators.picture.telling.looks import Looks
+from emulators.picture.telling.student_calls import StudentCalls
 from emulators.trace.events import MESSAGE_KINDS, RawEnvelope, RawEvent, open_envelope
 
 

@@ -12,15 +12,15 @@ from collections.abc import Callable, Mapping, Sequence
 from msgspec.structs import replace
 
 from emulators.network.topology import Graph, circle
-from emulators.picture.board import Board
-from emulators.picture.cards import FEW, WHOLE
 from emulators.picture.drawing import Shape
-from emulators.picture.link_layout import Flight, LinkLayout
-from emulators.picture.links import Pill
-from emulators.picture.mark_table import Table
-from emulators.picture.placing import MOST_DISCS, RIM, Side, arranged, beside, sides_of
+from emulators.picture.network.board import Board
+from emulators.picture.network.cards import FEW, WHOLE
+from emulators.picture.network.link_layout import Flight, LinkLayout
+from emulators.picture.network.links import Pill
+from emulators.picture.network.mark_table import Table
+from emulators.picture.network.placing import MOST_DISCS, RIM, Side, arranged, beside, sides_of
+from emulators.picture.network.sheet import LEADING, Piece, Sheet
 from emulators.picture.shapes import Box, Point, distance_to_line
-from emulators.picture.sheet import LEADING, Piece, Sheet
 from emulators.picture.tiles import LINE, Rows, Tile
 
 LAYOUTS = ("circle", "line", "star", "grid")

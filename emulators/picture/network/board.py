@@ -14,14 +14,14 @@ from msgspec.structs import replace
 
 from emulators.course.layout import MOST_DEVICES, Places
 from emulators.network.topology import circle
-from emulators.picture import links
 from emulators.picture.block_tree import trees_of
-from emulators.picture.cards import FEW, SOME, Card, Face, card_of, disc_of
 from emulators.picture.description import DeviceView, EventRow, Mark, Network, Step
 from emulators.picture.drawing import Shape
-from emulators.picture.links import Link
-from emulators.picture.mark_table import Table, tables_of
-from emulators.picture.mark_tiles import Company, center_of, hexagon, legend_of_cells
+from emulators.picture.network import links
+from emulators.picture.network.cards import FEW, SOME, Card, Face, card_of, disc_of
+from emulators.picture.network.links import Link
+from emulators.picture.network.mark_table import Table, tables_of
+from emulators.picture.network.mark_tiles import Company, center_of, hexagon, legend_of_cells
 from emulators.picture.tiles import Tile, beside, fitted, room_for, words
 
 

@@ -9,10 +9,10 @@ from functools import lru_cache, partial
 from msgspec import Struct
 from msgspec.structs import replace
 
-from emulators.picture.cards import SOME
 from emulators.picture.description import NOBODY, EventRow, Mark, Network, Step
 from emulators.picture.drawing import Shape, text_width
-from emulators.picture.mark_tiles import MOST_DOTS, Company, rows_of
+from emulators.picture.network.cards import SOME
+from emulators.picture.network.mark_tiles import MOST_DOTS, Company, rows_of
 from emulators.picture.shapes import short_texts
 from emulators.picture.tiles import Tile, below, dot, fitted, flowed, lit, room_for, words
 

@@ -13,12 +13,12 @@ from emulators.course.layout import MOST_DEVICES, Layout, column
 from emulators.errors import Unresponsive
 from emulators.network.topology import circle
 from emulators.picture.block_tree import Block, blocks
-from emulators.picture.cards import SOME
 from emulators.picture.description import NOBODY, DeviceView, Network
-from emulators.picture.looks import FLAGS, UNSEEN, Look, Looks, view_of
+from emulators.picture.network.cards import SOME
 from emulators.picture.sentences import names_of
-from emulators.picture.state import Stacks
-from emulators.picture.student_calls import StudentCalls, beside_run, of_program
+from emulators.picture.telling.looks import FLAGS, UNSEEN, Look, Looks, view_of
+from emulators.picture.telling.state import Stacks
+from emulators.picture.telling.student_calls import StudentCalls, beside_run, of_program
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 

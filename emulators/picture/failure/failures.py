@@ -15,11 +15,11 @@ from emulators.check.setbacks import Setback
 from emulators.check.violation import Violation
 from emulators.errors import devices, listed, wait
 from emulators.picture.description import Failure, Focus, Part, Sentence
-from emulators.picture.focus import Clue, Past, focus_on
-from emulators.picture.narrator import Narrator
-from emulators.picture.rows import row_of
+from emulators.picture.failure.focus import Clue, Past, focus_on
+from emulators.picture.failure.waits import Wait, circle_in, waits_of
 from emulators.picture.sentences import Names, shown, with_devices
-from emulators.picture.waits import Wait, circle_in, waits_of
+from emulators.picture.telling.narrator import Narrator
+from emulators.picture.telling.rows import row_of
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import setbacks_of
 from emulators.trace.console_and_log_files import LIAR

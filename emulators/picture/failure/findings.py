@@ -11,9 +11,9 @@ from msgspec.structs import replace
 from emulators import errors
 from emulators.check.judgement import BAD, HOLDS, NOT_OVER, Judgement, exempt_in_words
 from emulators.picture.description import Failure, Light, Part, Step
-from emulators.picture.failures import DEADLOCK, Failures, title_of
-from emulators.picture.narrator import Narrator
+from emulators.picture.failure.failures import DEADLOCK, Failures, title_of
 from emulators.picture.sentences import shown
+from emulators.picture.telling.narrator import Narrator
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import Verdict, is_stuck, judgements_of, verdict_of
 

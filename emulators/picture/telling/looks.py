@@ -9,11 +9,11 @@ from typing import Any, NamedTuple
 
 from emulators.course.layout import Layout
 from emulators.errors import Unresponsive, legible, safe_str
-from emulators.picture import state
 from emulators.picture.description import DeviceView, Mark, Place
 from emulators.picture.marks import LOOKS, compared, marks_of, merged
-from emulators.picture.state_changes import changed_lines, in_short
-from emulators.picture.student_calls import StudentCalls
+from emulators.picture.telling import state
+from emulators.picture.telling.state_changes import changed_lines, in_short
+from emulators.picture.telling.student_calls import StudentCalls
 
 FLAGS: dict[str, tuple[tuple[str, bool], ...]] = {
     "ask": (("waiting", True),),

@@ -1,0 +1,1 @@
+"""The space-time diagram: its grid, its ground, its arrows and its labels."""
