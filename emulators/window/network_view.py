@@ -1,6 +1,6 @@
 """View of the network: devices, the messages on their way, and what can be done to them.
 
-Where things are is decided in network_layout.py. The list of devices and that of messages
+Where things are is decided in emulators/picture/network. The list of devices and that of messages
 in transit say the same to those who do not see the picture.
 """
 

@@ -12,9 +12,9 @@ from collections.abc import Callable, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
-from emulators.picture import diagram_ground as ground
 from emulators.picture.causes import CONCURRENT, FUTURE, PAST, SELECTED
 from emulators.picture.description import NOBODY, Focus, Step
+from emulators.picture.diagram import ground
 from emulators.picture.diagram.grid import TOP, Grid, answer_of, operation_text
 from emulators.picture.diagram.ground import ink_of, stretch
 from emulators.picture.diagram.labels import WIDEST, Labels, Obstacle, Style, along, around

@@ -1,1 +1,1 @@
-"""Failures in the picture: lights, the step and sentence of a failure, and what its diagram shows."""
+"""Failures in the picture: lights, the step and sentence of a failure, and its focus."""

@@ -1,6 +1,6 @@
 """Board of a step: all of the network's picture that does not depend on the size of its frame.
 
-network_layout.py and player/src/network_layout.ts put it into a frame.
+layout.py and player/src/network_layout.ts put it into a frame.
 """
 
 from __future__ import annotations
