@@ -90,8 +90,7 @@ class Lookahead:
             narrator.wanted = lambda step: step >= self._first
             emulator = stepper.copy(narrator)
             self._narrator, self._emulator = narrator, emulator
-            with emulator.watchdog:
-                narrator.watch(emulator, config.declaration.picture)
+            narrator.watch(emulator, config.declaration.picture)
             narrator.scene.selected = self._selected
         with narrator:
             while narrator.settled < number and not emulator.ended:

@@ -34,8 +34,8 @@ class WrongMark(ValueError):
     """Raised for an appearance that is not in the form of marks; the text says how it should be."""
 
 
-def marks_of(appearance: object) -> tuple[Mark, ...]:
-    """Return the marks of an appearance, in its order. Raises `WrongMark`."""
+def marks_of(appearance: object, devices: int | None = None) -> tuple[Mark, ...]:
+    """Return the marks of an appearance among so many devices, in its order. Raises `WrongMark`."""
     if not isinstance(appearance, Mapping):
         raise WrongMark('it must return a dictionary, such as {"role": "leader"}')
     marks: list[Mark] = []
@@ -49,6 +49,10 @@ def marks_of(appearance: object) -> tuple[Mark, ...]:
                 marks += _marks(kind, said, bool(appearance.get("bold")))
             except (TypeError, ValueError, AttributeError):
                 raise WrongMark(f'"{kind}" must be like {_EXAMPLES[kind]}') from None
+    for mark in marks:
+        last = max(mark.numbers, default=0)
+        if devices is not None and mark.kind in ("dots", "points") and last >= devices:
+            raise WrongMark(f'"{mark.name}" names device {last}, and there is none')
     return tuple(marks[:MOST_MARKS])
 
 
@@ -68,7 +72,7 @@ def short(value: object) -> str:
         return NO_VALUE
     if isinstance(value, Enum):
         value = value.name.lower().replace("_", " ")
-    text = f"{value:.4g}" if type(value) is float else " ".join(safe_str(value).split())
+    text = f"{value:.10g}" if type(value) is float else " ".join(safe_str(value).split())
     return legible(text if len(text) <= _LONGEST else f"{text[: _LONGEST - 1]}…")
 
 
@@ -83,7 +87,9 @@ def _several(said: Any) -> list[Any]:
 
 def _devices(said: Any) -> tuple[int, ...]:
     found = _several(said)
-    if any(isinstance(index, bool) or not isinstance(index, int) for index in found):
+    if isinstance(said, Mapping) or any(
+        isinstance(index, bool) or not isinstance(index, int) for index in found
+    ):
         raise TypeError
     return tuple(index for index in dict.fromkeys(map(int, found)) if index >= 0)
 

@@ -18,7 +18,7 @@ from itertools import islice
 from typing import Any
 
 from emulators.Device import Device
-from emulators.errors import UsageError, describe, safe_str
+from emulators.errors import SourceLocation, UsageError, describe, safe_str
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.simulation.stepping_emulator import (
@@ -262,6 +262,16 @@ class Stepper:
         """End the run and all its tasks."""
         self.emulator.close()
 
+    # -- looking into a device, for scripts
+
+    def place(self, index: int) -> SourceLocation | None:
+        """Return the line of the student's code at which a device waits."""
+        return self.emulator.place(self.emulator.ports[index])
+
+    def state(self, index: int) -> dict[str, str]:
+        """Return the attributes of a device, each as one line of text."""
+        return attributes(self.emulator.ports[index].device)
+
 
 _DEEPEST = 3
 _PLAIN = frozenset({int, float, str, bytes, bool, type(None)})
@@ -269,6 +279,17 @@ _BRACKETS: dict[type, tuple[str, str]] = {list: ("[", "]"), tuple: ("(", ")"), s
 _HIDDEN = ("_medium", "_id", "_number_of_devices", "_finished")
 _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+")
 """Where an object lies in memory: it says nothing, and is another one each time."""
+
+
+def fields(device: object) -> dict[str, Any]:
+    """Return the attributes of a device by name, without those of the framework."""
+    found = {} if device is None else vars(device)
+    return {name: value for name, value in found.items() if name not in _HIDDEN}
+
+
+def attributes(device: object) -> dict[str, str]:
+    """Return the attributes of a device as text, by name, without those of the framework."""
+    return {name: format_value(value) for name, value in fields(device).items()}
 
 
 def format_value(value: Any, most: int = sys.maxsize) -> str:

@@ -178,6 +178,8 @@ class RunThread(QObject):
                 self._report("idle", self._asked)
 
     def _show(self) -> None:
+        if self._walk.stepper.emulator.closed:  # it could not begin anew, which was reported
+            return
         slow = self._walk.goal is None or 0 < self._walk.goal.speed <= SLOW
         with self._walk.output.capture():
             text = self._walk.output.text

@@ -11,6 +11,7 @@ from emulators.errors import listed
 from emulators.picture.description import STEPS, DeviceView, EventRow, Mark, Part, Sentence
 from emulators.picture.marks import NO_VALUE
 from emulators.picture.sentences import Names, filled, named, sentence_of, with_devices
+from emulators.picture.telling.reasons import NO_ANSWER
 
 _MOST_TOLD = 3
 _BETWEEN = Part("   ·   ")
@@ -57,8 +58,8 @@ def headline(draft: Draft) -> tuple[Sentence, Sentence]:
     has_changed = actor is not None and (actor.changes or any(mark.changed for mark in actor.marks))
     if len(draft.batch) > 1 and (has_changed or main.kind not in STEPS) and not draft.silence:
         above = [_batch(draft.batch, names)]
-    elif draft.reason and not above:
-        above = [with_devices(f"because {_in_words(draft.reason, draft)}:", names)]
+    elif draft.reason and not outcome and main.kind == "send":
+        above = [*above[-1:], with_devices(f"because {_in_words(draft.reason, draft)}:", names)]
     return outcome or _told(main, draft), tuple(
         part for sentence in above for part in (_BETWEEN, *sentence)
     )[1:]
@@ -82,7 +83,8 @@ def _batch(events: Sequence[EventRow], names: Names) -> Sentence:
 
 def _outcome(draft: Draft, actor: DeviceView) -> Sentence:
     """Return what a message has led to: the sentence for a changed mark, or a device's silence."""
-    for pattern, template in (draft.templates or {}).items():
+    says_more = draft.silence and not draft.silence.startswith(NO_ANSWER)  # than any mark
+    for pattern, template in () if says_more else (draft.templates or {}).items():
         for mark in actor.marks:
             if mark.changed and _is_meant(mark, pattern) and (value := _gained(mark, draft.names)):
                 device = named(actor.index, draft.names)

@@ -8,12 +8,13 @@ from types import FrameType
 from typing import Any, NamedTuple
 
 from emulators.course.layout import Layout
-from emulators.errors import Unresponsive, legible, safe_str
+from emulators.errors import Unresponsive, safe_str
 from emulators.picture.description import DeviceView, Mark, Place
-from emulators.picture.marks import LOOKS, compared, marks_of, merged
+from emulators.picture.marks import LOOKS, compared, marks_of, merged, short
+from emulators.picture.sentences import shown
 from emulators.picture.telling import state
 from emulators.picture.telling.state_changes import changed_lines, in_short
-from emulators.picture.telling.student_calls import StudentCalls
+from emulators.picture.telling.student_calls import StudentCalls, only_reading
 
 FLAGS: dict[str, tuple[tuple[str, bool], ...]] = {
     "ask": (("waiting", True),),
@@ -122,23 +123,24 @@ class Looks:
 
     def _own(self, holder: Any) -> tuple[Mapping[str, str], tuple[Mark, ...]]:
         def read() -> tuple[Mapping[str, str], tuple[Mark, ...]]:
-            said = holder.appearance()
-            marks = marks_of(said)
-            return {key: legible(safe_str(said[key])) for key in LOOKS if said.get(key)}, marks
+            with only_reading(holder):
+                said = holder.appearance()
+            marks = marks_of(said, getattr(holder, "_number_of_devices", None))
+            return {key: short(said[key]) for key in LOOKS if said.get(key)}, marks
 
         try:
             return self._student_calls.call(type(holder), "appearance", read)
-        except (Exception, Unresponsive) as error:
-            return {"text": legible(f"appearance(): {safe_str(error)}")}, ()
+        except (Exception, Unresponsive, SystemExit) as error:
+            return {"text": shown(f"appearance(): {safe_str(error) or type(error).__name__}")}, ()
 
     def _tree(self, device: Any, stacks: state.Stacks) -> state.Node:
-        shown = {
+        visible = {
             task: [frame for frame in frames if self.is_shown(frame.f_code.co_filename)]
             for task, frames in stacks.items()
         }
         try:
             return self._student_calls.call(
-                type(device), "state", lambda: self._states.of(device, shown)
+                type(device), "state", lambda: self._states.of(device, visible)
             )
         except (Exception, Unresponsive) as error:
             return state.unreadable(safe_str(error))

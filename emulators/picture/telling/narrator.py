@@ -29,10 +29,12 @@ from emulators.picture.description import (
 )
 from emulators.picture.telling.headline import Draft, headline
 from emulators.picture.telling.looks import Look, Looks
-from emulators.picture.telling.reasons import Handling, forget_programs, reason_of
+from emulators.picture.telling.program_text import forget_programs
+from emulators.picture.telling.reasons import Handling
 from emulators.picture.telling.rows import EventRows
 from emulators.picture.telling.scene import Scene
 from emulators.picture.telling.sightings import Sightings
+from emulators.picture.telling.state import with_locals_of
 from emulators.picture.telling.student_calls import StudentCalls, beside_run, of_program, stack
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
@@ -52,6 +54,7 @@ class _Open(NamedTuple):
     place: Place | None = None
     reason: str = ""
     look: Look | None = None
+    sends_more: bool = False
 
 
 class Narrator(Observer):
@@ -107,7 +110,8 @@ class Narrator(Observer):
         self.sightings.watch(run)
         run.scheduler.after_step.append(self._after_task)
         if not self._skipped:
-            self._describe(0, None)
+            with run.watchdog:
+                self._describe(0, None)
         for event in self._early:
             self.on_event(event)
 
@@ -130,13 +134,14 @@ class Narrator(Observer):
 
     def end(self) -> Step:
         """Describe the last step, and return the end of the run, without its verdict."""
-        self._untrace()
-        self._close()
-        self._end_handling()
         assert self._run is not None
-        self.scene.stirred.update(self._run.ports)
-        self.wanted = self.closely = lambda number: True
-        self._describe(self.count + 1, None)
+        self._untrace()
+        with self._run.watchdog:
+            self._close()
+            self._end_handling()
+            self.scene.stirred.update(self._run.ports)
+            self.wanted = self.closely = lambda number: True
+            self._describe(self.count + 1, None)
         end = self.steps[self.count + 1] = replace(self.steps[self.count + 1], is_end=True)
         return end
 
@@ -215,10 +220,9 @@ class Narrator(Observer):
                 self._handling = self._handling or Handling(run.ports[device].device)
                 self._handling.receives(number, giving, frames)
             return _Open(event, place)
-        if self._explains and before is not None:
-            if self._handling is not None:
-                self._handling.sends(frames, event.destination, event.time > before.time)
-            reason = reason_of(frames) if before.kind == "receive" else ""
+        if self._handling is not None and before is not None:
+            self._handling.sends(frames, event.destination, event.time > before.time)
+            reason = self._handling.reason() if before.kind == "receive" else ""
         return _Open(event, place, reason, self.scene.look(device, frames))
 
     def _note_broadcast(self, event: EventRow) -> None:
@@ -236,7 +240,7 @@ class Narrator(Observer):
         step, self._open = self._open, None
         if step is None or self._run is None:
             return
-        self._describe(step.event.step, step if sends_more else step._replace(look=None))
+        self._describe(step.event.step, step._replace(sends_more=sends_more))
 
     def _describe(self, number: int, step: _Open | None) -> None:
         run, scene, first = self._run, self.scene, self._told
@@ -297,12 +301,14 @@ class Narrator(Observer):
         scene, task, seen = self.scene, self._run.scheduler.task(), {}
         running = None if task is None else task.owner.index
         with beside_run(self._run.scheduler):
-            if step is not None and step.look is not None:
+            if step is not None and step.look is not None and step.sends_more:
                 seen[actor] = step.look
             elif running == actor and (frames := of_program(stack(sys._getframe()))):
                 seen[actor] = scene.look(actor, frames)
             if step is not None and actor != NOBODY:
-                seen[actor] = (seen.get(actor) or scene.look(actor))._replace(place=step.place)
+                look = seen.get(actor) or scene.look(actor)
+                tree = with_locals_of(look.tree, step.look.tree) if step.look else look.tree
+                seen[actor] = look._replace(place=step.place, tree=tree)
             scene.update(
                 seen, running, self._rows.miners, step is not None and len(self._sends) > 1
             )

@@ -129,7 +129,7 @@ class Scene:
 
     def keep_looks(self) -> None:
         """Look at the devices that have not ended for the last time, before the run ends them."""
-        with beside_run(self._run.scheduler):
+        with beside_run(self._run.scheduler), self._run.watchdog:
             waiting = (port.index for port in self._run.unfinished())
             self._kept = {index: self.look(index, is_acting=False) for index in waiting}
 

@@ -86,6 +86,15 @@ def unreadable(reason: str) -> Node:
     return Node(VALUE, "", (StateLine(0, "state", legible(f"cannot be shown: {reason}")),))
 
 
+def with_locals_of(state: Node, earlier: Node) -> Node:
+    """Return a state with the local variables that the device had a moment before."""
+    if state is earlier or VALUE in (state.form, earlier.form):
+        return state
+    parts = {key: part for key, part in state.parts.items() if part.form != FUNCTION}
+    parts |= {key: part for key, part in earlier.parts.items() if part.form == FUNCTION}
+    return Node(OBJECT, "", _lines(parts.values()), parts, [*parts])
+
+
 class States:
     """Reads the states of the devices of a run."""
 

@@ -6,12 +6,14 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from functools import lru_cache
 from types import FrameType
-from typing import TypeVar
+from typing import Any, TypeVar
 
 from emulators.errors import Unresponsive, is_framework_file, is_library_file
+from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler, active_scheduler, set_active_scheduler
 
 _Value = TypeVar("_Value")
+_ANY_NUMBERS = Seeded(0)
 
 
 class StudentCalls:
@@ -41,15 +43,43 @@ class StudentCalls:
 
 @contextmanager
 def beside_run(scheduler: Scheduler) -> Iterator[None]:
-    """Context manager: code inside it takes no time of a run, and none of its random numbers."""
-    active, current = active_scheduler(), scheduler.current
-    set_active_scheduler(None)
-    scheduler.current = None
+    """Context manager: code inside it reads the clock of a run, but takes no time or numbers."""
+    active, state = active_scheduler(), (scheduler.current, scheduler.choices, scheduler.inputs)
+    set_active_scheduler(scheduler)
+    scheduler.current, scheduler.choices = None, _ANY_NUMBERS
     try:
         yield
     finally:
-        scheduler.current = current
+        scheduler.current, scheduler.choices, scheduler.inputs = state
         set_active_scheduler(active)
+
+
+class _MediumToRead:
+    """Stands for the medium of a device while it is looked at: nothing can be done with it."""
+
+    def __init__(self, medium: object) -> None:
+        self._own = medium
+
+    def __call__(self) -> _MediumToRead:
+        return self
+
+    def __getattr__(self, name: str) -> object:
+        if name not in ("ids", "now", "neighbors"):
+            raise RuntimeError("it may only read, and this would change the run")
+        return getattr(self._own, name)
+
+
+@contextmanager
+def only_reading(device: Any) -> Iterator[None]:
+    """Context manager: a device cannot use its medium to send, wait or ask for work."""
+    medium = getattr(device, "_medium", None)
+    if medium is not None:
+        device._medium = _MediumToRead(medium)
+    try:
+        yield
+    finally:
+        if medium is not None:
+            device._medium = medium
 
 
 def stack(frame: FrameType | None) -> Iterator[FrameType]:

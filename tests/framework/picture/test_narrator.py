@@ -1,6 +1,7 @@
 """What the description of a step says: its marks, its moment and its sentences."""
 
 import random
+import re
 import sys
 import textwrap
 from contextlib import closing
@@ -9,10 +10,11 @@ import pytest
 
 from emulators.page.repeated_run import run_again
 from emulators.picture.lookahead import Lookahead
-from emulators.runs.run import RunConfig, in_steps
+from emulators.runs.run import RunConfig, in_steps, prepared
 
 PROGRAM = """
-import random
+import random, time
+from collections import defaultdict
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
 
@@ -22,6 +24,9 @@ class Hello(MessageStub):
 
 class Shown(Device):
     heard = 0
+    @property
+    def lucky(self):
+        return random.random() < 2
     def run(self):
 {run}
     def appearance(self):
@@ -70,6 +75,7 @@ def marks(program, appearance):
     [
         ('{"role": "leader", "bold": True}', {"text": "leader", "bold": True}),
         ('{"values": {"term": None}}', {"name": "term", "text": "–"}),
+        ('{"values": {"balance": 12345.5}}', {"text": "12345.5"}),
         ('{"dots": {"knows": {2, 0}}}', {"numbers": (0, 2)}),
         ('{"pips": {"votes": (2, 5)}}', {"numbers": (2, 5)}),
         ('{"cells": {"log": ("ABC", 2)}}', {"numbers": (2,)}),
@@ -90,6 +96,10 @@ def test_plain_data_becomes_a_mark(program, appearance, seen):
         ('{"pips": {"votes": 2}}', '"pips" must be like {"votes": (2, 5)}'),
         ('{"dots": {"knows": ["a"]}}', '"dots" must be like'),
         ('{"value": {"term": 2}}', 'did you mean "values"?'),
+        ('{"dots": {"yes": {0: True, 1: False}}}', '"dots" must be like'),
+        ('{"points": {"vote": 7}}', "names device 7, and there is none"),
+        ("self.medium.send(Hello(0, 1))", "it may only read"),
+        ("__import__('sys').exit()", "SystemExit"),
         ('"leader"', "must return a dictionary"),
     ],
 )
@@ -123,7 +133,7 @@ def test_a_step_is_the_same_however_one_has_come_to_it(program):
 
 def test_an_appearance_that_draws_numbers_and_reads_the_clock_leaves_the_run_alone(program):
     run = "self.medium.send(Hello(self.index, random.randrange(3)))\n" * 5
-    restless = '{"values": {"luck": random.random(), "time": __import__("time").time()}}'
+    restless = '{"values": {"luck": random.random(), "time": time.time()}}'
     calm = run_again(program(run=run))[0]
     assert run_again(program(restless, run))[0]["events"] == calm["events"]
 
@@ -133,3 +143,49 @@ def test_describing_a_run_leaves_the_thread_untraced(program):
     steps(program(), [3])
     run_again(program())
     assert sys.gettrace() is before
+
+
+ANSWERS = """
+self.term, self.seats, self.log, self.votes = 1, 0, [3, 9], defaultdict(int)
+if self.index == 0:
+    self.medium.send(Hello(0, 1))
+elif self.index == 1:
+    message = self.medium.wait_for_message()
+    if {condition}:
+        self.term = 5
+        self.medium.send(Hello(1, random.randrange(3)))
+    self.medium.log(f"{{random.random()}} {{dict(self.votes)}}")
+"""
+
+
+@pytest.mark.parametrize(
+    ("condition", "said"),
+    [
+        ("self.term < 5", "Because its term 1 < 5:"),
+        ("max(self.log) > self.term", "Because its term 1 < its max(log) 9:"),
+        ("self.seats > 0", "Device 1 sends nothing: its seats 0 ≤ 0"),
+        ("self.lucky", None),
+    ],
+)
+def test_a_reason_has_the_values_that_were_tested(program, condition, said):
+    told = steps(program("{}", ANSWERS.format(condition=condition)), [2, 3])
+    text = " ".join(words(line) for step in told for line in (step.above, step.sentence))
+    assert re.findall("Because .*?:|Device 1 sends nothing.*?≤ 0", text) == ([said] if said else [])
+
+
+@pytest.mark.parametrize("condition", ["self.lucky", "self.term > 1 or self.votes.pop(2, 1)"])
+def test_finding_a_reason_leaves_the_run_alone(program, condition):
+    config = program("{}", ANSWERS.format(condition=condition))
+    with prepared(config, quiet=True, trace=True) as run:
+        run.go()
+    assert next(run.trace.of("log")).subject in run_again(config)[0]["texts"]
+
+
+def test_an_appearance_reads_the_clock_of_the_run(program):
+    (end,) = steps(program('{"values": {"now": int(time.monotonic())}}'), [99])
+    assert end.devices[0].marks[0].text == "1"
+
+
+def test_a_send_shows_the_local_variables_of_its_line(program):
+    (step,) = steps(program(), [2])
+    assert ("other", "2") in [(line.name, line.text) for line in step.devices[0].state]

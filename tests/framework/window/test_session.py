@@ -88,7 +88,7 @@ def impatient(monkeypatch):
     ids=["the text of a message", "appearance", "an attribute"],
 )
 def test_a_text_that_never_comes_back_does_not_hold_the_window(begin, old, new):
-    endless = "\nclass Endless:\n    def __repr__(self):\n        while True: pass\n"
+    endless = "\nclass Endless(int):\n    def __repr__(self):\n        while True: pass\n"
     session = begin(TALK.replace(old, new) + endless)
     session.request("go_to", 3)
     settled(session)

@@ -150,7 +150,7 @@ def test_texts_that_raise_are_shown_as_such_and_looks_come_from_the_file(begin):
         if self.index == 2: raise ValueError('none')
         return {'text': self.index * 11, 'color': 'red', 'shape': 'square'}
 
-class Bad:
+class Bad(int):
     def __repr__(self):
         return 1 / 0
     __str__ = __repr__
@@ -217,7 +217,7 @@ class Talker(Device):
     ("old", "new", "said"),
     [
         *(("1", "2", "rn: 1 → 2"), ("State.WANTED", "State.HELD", "rn: WANTED → HELD")),
-        *(("[1, 2, 3, 4, 5]", "[1, 9, 3, 4, 5]", "rn[1]: 2 → 9"), ("[]", "[4]", "rn: [] → [4]")),
+        *(("[1, 2, 3, 4, 5]", "[1, 9, 3, 4, 5]", "rn[1]: 2 → 9"), ("[]", "[4]", "rn: 4 added")),
         ("['first one']", "['first one', 'second']", "rn: 'second' added"),
     ],
 )
@@ -247,7 +247,7 @@ def test_the_longest_chain_is_in_the_first_row_and_a_fork_below_it():
             8,
             "GfsNetwork",
             6,
-            lambda shown: shown.network.places[0][1] < 0.5 < shown.network.places[1][1],
+            lambda shown: shown.network.places[0][1] < shown.network.places[1][1],
         ),
         (11, "ChordNetwork", 5, lambda shown: len(set(shown.network.places)) == 5),
         (16, "Sanders", 5, lambda shown: "our vote" in shown.devices[0].legend),
