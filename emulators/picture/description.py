@@ -123,7 +123,7 @@ class EventRow(Struct, frozen=True):
     """An event of the run, with its `row` among all and the `step` to which it belongs.
 
     `message` is the number of the message that it is about, 0 for none; `type` is its class.
-    `line` is where the program's main file stands, or 0.
+    `line` is where the program's main file stands, or 0. An answer has its `operation`.
     """
 
     row: int
@@ -138,6 +138,7 @@ class EventRow(Struct, frozen=True):
     destination: int | None = None
     type: str = ""
     marks: tuple[Mark, ...] = ()
+    operation: str = ""
 
 
 class Light(Struct, frozen=True):

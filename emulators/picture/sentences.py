@@ -31,7 +31,7 @@ SENTENCES = {
     "cut": "{device} records its state for snapshot {text}",
     "log": "{device}: {text}",
     "invoke": "{device} asks: {text}",
-    "respond": "{device} is answered: {text}",
+    "respond": "{device}'s {text}",
     "todo": "not implemented yet: {text}",
     "end": "{device} has finished",
     "fail": "{device} fails: {text}",
@@ -128,7 +128,10 @@ def sentence_of(event: EventRow, names: Names, template: str = "") -> Sentence:
     template = template or SENTENCES.get(kind, "{device}: {text}")
     if not event.text:
         template = template.removesuffix(": {text}")
-    return _sentence(template, event.text, kind in ("send", "receive"), *ends)
+    text = event.text
+    if kind == "respond":
+        text = f"{event.operation} {f'returns {text}' if text else 'is done'}"
+    return _sentence(template, text, kind in ("send", "receive"), *ends)
 
 
 @lru_cache(maxsize=4096)

@@ -200,7 +200,7 @@ class Footer(QWidget):
         self.speed.setToolTip("Steps in a second while running")
         self.speed.setFocusPolicy(Qt.FocusPolicy.ClickFocus)
         self.until = condition_field("Run until")
-        self._is_asking = self._knows_end = False
+        self._is_asking = self._has_end = False
         self._parts: list[QWidget] = [*self.buttons.values(), self.speed, self.slider, self.label]
         self._parts += [self.filter, self.until, self.side]
         layout = QHBoxLayout(self)
@@ -270,17 +270,19 @@ class Footer(QWidget):
             slider.setRange(story.steps[0].number if story else 0, max(steps, snapshot.position))
             slider.setValue(snapshot.position)
             slider.blockSignals(False)
-            self._knows_end = snapshot.ended or story is not None
+            self._has_end = snapshot.end == slider.maximum()
             self._say(snapshot.position)
         slider.update()
         self._fit()
 
     def _say(self, position: int) -> None:
-        """Say how many steps there are where that is known: after the end, and after going back."""
-        most = self.slider.maximum()
-        self.label.setText(
-            f"step {position}" + f" of {most}" * (self._knows_end or position < most)
-        )
+        """Say how many steps there are where that is known: after the end, and after going back.
+
+        The end is a place of the slider, but no step.
+        """
+        most = self.slider.maximum() - self._has_end
+        is_known = self._has_end or self.session.story is not None or position < most
+        self.label.setText(f"step {min(position, most)} of {most}" if is_known else f"step {position}")
 
     def event(self, event: QEvent | None) -> bool:
         """Show what there is room for, when the width or the type changes."""

@@ -49,7 +49,7 @@ class Snapshot:
     `events` are those after the first `kept` ones: after going back, `kept` is smaller than what
     the window has, which then forgets the rest. `files` has the path of each file of a place.
     `failure_step` is where the branch is known to fail, or -1. A story may have a `caption` here,
-    whose question `is_answered` or not yet.
+    whose question `is_answered` or not yet. `end` is the position of the branch's end, or -1.
     """
 
     step: Step
@@ -69,6 +69,7 @@ class Snapshot:
     failure_step: int = -1
     caption: Caption | None = None
     is_answered: bool = False
+    end: int = -1
 
     @property
     def position(self) -> int:

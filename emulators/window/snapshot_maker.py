@@ -17,10 +17,14 @@ from emulators.window.snapshot import BranchView, MessageInTransit, Snapshot
 
 
 class SnapshotMaker:
-    """Creates snapshots, each with the events that the one before has not had."""
+    """Creates snapshots, each with the events that the one before has not had.
+
+    `ends` has the position of the end of each branch that has reached one.
+    """
 
     def __init__(self) -> None:
         self.lookahead = Lookahead()
+        self.ends: dict[int, int] = {}
         self._rows: Sequence[EventRow] = ()
         self._count = 0
         self._texts: dict[int, str] = {}
@@ -32,6 +36,8 @@ class SnapshotMaker:
         step = self.lookahead.step(config, stepper, stepper.position, hurried=not slow)
         kept, events = self._new_events(self.lookahead.rows, step.rows)
         failure = self.lookahead.findings.failure
+        if stepper.ended:
+            self.ends[stepper.branch.number] = stepper.position
         return Snapshot(
             step=step,
             round=emulator.number_of_rounds,
@@ -48,6 +54,7 @@ class SnapshotMaker:
             title=config.algorithm,
             about=_about(config, stepper),
             failure_step=-1 if failure is None else failure.step,
+            end=self.ends.get(stepper.branch.number, -1),
         )
 
     def _new_events(self, rows: Sequence[EventRow], count: int) -> tuple[int, tuple[EventRow, ...]]:

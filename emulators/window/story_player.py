@@ -211,6 +211,7 @@ class StoryPlayer(QObject):
             files={},
             title=story.title,
             about=story.about,
+            end=self._last if story.steps[-1].is_end else -1,
             failure_step=-1 if failure is None else failure.step,
             caption=caption,
             is_answered=is_answered,

@@ -384,6 +384,7 @@ class Walk:
             self.stepper.close()
             self.output.clear()
         self.config, self.stepper, self.is_loaded = config, stepper, True
+        self.maker.ends = {stepper.branch.number: stepper.position} if stepper.ended else {}
         self.report("config", config)
         if path is not None and (failure := self.step_at(stepper.position).failure):
             self.go_to(failure.step)

@@ -25,7 +25,7 @@ export interface Network { places: [number, number][]; edges: [number, number][]
 
 export interface EventRow {
   row: number; kind: string; time: number; device: number | null; step: number; text: string; line: number;
-  message: number; source: number | null; destination: number | null; type: string; marks: Mark[];
+  message: number; source: number | null; destination: number | null; type: string; marks: Mark[]; operation: string;
 }
 
 export interface Arrow {

@@ -19,7 +19,7 @@ export function showState(card: HTMLElement, view: DeviceView): void {
     row.style.marginLeft = `${2 * depth}ch`;
     return row;
   });
-  const lines = card.querySelector<HTMLElement>(".lines")!;
+  const lines = linesOf(card);
   const top = lines.scrollTop;
   lines.replaceChildren(...rows.length ? rows : [make("div", "soft", "Nothing at this step")]);
   lines.scrollTop = top;
@@ -34,8 +34,8 @@ export function showState(card: HTMLElement, view: DeviceView): void {
 /** Show the lines around the one at which a device stands. Long lines wrap. */
 export function showCode(card: HTMLElement, place: Place | null, sources: Excerpt[]): void {
   const source = sources.find(({ file }) => file === place?.file);
-  const lines = card.querySelector<HTMLElement>(".lines")!;
   card.querySelector("h2")!.textContent = place && source ? `${place.file}, line ${place.line}` : "Code";
+  const lines = linesOf(card);
   const lit = place && source ? place.line - source.first : -1;
   if (source?.lines[lit] === undefined) return lines.replaceChildren(make("div", "soft", "No line at this step"));
   const first = Math.max(0, lit - LINES_AROUND);
@@ -52,6 +52,14 @@ export function showCode(card: HTMLElement, place: Place | null, sources: Excerp
   here.setAttribute("aria-current", "true");
   lines.replaceChildren(...rows);
   bringIntoView(lines, here, here);
+}
+
+/** Return the box of lines of a card, as high as the whole lines that have room below its heading. */
+function linesOf(card: HTMLElement): HTMLElement {
+  const lines = card.querySelector<HTMLElement>(".lines")!, row = parseFloat(getComputedStyle(lines).lineHeight);
+  const room = card.clientHeight - card.querySelector("h2")!.offsetHeight - 3;
+  lines.style.maxHeight = `${Math.max(1, Math.floor(room / row)) * row}px`;
+  return lines;
 }
 
 /** Scroll some rows to the middle of their box, the first of them for sure. No row is cut at the top. */

@@ -35,7 +35,7 @@ export class Diagram {
       start <= grid.rows.at(-1)! && (end !== null && end < step.rows ? end : start) >= grid.rows[0]! - 2);
     const isDense = (grid.column < 0.125 || arrows.length > 1200) && grid.rows.length > 0 && !grid.isFitted;
     this.operations = spans.filter((span) => span.kind === "operation" && !isDense);
-    for (const y of grid.lanes.map((device) => grid.y(device)!)) this.labels.obstacles.push([0, y, grid.width, y, 0.6]);
+    for (const y of grid.lanes.map((device) => grid.y(device)!)) this.labels.obstacles.push([0, y, grid.width, y, 1.2]);
     const [lit, width] = [grid.isFitted ? focus.decisive : step.event, Math.max(0.4, grid.column)];
     if (grid.has(lit) && grid.x(lit) > grid.left) this.add("box", [grid.x(lit) - width / 2, TOP, width, grid.bottom - TOP, 0.35], "", "lit");
     this.shapes.push(...times(grid, story), ...lanes(grid, spans, choices.device), ...isDense ? densities(grid, story) : []);
@@ -125,7 +125,7 @@ export class Diagram {
     for (const { arrow, weight, tail, tip, rise } of isFitted ? lines : lines.slice(0, 6)) {
       const [ink, text] = [inkOf(arrow.source), (weight === 3 ? "✗ " : "") + this.story.rows[arrow.start]!.text];
       const style = weight === 3 ? WRONG : weight === 2 ? { ...WRONG, fill: ink, outline: ink } : { ink, outline: ink };
-      const places = rise ? around([(tail[0] + tip[0]) / 2, tail[1] - rise, 0, rise], 0.35) : along(tail, tip);
+      const places = rise ? around([(tail[0] + tip[0]) / 2, tail[1] - rise, 0, rise], 0.35) : along(tail, tip, this.grid.lane);
       if (!this.said.has(arrow.group) && this.labels.add(text, style, places, weight ? Infinity : isFitted ? 2.9 : 0.85, arrow.group))
         this.said.add(arrow.group);
     }
@@ -165,7 +165,7 @@ export class Diagram {
 
   private bar(span: Span): void {
     const { grid, half, story } = this, y = grid.y(span.device)!;
-    const [left, right] = stretch(grid, span), answer = answerOf(story, span, grid.count);
+    const [left, end] = stretch(grid, span), answer = answerOf(story, span, grid.count), right = answer === null ? end - 0.3 : end;
     if (right <= left) return;
     const rows = answer === null ? [span.start] : [span.start, span.end!], isWrong = rows.includes(this.focus.decisive);
     const ink = isWrong ? "bad" : inkOf(span.device);
@@ -181,6 +181,7 @@ export class Diagram {
     else if (grid.isFitted || grid.column >= LEAST_LABELLED) this.labels.add(text, { ink, bold: true }, around(box, 0.1));
     if (answer === null && grid.isFitted && room > textWidth("not finished") + 2)
       this.add("text", [right - half - 0.2, y], letters, "", { text: "not finished", anchor: "end" });
+    else if (answer === null && grid.isFitted) this.labels.add("not finished", { ink: "muted" }, around(box, 0.2));
   }
 
   private cuts(): void {
@@ -223,6 +224,7 @@ export class Diagram {
 
   private captions(spans: Span[]): void {
     for (const span of spans.filter(({ kind }) => kind === "partition" || kind === "crashed")) {
+      if (this.grid.isFitted && this.focus.guilty.includes(span.start)) continue;
       const [left, right] = stretch(this.grid, span), text = span.device === null ? `${span.kind} ${span.text}` : span.kind;
       const box: Box = [left, this.grid.y(span.device) ?? this.grid.bottom, Math.min(right - left, textWidth(text) + 2), 0];
       if (right - left > 2) this.labels.add(text, { ink: "bad" }, around(box, 0.2), 3);

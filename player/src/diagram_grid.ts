@@ -51,7 +51,7 @@ export class Grid {
       if (start < end) gaps[end]! += Math.max(0, wanted - sum(start + 1, end + 1));
     }
     const [room, between, all] = [Math.max(1, this.width - this.left - 3.8), Math.max(1, rows.length - 1), sum(0, rows.length)];
-    const [more, scale] = [Math.min(9, Math.max(0, room - all) / between), room / Math.max(room, all)];
+    const [more, scale] = [Math.min(14, Math.max(0, room - all) / between), room / Math.max(room, all)];
     this.xs = rows.map((_, place) => this.left + 1.2 + scale * sum(0, place + 1) + more * place);
     this.column = Math.min(COLUMN, room / between);
     return this;
@@ -80,7 +80,8 @@ export class Grid {
   }
 
   endOf(span: Span): number {
-    return Math.min(span.end ?? this.count, this.count);
+    const end = Math.min(span.end ?? this.count, this.count);
+    return this.isFitted && span.kind === "operation" && end < this.count ? this.rows[this.placeOf(end)]! : end;
   }
 
   shows(span: Span): boolean {

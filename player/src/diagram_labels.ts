@@ -3,6 +3,7 @@
 import { type Shape, textWidth } from "./drawing";
 
 export const LINE = 1.2;
+const SHARES = [0.5, 0.35, 0.65, 0.2, 0.8, 0.1, 0.9];
 
 export type Point = [x: number, y: number];
 export type Box = [x: number, y: number, width: number, height: number];
@@ -62,16 +63,19 @@ function crosses([boxX, top, width, height]: Box, [x, y, endX, endY]: Obstacle):
   return left <= right && Math.min(y, endY) <= top + height && Math.max(y, endY) >= top;
 }
 
-export function along([x, y]: Point, [endX, endY]: Point): Places {
+export function along([x, y]: Point, [endX, endY]: Point, lane: number): Places {
   const [dx, dy] = [endX - x, endY - y];
   const [fall, length] = [Math.abs(dy), Math.hypot(dx, dy) || 1];
+  const gaps = Math.floor(fall / lane + 0.6);
+  const middles = [...Array(gaps).keys()].sort((a, b) => Math.abs(2 * a + 1 - gaps) - Math.abs(2 * b + 1 - gaps));
+  const shares = gaps > 1 ? [...middles.map((gap) => (gap + 0.5) / gaps), ...SHARES].slice(0, 5) : SHARES;
   return (width, height) => {
-    const on = fall > height + 3 || dx > width + 4 ? [0.5, 0.4, 0.6, 0.3, 0.7, 0.2, 0.8] : [];
+    const on = fall > height + 3 || dx > width + 4 ? shares.filter((share) => share > 0.15 && share < 0.85) : [];
     const away = ((fall * width + dx * height) / length / 2 + 0.3) / length;
     const [right, down] = fall > dx ? [width / 2 + 0.3 + height / 2 * dx / fall, 0] : [away * dy, -away * dx];
     const place = (share: number, side: number): [...Point, number] =>
       [x + share * dx + side * right, y + share * dy + side * down, Math.abs(side) / 2];
-    return [...on.map((share) => place(share, 0)), ...[0.5, 0.3, 0.7, 0.12, 0.88].flatMap((share) => [place(share, 1), place(share, -1)])];
+    return [...on.map((share) => place(share, 0)), ...shares.flatMap((share) => [place(share, 1), place(share, -1)])];
   };
 }
 

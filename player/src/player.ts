@@ -138,17 +138,13 @@ export class Player {
 
   // -- showing
 
-  private get isFocused(): boolean {
-    return this.step.is_focused && Boolean(this.step.failure?.focus);
-  }
-
   private get isUnfolded(): boolean {
     if (matchMedia(PHONE).matches) return true;
-    return this.unfolded.get(this.isFocused) ?? !(this.isFocused || matchMedia(SMALL).matches || !find("#events").hidden);
+    return this.unfolded.get(this.step.is_focused) ?? !(this.step.is_focused || matchMedia(SMALL).matches || !find("#events").hidden);
   }
 
   toggleDetails(): void {
-    this.unfolded.set(this.isFocused, !this.isUnfolded);
+    this.unfolded.set(this.step.is_focused, !this.isUnfolded);
     this.show();
   }
 

@@ -25,7 +25,7 @@ AFTER = 6.0
 TOP = 1.7
 """Room for the times."""
 _LEAST_GAP = 1.0
-_MOST_GAP = 9.0
+_MOST_GAP = 14.0
 _MARGINS = 1.2, 2.6
 _TALLEST = 9.0
 _LEGEND = "◄ could have caused it   ► could be caused by it   ○ concurrent"
@@ -124,8 +124,14 @@ class Grid:
         return place < len(self.rows) and self.rows[place] == row
 
     def end_of(self, span: Span) -> int:
-        """Return the row in which a span ends; `count` if it still lasts."""
-        return self.count if span.end is None else min(span.end, self.count)
+        """Return the row in which a span ends; `count` if it still lasts.
+
+        An operation that is given up in a folded row lasts until the next one that is seen.
+        """
+        end = self.count if span.end is None else min(span.end, self.count)
+        if self.is_fitted and span.kind == "operation" and end < self.count:
+            return self.rows[bisect_left(self.rows, end)]
+        return end
 
     def shows(self, span: Span) -> bool:
         """Return whether a span is seen."""

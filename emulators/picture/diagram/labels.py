@@ -19,6 +19,8 @@ WIDEST, _NARROW = 20.0, 8.0
 _WRAPPED, _CUT, _NEEDLESSLY_CUT = 0.9, 2.0, 12.0
 """A further line of a label, or cutting all of it, is as bad as covering so many arrows."""
 _EQUAL = 0.001
+_SHARES = 0.5, 0.35, 0.65, 0.2, 0.8, 0.1, 0.9
+"""Parts of its way at which an arrow may have its label."""
 
 Places = Callable[[float, float], Iterable[tuple[Point, float]]]
 """The middles at which a label of some width and height could stand, each with its cost."""
@@ -129,20 +131,23 @@ def _crosses(box: Box, line: Obstacle) -> bool:
     return min(y, end_y) <= box.y + box.height and max(y, end_y) >= box.y
 
 
-def along(tail: Point, tip: Point) -> Places:
-    """Return the places on an arrow that is long enough, and beside it."""
+def along(tail: Point, tip: Point, lane: float) -> Places:
+    """Return the places on an arrow that is long enough, and beside it; first between lanes."""
     dx, dy = tip.x - tail.x, tip.y - tail.y
     length = math.hypot(dx, dy) or 1.0
+    gaps = math.floor(abs(dy) / lane + 0.6)
+    middles = sorted(range(gaps), key=lambda gap: abs(2 * gap + 1 - gaps))
+    shares = [*((gap + 0.5) / gaps for gap in middles), *_SHARES][:5] if gaps > 1 else _SHARES
 
     def places(width: float, height: float) -> Iterable[tuple[Point, float]]:
         if abs(dy) > height + 3 or dx > width + 4:
-            for share in (0.5, 0.4, 0.6, 0.3, 0.7, 0.2, 0.8):
+            for share in (share for share in shares if 0.15 < share < 0.85):
                 yield Point(tail.x + share * dx, tail.y + share * dy), 0.0
         away = ((abs(dy) * width + abs(dx) * height) / length / 2 + 0.3) / length
         right, down = away * dy, -away * dx
         if abs(dy) > dx:
             right, down = width / 2 + 0.3 + height / 2 * dx / abs(dy), 0
-        for share, side in product((0.5, 0.3, 0.7, 0.12, 0.88), (1, -1)):
+        for share, side in product(shares, (1, -1)):
             yield Point(tail.x + share * dx + side * right, tail.y + share * dy + side * down), 0.5
 
     return places

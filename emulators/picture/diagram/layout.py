@@ -98,7 +98,7 @@ class Diagram:
             span for span in spans if span.kind == "operation" and not self.is_dense
         ]
         for y in (grid.y(device) or 0.0 for device in grid.lanes):
-            self.labels.obstacles.append(Obstacle(Point(0, y), Point(grid.width, y), 0.6))
+            self.labels.obstacles.append(Obstacle(Point(0, y), Point(grid.width, y), 1.2))
         self._light(self._focus.decisive if grid.is_fitted else step.event)
         self.shapes += [*ground.times(grid, history), *ground.lanes(grid, spans, choices.device)]
         if self.is_dense:
@@ -241,7 +241,7 @@ class Diagram:
             text = "✗ " * (weight == 3) + self._history.rows[arrow.start].text
             style = {3: _WRONG, 2: Style("on_color", ink, ink, True)}.get(weight)
             arc = Box(*line.top, 0, line.rise)
-            places = around(arc, 0.35) if line.rise else along(line.tail, line.tip)
+            places = around(arc, 0.35) if line.rise else along(line.tail, line.tip, self.grid.lane)
             most = math.inf if weight else 2.9 if is_fitted else 0.85
             if arrow.group not in self._said and self.labels.add(
                 text, style or Style(ink, outline=ink), places, most, arrow.group
@@ -286,6 +286,7 @@ class Diagram:
         """Draw an operation: filled without a result, outlined with one, pointed if unfinished."""
         grid, half, y = self.grid, self._half, self.grid.y(span.device) or 0.0
         (left, right), answer = stretch(grid, span), answer_of(self._history, span, grid.count)
+        right -= 0.3 * (answer is None)
         if right <= left:
             return
         is_wrong = self._focus.decisive in (span.start, span.end if answer is not None else None)
@@ -313,6 +314,8 @@ class Diagram:
         if answer is None and grid.is_fitted and room > text_width("not finished") + 2:
             end = right - half - 0.2, y
             self.shapes.append(Shape("text", end, letters, "", "not finished", False, "end"))
+        elif answer is None and grid.is_fitted:
+            self.labels.add("not finished", Style("muted"), around(box, 0.2))
 
     def _cuts(self) -> None:
         """Join the places where devices have recorded their states for a snapshot."""
@@ -370,7 +373,8 @@ class Diagram:
         """Name partitions and crashes."""
         grid = self.grid
         for span in spans:
-            if span.kind in ("partition", "crashed"):
+            is_noted = grid.is_fitted and span.start in self._focus.guilty
+            if span.kind in ("partition", "crashed") and not is_noted:
                 (left, right), y = stretch(grid, span), grid.y(span.device) or grid.bottom
                 text = f"{span.kind} {span.text}" if span.device is None else span.kind
                 box = Box(left, y, min(right - left, text_width(text) + 2), 0)

@@ -7,7 +7,7 @@ import re
 import reprlib
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import islice, zip_longest
+from itertools import pairwise, zip_longest
 
 from emulators import errors
 from emulators.check.describe_violations import DEVICES, mentioned
@@ -15,6 +15,7 @@ from emulators.check.setbacks import Setback
 from emulators.check.violation import Violation
 from emulators.errors import devices, listed, wait
 from emulators.picture.description import Failure, Focus, Part, Sentence
+from emulators.picture.failure.answers import sources_of
 from emulators.picture.failure.focus import Clue, Past, focus_on
 from emulators.picture.failure.waits import Wait, circle_in, waits_of
 from emulators.picture.sentences import Names, shown, with_devices
@@ -89,14 +90,14 @@ class Failures:
             last = next(past.before(violation.changed, sighting.rows), None)
             guilty = [] if last is None else [Clue(last, f"breaks {title}")]
         blamed = self._among(_blamed(violation, mentioned(text)))
-        unseen = sorted(set(blamed) - {clue.row.device for clue in guilty})
-        beside = self._last_events(past, unseen) if unseen or not guilty else []
+        named = self._among([*blamed, *mentioned(text)])
+        beside = self._sources(past, guilty) if guilty else self._last_events(past, blamed)
         if violation.at_end:
             setbacks = setbacks_of(self._result, mentioned(line))
             text = self._after(text, setbacks)
-            focus = self._focus_on_end(past, setbacks, guilty, beside)
+            focus = self._focus_on_end(past, setbacks, guilty, beside, named)
         else:
-            focus = focus_on(past, guilty, beside)
+            focus = focus_on(past, guilty, beside, named)
             heard = (self._rows[row] for row in (focus.rows if focus else ()))
             text = self._with_liars(text, (row.source for row in heard if row.kind == "receive"))
         return Failure(title, self._sentence(text), step, blamed, focus)
@@ -111,6 +112,15 @@ class Failures:
         else:
             row = row_of(past.rows, event)
         return None if row is None else Clue(row, shown(note or _NOTES.get(kind, "")))
+
+    def _sources(self, past: Past, guilty: Iterable[Clue]) -> list[Clue]:
+        """Return the calls of the guilty operations with a result, and from whom that has come."""
+        clues = []
+        for answer in (row for row, _ in guilty if row.kind == "respond" and row.text):
+            calls = (row for row in past.before(answer.device, answer.row) if row.kind == "invoke")
+            if (call := next(calls, None)) and (sources := sources_of(past, call, answer)):
+                clues.append(Clue(call, f"from {_together(sorted(sources), self._names)}"))
+        return clues
 
     # -- an error
 
@@ -155,7 +165,7 @@ class Failures:
         followed = blamed[:_MOST_FOLLOWED]
         asked = [clue for device in followed for clue in _requests(past, device, chief or waits)]
         guilty = [clue for clue in asked if clue.row.kind == "ask"]
-        last = [clue for device in followed for clue in _last_send(past, device)]
+        last = [clue for device in followed for clue in _last_answer(past, device)]
         if not guilty:
             last = self._last_events(past, followed, "waits from here on")
         elif setbacks:
@@ -183,12 +193,17 @@ class Failures:
         return [Clue(row, "ends" if row.kind == "end" else note) for row in rows[:_MOST_FOLLOWED]]
 
     def _focus_on_end(
-        self, past: Past, setbacks: Sequence[Setback], guilty: list[Clue], beside: list[Clue]
+        self,
+        past: Past,
+        setbacks: Sequence[Setback],
+        guilty: list[Clue],
+        beside: list[Clue],
+        named: Sequence[int] = (),
     ) -> Focus | None:
         """Return the focus on something that is missing, with what has happened to the run."""
         events = [event for setback in setbacks for event in setback.events[:_MOST_FOLLOWED]]
         hit = [clue for event in events if (clue := self._clue(past, event))]
-        return focus_on(past, [*guilty, *hit], beside, is_missing=True)
+        return focus_on(past, [*guilty, *hit], beside, named, is_missing=True)
 
     def _after(self, text: str, setbacks: Sequence[Setback]) -> str:
         """Return what is missing at the end, with the losses, crashes and liars of the run."""
@@ -234,9 +249,23 @@ def _requests(past: Past, device: int, waits: Iterable[Wait]) -> list[Clue]:
     return []
 
 
-def _last_send(past: Past, device: int) -> list[Clue]:
-    sends = (row for row in past.before(device, len(past.rows)) if row.kind == "send")
-    return [Clue(row) for row in islice(sends, 1)]
+def _last_answer(past: Past, device: int) -> list[Clue]:
+    """Return the last message that a device has sent on a receipt: its vote, if it has one."""
+    for row, earlier in pairwise(past.before(device, len(past.rows))):
+        if (row.kind, earlier.kind) == ("send", "receive"):
+            whom = "itself" if row.destination == device else row.destination
+            return [Clue(row, f"last answer: to {whom}")]
+    return []
+
+
+def _together(indices: Sequence[int], names: Names) -> str:
+    """Return some devices in a few words; those of one kind as in ``nodes 4 and 5``."""
+    called = [names.get(index, f"device {index}") for index in indices]
+    kinds, _, numbers = zip(*(name.partition(" ") for name in called), strict=True)
+    if len(called) > _MOST_WAITS:
+        return f"{len(called)} devices"
+    is_alike = len(called) > 1 and len(set(kinds)) == 1 and all(numbers)
+    return f"{kinds[0]}s {listed(numbers)}" if is_alike else listed(called)
 
 
 def _by_numbers(text: str, names: Names) -> str:

@@ -9,22 +9,29 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from emulators import errors
-from emulators.check.judgement import BAD, HOLDS, NOT_OVER, Judgement, exempt_in_words
-from emulators.picture.description import Failure, Light, Part, Step
+from emulators.check.judgement import BAD, GOOD, HOLDS, NOT_OVER, Judgement, exempt_in_words
+from emulators.picture.description import EventRow, Failure, Light, Part, Step
 from emulators.picture.failure.failures import DEADLOCK, Failures, title_of
-from emulators.picture.sentences import shown
+from emulators.picture.sentences import names_of, sentence_of, shown
 from emulators.picture.telling.narrator import Narrator
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import Verdict, is_stuck, judgements_of, verdict_of
 
+_FINISHED = "Finished"
+_VIOLATED = ("violated: ", "also violated: ")
+
 
 class Findings(NamedTuple):
-    """What is known of a run so far. `rules` say what each light stands for while it is open."""
+    """What is known of a run so far. `rules` say what each light stands for while it is open.
+
+    The `deed` is the event that completes the failure, if that is no message.
+    """
 
     lights: tuple[Light, ...] = ()
     rules: tuple[Light, ...] = ()
     failure: Failure | None = None
     verdict: Verdict | None = None
+    deed: EventRow | None = None
 
 
 def findings_of(result: Result, narrator: Narrator, verdict: Verdict | None = None) -> Findings:
@@ -46,7 +53,9 @@ def findings_of(result: Result, narrator: Narrator, verdict: Verdict | None = No
     failure = told.get(key) or first.describe()
     if first.step < narrator.count:  # no later event belongs to that step
         told[key] = failure
-    return Findings(lights, rules, failure, verdict)
+    guilty = [narrator.rows[row] for row in failure.focus.guilty[-1:]] if failure.focus else []
+    deeds = (row for row in guilty if row.step == failure.step and not row.message)
+    return Findings(lights, rules, failure, verdict, next(deeds, None))
 
 
 class _Way(NamedTuple):
@@ -96,9 +105,13 @@ def _is_deadlock(error: errors.Failure) -> bool:
 
 def judged(step: Step, findings: Findings) -> Step:
     """Return a step with the lights and the failure of its moment; the end with its verdict."""
-    lights, rules, failure, verdict = findings
+    lights, rules, failure, verdict, deed = findings
     if failure is not None and failure.step <= step.number:
         step = replace(step, failure=failure, is_focused=step.is_end or failure.step == step.number)
+    if deed and deed.step == step.number and not step.is_end and deed.device != step.actor:
+        sentence = sentence_of(deed, names_of(step.devices))
+        above = (Part("Elsewhere: "), *step.sentence)
+        step = replace(step, sentence=sentence, detail="", above=above, is_rule=False)
     if step.is_end and verdict is not None:
         return replace(_with_verdict(step, verdict), lights=lights)
     is_violated = [0 <= light.step <= step.number for light in lights]
@@ -111,22 +124,32 @@ def judged(step: Step, findings: Findings) -> Step:
 def _with_verdict(end: Step, verdict: Verdict) -> Step:
     """Return the end of a run with a headline that leaves the failure to its own sentence."""
     headline, failure = verdict.ending or verdict.headline, end.failure
-    notes = [note for note in verdict.notes if not (failure and note in verdict.setbacks)]
+    notes = _beyond_lights(verdict, failure)
     if failure and verdict.ending and failure.title != DEADLOCK:
-        notes.insert(0, verdict.ending)
+        notes = [verdict.ending] * (verdict.ending != _FINISHED) + notes
         headline = "The run has not ended as it should"
         if failure.step < end.number:
             headline = f"The run went wrong at step {failure.step:,}"
     is_in_run = any(found.violation and not found.violation.at_end for found in verdict.judgements)
     completes_it = is_in_run and failure is not None and failure.step == end.number
-    end = replace(
-        end,
-        sentence=end.sentence if completes_it and end.sentence else (Part(shown(headline)),),
-        detail=shown("; ".join(notes)),
-        tone=verdict.tone,
-        verdict=shown(verdict.headline),
-    )
+    end = replace(end, tone=verdict.tone, verdict=shown(verdict.headline))
+    if completes_it and end.sentence:
+        end = replace(end, detail=shown("; ".join(_beyond_lights(verdict, failure))))
+    else:
+        end = replace(end, sentence=(Part(shown(headline)),), detail=shown("; ".join(notes)))
     return replace(end, above=(), is_rule=False) if verdict.tone == BAD else end
+
+
+def _beyond_lights(verdict: Verdict, failure: Failure | None) -> list[str]:
+    """Return the notes of a verdict without what the lights and the failure say."""
+    said = {*map(str, verdict.judgements), *(verdict.setbacks if failure else ())}
+    notes = [note for note in verdict.notes if note not in said and not note.startswith(_VIOLATED)]
+    unjudged = [title_of(found.name) for found in verdict.judgements if found.tone != GOOD]
+    if verdict.tone == BAD or not verdict.judgements:
+        return notes
+    if unjudged:
+        return [*notes, f"this run says nothing of {errors.listed(f'“{name}”' for name in unjudged)}"]
+    return ["all that was checked holds", *notes]
 
 
 def _kept(name: str) -> str:

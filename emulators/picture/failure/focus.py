@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from bisect import bisect_left, bisect_right
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import islice
 from typing import NamedTuple
 
@@ -15,9 +15,9 @@ MOST_ROWS, MOST_LANES = 24, 8
 _DEPTH = 3
 """Messages in a chain that leads to a guilty event."""
 _MOST_HEARD = 4
-"""Messages of one kind that a device has collected before a guilty event."""
-_MOST_TRACED = 2
-"""Clients up to which the messages behind a wrong answer are shown."""
+"""Messages of one kind that a device has collected; of more, only some are shown."""
+_FEW_ROWS = 14
+"""Events from which on only the decisive message is followed further back."""
 _MOST_FAULTS = 2
 _MOST_CLASSES, _MOST_LETTERS = 2, 20
 """Classes of messages that the count of the rest names, and letters of their names together."""
@@ -74,6 +74,11 @@ class Past:
         sent = [event for event in lane[at : at + 1] if (event.kind, event.time) == ("send", time)]
         return next(iter([*received, *sent, *last]), None)
 
+    def last_from(self, source: int, row: EventRow) -> EventRow | None:
+        """Return the last message that the device of an event has got from another one by then."""
+        receipts = (event for event in self.before(row.device, row.row + 1) if event.kind == "receive")
+        return next((receipt for receipt in receipts if receipt.source == source), None)
+
     def heard(self, row: EventRow) -> Iterator[EventRow]:
         """Return the last receipt up to an event, and those of its kind from other senders."""
         receipts: dict[int | None, EventRow] = {}
@@ -113,9 +118,15 @@ class _Choice:
         self.rows, self.lanes = rows, lanes
         return True
 
-    def add_causes(self, events: Iterable[EventRow]) -> list[EventRow]:
-        """Choose what was received before some events, in turns; return those receipts."""
-        heard = [[*islice(self.past.heard(event), _MOST_HEARD)] for event in events]
+    def add_causes(self, events: Iterable[EventRow], named: Collection[int]) -> list[EventRow]:
+        """Choose what was received before some events, in turns; return those receipts.
+
+        Of a crowd of messages, the last one is chosen, and those of devices that are `named`.
+        """
+        heard = [[*self.past.heard(event)] for event in events]
+        for rows in heard:
+            if len(rows) > _MOST_HEARD:
+                rows[1:] = [row for row in rows[1:] if row.source in named]
         turns = (row for turn in range(_MOST_HEARD) for rows in heard for row in rows[turn:][:1])
         return [receipt for receipt in turns if self.add(receipt)]
 
@@ -125,16 +136,21 @@ class _Choice:
         pairs = [(send, next(self.past.heard(send), None)) for send in sends if send.kind == "send"]
         return [row for send, row in pairs if row and row.time == send.time and self.add(row)]
 
-    def add_way_of(self, answer: EventRow) -> None:
-        """Choose the messages by which an answer has come, up to those that were collected."""
-        calls = (row for row in self.past.before(answer.device, answer.row) if row.kind == "invoke")
-        since, event = next(calls, answer).row, answer
-        for most in (*[1] * (_DEPTH - 1), _MOST_HEARD):
-            sends = [self.past.arrow(row)[0] for row in islice(self.past.heard(event), most)]
-            sends = [send for send in sends if send.row > since and self.add(send)]
-            if not sends:
+    def add_words_of(self, devices: Collection[int], event: EventRow) -> None:
+        """Choose what some devices have last said to that of an event."""
+        for device in islice(devices, MOST_LANES):
+            if receipt := self.past.last_from(device, event):
+                self.add(receipt)
+
+    def add_effects(self, devices: Collection[int], event: EventRow) -> None:
+        """Choose what the receiver of a message has sent to some devices on getting it."""
+        receipt = self.past.arrow(event)[-1]
+        lane = self.past.lanes[receipt.device] if receipt.kind == "receive" else []
+        for row in lane[_place(lane, receipt.row + 1) :]:
+            if row.kind == "receive" or row.time != receipt.time:
                 return
-            event = sends[0]
+            if row.kind == "send" and row.destination in devices:
+                self.add(row)
 
     def add_faults(self, kinds: tuple[str, ...], devices: set[int | None]) -> None:
         """Choose the last faults that have hit some devices since the first chosen event."""
@@ -145,13 +161,17 @@ class _Choice:
 
 
 def focus_on(
-    past: Past, guilty: Sequence[Clue], beside: Sequence[Clue] = (), is_missing: bool = False
+    past: Past,
+    guilty: Sequence[Clue],
+    beside: Sequence[Clue] = (),
+    named: Sequence[int] = (),
+    is_missing: bool = False,
 ) -> Focus | None:
     """Return what the diagram shows of a failure; None if nothing has happened.
 
     The last of the `guilty` events completes it, unless something `is_missing`: then no receipt is
     decisive. Those `beside` them are shown without blame.
-    The operations of more than a few clients fill the diagram, and get no messages.
+    Devices that are `named` have a lane, if there is room. Operations get no messages.
     """
     choice = _Choice(past)
     clues = [*guilty[-1:], *guilty[:1], *reversed(guilty), *beside]
@@ -161,14 +181,24 @@ def focus_on(
     if not chosen:
         return None
     choice.add_faults(("crash", "restart"), {*choice.lanes})
-    if chosen[0].kind == "respond":
-        if len(choice.lanes) <= _MOST_TRACED:
-            choice.add_way_of(chosen[0])
-    else:
+    if chosen[0].kind != "respond":
+        # a guilty message without a note speaks for itself
+        noted = {row.row for row, note in guilty or beside if note or not (guilty and row.message)}
+        deeds = [event for event in chosen if event.kind not in _AT_CHANNELS]
+        unseen = [lane for lane in named if lane not in {event.device for event in chosen}]
         choice.add_faults(("lose",), {event.device for event in chosen})
-        receipts = choice.add_causes(event for event in chosen if event.kind not in _AT_CHANNELS)
+        if is_missing:
+            for event in deeds:
+                choice.add_effects(unseen, event)
+        else:
+            senders = {event.source for event in chosen}
+            choice.add_words_of([lane for lane in unseen if lane not in senders], chosen[0])
+        receipts = choice.add_causes((event for event in deeds if event.row in noted), named)
+        receipts = (receipts if len(choice.rows) < _FEW_ROWS else []) + [*filter(None, [decisive])]
         for _ in range(0 if is_missing else _DEPTH - 1):
             receipts = choice.add_triggers(receipts)
+    laneless = [lane for lane in named if lane not in choice.lanes]
+    choice.lanes.update(laneless[: MOST_LANES - len(choice.lanes)])
     notes: defaultdict[int, dict[str, None]] = defaultdict(dict)
     for row, note in [*guilty, *beside]:
         if note and row.row in choice.rows:
@@ -205,6 +235,8 @@ def _folded(past: Past, choice: _Choice) -> str:
     if others := classes.total() - sum(count for count, _ in counts):
         counts.append((others, "other"))
     messages = ", ".join(f"{count:,} {name}" for count, name in counts)
+    if len({row.type for row in past.rows if row.message}) == 1:
+        messages = f"{classes.total():,}"
     parts = [f"{messages} message{'s' * (counts[-1][0] > 1)}"] if counts else []
     operations = sum(row.kind == "invoke" for row in rest)
     for count, noun in ((operations, "operation"), (past.devices - len(choice.lanes), "device")):

@@ -31,8 +31,8 @@ class EventRows:
         self._layout, self._looks, self._student_calls = layout, looks, student_calls
         self._sent: dict[int, EventRow] = {}
         self._first_round = 0
-        self._only_asks: dict[int | None, bool] = {}
-        """Whether a client's operation has no argument, so that even None is its result."""
+        self._calls: dict[int | None, tuple[str, bool]] = {}
+        """The operation of each client, and whether it has no argument: then None is a result."""
 
     def add(self, event: RawEvent, step: int, line: int) -> None:
         """Add an event of a step, which has happened at a line of the program."""
@@ -41,12 +41,14 @@ class EventRows:
         if kind in MESSAGE_KINDS:
             rows.append(self._of_message(event, device, step, line))
         elif kind != "round":
-            text = shown(event_text(kind, subject))
+            text, operation = shown(event_text(kind, subject)), ""
             if kind == "invoke":
-                self._only_asks[device] = subject[1] is None
-            elif kind == "respond" and subject is None and self._only_asks.get(device):
-                text = "None"
-            rows.append(EventRow(len(rows), kind, time, device, step, text, line))
+                self._calls[device] = text, subject[1] is None
+            elif kind == "respond":
+                operation, only_asks = self._calls.get(device, ("operation", False))
+                text = "None" if subject is None and only_asks else text
+            where = len(rows), kind, time, device, step
+            rows.append(EventRow(*where, text, line, operation=operation))
         elif rows and rows[-1].kind == kind and rows[-1].step == step:
             rows[-1] = replace(rows[-1], time=time, text=f"Rounds {self._first_round} to {subject}")
         else:

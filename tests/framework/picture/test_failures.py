@@ -63,6 +63,30 @@ class Stale(Relay):
             respond(self, 7 if self.index == 2 else None)
 
 
+class Asking(Relay):
+    """Device 0 asks by way of device 1; device 2 answers when it has heard device 3."""
+
+    def run(self):
+        if self.index == 0:
+            invoke(self, "read")
+            self.pass_on()
+        if self.index < 3:
+            self.medium.wait_for_message()
+        if self.index in (1, 2):
+            self.pass_on()
+        if 0 < self.index < 4:
+            self.medium.wait_for_message()
+            self.medium.send(Answer(self.index, self.index - 1, 7 if self.index < 3 else 8))
+        if self.index == 0:
+            respond(self, 7)
+
+
+class Answer(MessageStub):
+    def __init__(self, source, destination, value):
+        super().__init__(source, destination)
+        self.value = value
+
+
 def one_leader(devices):
     return sum(device.leads for device in devices) <= 1
 
@@ -139,6 +163,22 @@ def test_a_focus_is_small_and_counts_all_that_it_leaves_out():
     assert devices == 12 - len(focus.lanes) >= 4
 
 
+def test_an_answer_is_told_with_its_operation(relay):
+    story, failure = opened(relay("Stale", "linearizable"))
+    assert words(story.steps[failure.step].sentence) == "Device 2's read returns 7"
+
+
+def test_a_wrong_answer_names_who_has_given_it_and_not_who_has_passed_it_on(relay):
+    _, failure = opened(replace(relay("Asking", "linearizable"), devices=5))
+    assert [note for _, note in failure.focus.notes] == ["from devices 2 and 3", "fits no order"]
+
+
+def test_the_end_leaves_to_the_lights_what_they_say():
+    config = RunConfig(0, "PingPong", "async", 2, 1, ROOT / "exercises", checks=("termination",))
+    end = story_in(page_of(config)).steps[-1]
+    assert (words(end.sentence), end.detail) == ("Finished", "all that was checked holds")
+
+
 def test_a_run_that_is_stuck_after_a_loss_shows_the_lost_message():
     config = RunConfig(4, "RicartAgrawala", "async", 2, 1, ROOT / "exercises")
     story, failure = opened(replace(config, network=Network(loss=0.2)))
@@ -152,6 +192,7 @@ def test_devices_that_wait_for_each_other_are_named_as_a_circle():
     waiters, awaited = zip(*failure.waits, strict=True)
     assert set(failure.devices) <= set(waiters) & set(awaited)
     assert "each wait for the" in words(failure.sentence)
+    assert any(note.startswith("last answer: to") for _, note in failure.focus.notes)
 
 
 @pytest.mark.parametrize(

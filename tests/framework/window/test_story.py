@@ -58,3 +58,8 @@ def test_a_story_is_exported_as_a_page_with_its_captions(shown, tmp_path):
     shown.export(str(tmp_path / "run.html"))
     settled(shown.session)
     assert "Who is next?" in (tmp_path / "run.html").read_text(encoding="utf-8")
+
+
+def test_the_end_of_a_run_is_not_counted_as_a_step(shown):
+    steps = sum(step.event >= 0 for step in shown.session.story.steps)
+    assert shown.footer.label.text() == f"step 0 of {steps}"
