@@ -282,7 +282,9 @@ class Footer(QWidget):
         """
         most = self.slider.maximum() - self._has_end
         is_known = self._has_end or self.session.story is not None or position < most
-        self.label.setText(f"step {min(position, most)} of {most}" if is_known else f"step {position}")
+        self.label.setText(
+            f"step {min(position, most)} of {most}" if is_known else f"step {position}"
+        )
 
     def event(self, event: QEvent | None) -> bool:
         """Show what there is room for, when the width or the type changes."""

@@ -76,7 +76,9 @@ class Past:
 
     def last_from(self, source: int, row: EventRow) -> EventRow | None:
         """Return the last message that the device of an event has got from another one by then."""
-        receipts = (event for event in self.before(row.device, row.row + 1) if event.kind == "receive")
+        receipts = (
+            event for event in self.before(row.device, row.row + 1) if event.kind == "receive"
+        )
         return next((receipt for receipt in receipts if receipt.source == source), None)
 
     def heard(self, row: EventRow) -> Iterator[EventRow]:
