@@ -87,7 +87,7 @@ class Device:
     def appearance(self) -> dict[str, Any]:
         """Return how the picture shows this device: its marks, ``text``, ``color`` and ``shape``.
 
-        For example ``{"role": "leader", "values": {"term": 4}}``; docs/pictures.md has them all.
+        For example ``{"role": "leader", "values": {"term": 4}}``; docs/device.md has them all.
         """
         return {}
 

@@ -1,7 +1,8 @@
 """Lookahead: describes the steps of a stepper from a copy of its run that is a little ahead.
 
 The run itself stands where a message is sent or received, so that a person can act. Only the copy
-knows what the device does next.
+knows what the device does next. If a program does something else each time, there is no copy of
+its run: the run itself is then described, as it stands.
 """
 
 from __future__ import annotations
@@ -9,6 +10,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 from types import ModuleType
+
+from msgspec import structs
 
 from emulators.picture.description import NOBODY, EventRow, Step
 from emulators.picture.failure.findings import Findings, findings_of, judged
@@ -20,10 +23,12 @@ from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import Result, Run
 from emulators.runs.stepper import Stepper, without_output
 from emulators.simulation.stepping_emulator import SteppingEmulator
+from emulators.trace.events import Trace
 
 _BEFORE = 24
 """Steps before the one asked for that are described too, for who goes back from there."""
 _MOST_KEPT = 5000
+_UNREPEATABLE = "shown before the device acts: this program does something else each time"
 
 
 class Lookahead:
@@ -44,6 +49,7 @@ class Lookahead:
         self.rows: Sequence[EventRow] = ()
         self.files: dict[str, str] = {}
         self._known: dict[int, Step] = {}
+        self._follower: tuple[Trace, Narrator, int] | None = None
 
     def step(self, config: RunConfig, stepper: Stepper, number: int, hurried: bool = False) -> Step:
         """Return the description of a step, or of the end if the run has not so many.
@@ -55,15 +61,55 @@ class Lookahead:
         if way != self._way:
             self.close()
             self._way, self.findings, self.rows = way, Findings(), ()
+            self._follower = None
+        is_present = number == stepper.position
+        if self._follower is not None and is_present:
+            return self._as_it_stands(config, stepper)
         if number not in self._known:
             with without_output():
                 self._look(config, stepper, number, 1 if hurried else _BEFORE)
-        return judged(self._known.get(number) or self._known[max(self._known)], self.findings)
+        step = self._known.get(number) or self._known[max(self._known)]
+        if is_present and not self._agrees(step, stepper):
+            return self._as_it_stands(config, stepper)
+        return judged(step, self.findings)
+
+    def _agrees(self, step: Step, stepper: Stepper) -> bool:
+        """Return whether the copy has made the step at which the run itself stands."""
+        if (step.number, step.is_end) != (stepper.position, stepper.ended):
+            return False
+        last = stepper.last if step.event >= 0 else None
+        if last is None or last.envelope is None:
+            return True
+        row, sent = self.rows[step.event], last.envelope
+        told = row.kind, row.time, row.device, row.source, row.message, row.type
+        return told == (*last[:3], sent.sender, sent.serial, sent.cls.__name__)
+
+    def _as_it_stands(self, config: RunConfig, stepper: Stepper) -> Step:
+        """Describe the present step from the trace and the devices of the run itself."""
+        trace, emulator = stepper.trace, stepper.emulator
+        if self._follower is None or self._follower[0] is not trace:
+            narrator = Narrator(self.student_calls, explains=False)
+            narrator.watch(emulator, config.declaration.picture)
+            narrator.wanted = lambda step: step >= stepper.position
+            self._follower = trace, narrator, 0
+        _, narrator, heard = self._follower
+        with emulator.watchdog:
+            for place in range(heard, len(trace)):
+                narrator.on_event(trace[place])
+            narrator.pause()
+            step = narrator.end() if stepper.ended else narrator.steps[stepper.position]
+            self.findings = findings_of(result_so_far(config, emulator), narrator)
+        self._follower, self.rows = (trace, narrator, len(trace)), narrator.rows
+        self.files.update(narrator.looks.files)
+        self._known.clear()
+        return judged(structs.replace(step, detail=_UNREPEATABLE), self.findings)
 
     def next_stop(
         self, config: RunConfig, stepper: Stepper, steps: range, stops: StepFilter
     ) -> int | None:
         """Return the first of some steps at which a story stops, or None."""
+        if self._follower is not None:  # nobody knows what comes
+            return steps[0] if steps else None
         for number in steps:
             step = self.step(config, stepper, number)
             if stops.stops_at(step, self.rows[step.event] if step.event >= 0 else None):

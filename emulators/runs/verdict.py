@@ -89,7 +89,7 @@ def verdict_of(result: Result) -> Verdict:
         return Verdict(BAD, _failure(result), [*also, *beyond], judgements, "Ended with an error")
     if result.failures or is_stuck(result):
         headline, also = (_failure(result), also) if result.failures else (_deadlock(result), [])
-        hit = _setback_notes(result, result.emulator.standing)
+        hit = _setback_notes(result)
         return Verdict(BAD, headline, [*hit, *also, *beyond], judgements, "Nobody can go on", hit)
     ending, exempt = _ending(result), [*filter(None, [exempt_in_words(*judgements)])]
     short = ending.partition(" (")[0]
@@ -102,7 +102,7 @@ def verdict_of(result: Result) -> Verdict:
         hit = _setback_notes(result, mentioned(reason)) if is_missing else []
         notes = [*hit, *also, *exempt, *beyond]
         return Verdict(BAD, f"{ending}, {word} {reason}", notes, judgements, short, hit)
-    hit = _setback_notes(result, result.emulator.standing) if ending.startswith("Not") else []
+    hit = _setback_notes(result) if ending.startswith("Not") else []
     if not judgements:
         notes = [*hit, f"nothing was checked ({_why_unchecked(config)})"]
         return Verdict(OPEN, ending, notes, (), short, hit)
@@ -118,7 +118,11 @@ def setbacks_of(result: Result, waiting: Collection[int]) -> list[Setback]:
     return [*filter(None, [seen.crash(), seen.loss(waiting)])]
 
 
-def _setback_notes(result: Result, waiting: Collection[int]) -> list[str]:
+def _setback_notes(result: Result, waiting: Collection[int] | None = None) -> list[str]:
+    """Return the faults of a run in which some are `waiting`, by default all that still run."""
+    if _is_in_processes(result):
+        return []
+    waiting = result.emulator.standing if waiting is None else waiting
     notes = [setback.text for setback in setbacks_of(result, waiting)]
     liars = result.emulator.liars
     return [*notes, f"{devices(liars)} may lie"] if liars else notes
@@ -159,7 +163,7 @@ def is_stuck(result: Result) -> bool:
     wait for the critical section.
     """
     emulator = result.emulator
-    if result.config.type in REAL and not result.config.real_run:
+    if _is_in_processes(result):
         return False
     if emulator.deadlocked or emulator.stopped_by != "moves" or result.failures:
         return emulator.deadlocked
@@ -167,6 +171,11 @@ def is_stuck(result: Result) -> bool:
     is_waiting = section.requests is not None and section.requests.is_waiting and not section.inside
     has_other_cause = any(not violation.at_end for violation in result.violations)
     return is_waiting and not emulator.statistics.in_flight and not has_other_cause
+
+
+def _is_in_processes(result: Result) -> bool:
+    """Return whether a run has happened in real processes, and not as their replay."""
+    return result.config.type in REAL and not result.config.real_run
 
 
 def _waiting(result: Result) -> str:

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from tests.framework.commands import ROOT, command, process, refusal
+from tests.framework.page.told_runs import story_in
 
 COURSE = Path(__file__).with_name("own_course")
 LARGEST = ("--lecture", 42, "--algorithm", "Largest")
@@ -164,7 +165,7 @@ def test_a_page_has_its_title_and_its_layout(tmp_path):
     page = tmp_path / "run.html"
     in_course("--lecture", 43, "--algorithm", "Greeter", *SOLVED, "--html", page)
     assert "Greetings, 4 devices" in page.read_text("utf-8")
-    assert "[1.0,0.5]" in page.read_text("utf-8").replace(" ", "")
+    assert (1.0, 0.5) in story_in(page.read_text("utf-8")).steps[0].network.places
 
 
 def test_a_recording_names_its_course_and_loads_nothing_by_itself(tmp_path):

@@ -140,9 +140,10 @@ def test_no_modules_import_each_other_in_a_circle():
     assert set(TopologicalSorter(imports).static_order()) == graph.modules
 
 
-MOST_MODULES = 100
-"""Of `emulators`, known to these tests: what is published, the entrances of packages, and
-algorithms with a literature. All others can be renamed or merged without editing a test.
+MOST_MODULES = 127
+"""Of `emulators`, known to these tests: what is published, the entrances of packages,
+algorithms with a literature, and the description and layout of a picture, which the player shares.
+ All others can be renamed or merged without editing a test.
 """
 
 

@@ -145,6 +145,10 @@ class Narrator(Observer):
         end = self.steps[self.count + 1] = replace(self.steps[self.count + 1], is_end=True)
         return end
 
+    def pause(self) -> None:
+        """Describe the step at hand now, although its device has not stopped."""
+        self._close()
+
     # -- listening
 
     def on_event(self, event: RawEvent) -> None:

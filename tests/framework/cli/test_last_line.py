@@ -8,6 +8,7 @@ import json
 import pytest
 
 from tests.framework.commands import PING, ROOT, command, process
+from tests.framework.page.told_runs import story_in
 
 SOLVED = ("--exercises", ROOT / "tests/solutions")
 GOSSIP = ("--lecture", 1, "--algorithm", "Gossip", "--seed", 1)
@@ -72,7 +73,7 @@ def test_a_template_is_neither_right_nor_wrong():
 
 def test_the_verdict_follows_the_name_of_the_page(mute, tmp_path):
     assert last(*mute, "--html", tmp_path / "run.html")[1].startswith("Finished, but")
-    assert '"tone":"bad"' in (tmp_path / "run.html").read_text(encoding="utf-8").replace(" ", "")
+    assert story_in((tmp_path / "run.html").read_text(encoding="utf-8")).steps[-1].tone == "bad"
 
 
 def test_judging_changes_no_recording(tmp_path):

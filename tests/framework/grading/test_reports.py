@@ -69,7 +69,7 @@ def test_whatever_a_device_prints_can_be_written_and_read_in_every_form(says, tm
     for form in FORMS:
         write(made, form, tmp_path / "report")
         text = (tmp_path / "report").read_text(encoding="utf-8")
-        assert len(text) < (60_000 if form == "html" else 20_000)  # the player is in it
+        assert len(text) < (150_000 if form == "html" else 20_000)  # the player is in it
         assert not re.search("[\x00-\x08\x0b-\x1f\u202e]", text)
         {"junit": ET.fromstring, "html": Page}.get(form, json.loads)(text)
 

@@ -46,7 +46,11 @@ def test_a_message_that_nobody_reads_is_drawn(export):
 
 
 @pytest.mark.parametrize(
-    ("ending", "said"), [(".mmd", "Mermaid draws at most 50,000"), (".svg", "shows 2,000 of")]
+    ("ending", "said"),
+    [
+        (".mmd", "Mermaid draws at most 50,000"),
+        pytest.param(".svg", "shows 2,000 of", marks=pytest.mark.slow),
+    ],
 )
 def test_a_run_that_is_too_long_for_a_format_gets_a_warning(export, ending, said):
     assert said in export(ending, 2100)[1]

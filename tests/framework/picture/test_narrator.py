@@ -189,3 +189,19 @@ def test_an_appearance_reads_the_clock_of_the_run(program):
 def test_a_send_shows_the_local_variables_of_its_line(program):
     (step,) = steps(program(), [2])
     assert ("other", "2") in [(line.name, line.text) for line in step.devices[0].state]
+
+
+def test_a_program_that_does_not_repeat_itself_is_shown_as_it_really_runs(program, tmp_path):
+    counts = f"""
+with open({str(tmp_path / "count")!r}, "a") as file:
+    file.write("x")
+    count = file.tell()
+for _ in range(count):
+    self.medium.send(Hello(self.index, 0))
+"""
+    config, stepper = in_steps(program(run=counts))
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        while stepper.step():
+            step = lookahead.step(config, stepper, stepper.position)
+            assert (step.number, step.is_end) == (stepper.position, stepper.ended)
+            assert step.is_end or step.actor == stepper.last.device
