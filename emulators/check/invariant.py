@@ -13,6 +13,8 @@ from emulators.check.property import Property
 from emulators.trace.events import CHANGE, RawEvent
 
 Predicate = Callable[[list[Any]], object]
+IS_FALSE = "it is false"
+"""How the reason begins; "it" is the sentence of the invariant."""
 _MOST_SHOWN = 5
 """Devices, and attributes of each, in the reason of a violation."""
 _MOST_IN_SENTENCE = 2
@@ -41,11 +43,11 @@ class Invariant(Property):
         first = [index for index in changed or read if index in read][:_MOST_IN_SENTENCE]
         facts = " and ".join(_has(index, read[index], _MOST_IN_SENTENCE) for index in first)
         if facts and changed:
-            sentence = f"it is false when {facts}"
+            sentence = f"{IS_FALSE} when {facts}"
         elif changed:
-            sentence = f"it is false after a change of device {event[2]}"
+            sentence = f"{IS_FALSE} after a change of device {event[2]}"
         else:
-            sentence = f"it is false {moment}{f': {facts}' if facts else ''}"
+            sentence = f"{IS_FALSE} {moment}{f': {facts}' if facts else ''}"
         lines = [_has(index, read[index], _MOST_SHOWN) for index in sorted(read)]
         lines[_MOST_SHOWN:] = ["…"] * (len(lines) > _MOST_SHOWN)
         return f"{sentence}\n  {self.when(event)}{': ' * bool(lines)}{'; '.join(lines)}"

@@ -91,7 +91,7 @@ def _recorded(
         if file is None:
             raise
         return _recorded(run, length, None, witness)
-    return file, recorder and recorder.data_with(next(iter(run.violations), None))
+    return file, recorder.data_with(next(iter(run.violations), None)) if recorder else None
 
 
 def described(config: RunConfig) -> str:

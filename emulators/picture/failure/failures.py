@@ -11,6 +11,7 @@ from itertools import pairwise, zip_longest
 
 from emulators import errors
 from emulators.check.describe_violations import DEVICES, mentioned
+from emulators.check.invariant import IS_FALSE
 from emulators.check.setbacks import Setback
 from emulators.check.violation import Violation
 from emulators.errors import devices, listed, wait
@@ -27,6 +28,7 @@ from emulators.trace.console_and_log_files import LIAR
 from emulators.trace.events import CALL, RawEvent
 
 DEADLOCK = "deadlock"
+_LOST = "{0.text} from device {0.source} was lost"
 _NOTES = {
     "ask": "asks",
     "enter": "enters",
@@ -82,13 +84,18 @@ class Failures:
         """Return the failure of a property. The events that it names are guilty."""
         past, line = self._past(step), violation.reason.partition("\n")[0]
         text = _by_numbers(line, self._names)
+        if text.startswith(IS_FALSE) and violation.sentence:
+            text = f"“{violation.sentence.removesuffix('.')}”{text.removeprefix('it')}"
         pairs = zip_longest(violation.events, violation.notes[: len(violation.events)])
         guilty = [clue for event, note in pairs if (clue := self._clue(past, event, note))]
         guilty.sort(key=lambda clue: clue.row.row)
         sighting = self._sightings.of_violation(violation)
         if violation.changed is not None and sighting and not guilty:
             last = next(past.before(violation.changed, sighting.rows), None)
-            guilty = [] if last is None else [Clue(last, f"breaks {title}")]
+            if last is not None and (last.step == step or not last.message):
+                guilty = [Clue(last, f"breaks {title}")]
+            elif lost := past.missed(violation.changed, sighting.rows):  # it acts on a timeout
+                guilty = [Clue(lost, _NOTES["lose"])]
         blamed = self._among(_blamed(violation, mentioned(text)))
         named = self._among([*blamed, *mentioned(text)])
         beside = self._sources(past, guilty) if guilty else self._last_events(past, blamed)
@@ -99,6 +106,8 @@ class Failures:
         else:
             focus = focus_on(past, guilty, beside, named)
             heard = (self._rows[row] for row in (focus.rows if focus else ()))
+            if focus and focus.decisive >= 0 and self._rows[focus.decisive].kind == "lose":
+                text += f", after {_LOST.format(self._rows[focus.decisive])}"
             text = self._with_liars(text, (row.source for row in heard if row.kind == "receive"))
         return Failure(title, self._sentence(text), step, blamed, focus)
 

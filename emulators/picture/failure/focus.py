@@ -9,6 +9,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import islice
 from typing import NamedTuple
 
+from emulators.kernel.time_units import ROUND
 from emulators.picture.description import EventRow, Focus
 
 MOST_ROWS, MOST_LANES = 24, 8
@@ -80,6 +81,14 @@ class Past:
             event for event in self.before(row.device, row.row + 1) if event.kind == "receive"
         )
         return next((receipt for receipt in receipts if receipt.source == source), None)
+
+    def missed(self, device: int | None, row: int) -> EventRow | None:
+        """Return the last message to a device that was lost, if it has received none since."""
+        for at in reversed(range(min(row, len(self.rows)))):
+            event = self.rows[at]
+            if event.kind in ("lose", "receive") and event.destination == device:
+                return event if event.kind == "lose" else None
+        return None
 
     def heard(self, row: EventRow) -> Iterator[EventRow]:
         """Return the last receipt up to an event, and those of its kind from other senders."""
@@ -216,12 +225,20 @@ def focus_on(
 
 
 def _decisive(past: Past, last: EventRow, is_missing: bool) -> EventRow | None:
-    """Return the receipt that has led to the last guilty event, unless that is decisive itself."""
+    """Return the receipt that has led to the last guilty event, unless that is decisive itself.
+
+    A device that acts long after its last receipt has missed a message, or needed none.
+    """
     if last.kind == "lose":
         return last
     if is_missing:
         return None
-    return last if last.message or last.kind == "respond" else next(past.heard(last), None)
+    if last.message or last.kind == "respond":
+        return last
+    receipt = next(past.heard(last), None)
+    if receipt is not None and last.time - receipt.time <= ROUND:
+        return receipt
+    return past.missed(last.device, last.row)
 
 
 def _folded(past: Past, choice: _Choice) -> str:

@@ -44,7 +44,7 @@ class Program:
         self.functions.append(function)
         match function.body:
             case [ast.Return(value)] | [ast.Expr(ast.Constant()), ast.Return(value)] if value:
-                first = min(part.lineno for part in (function, *function.decorator_list))
+                first = min([function.lineno, *(part.lineno for part in function.decorator_list)])
                 self.getters[function.name, first] = value
 
     def _note(self, block: list[ast.stmt]) -> None:

@@ -56,6 +56,15 @@ class Clumsy(Relay):
         return 1 // (self.index - 2)
 
 
+class Impatient(Relay):
+    def run(self):
+        self.leads = self.index == 0
+        if self.leads:
+            self.pass_on()
+        elif self.index == 1:
+            self.leads = self.medium.wait_for_message(timeout=2) is None
+
+
 class Stale(Relay):
     def hear(self):
         for _ in range(25):
@@ -127,7 +136,7 @@ def opened(config):
         (
             "Relay",
             ":one_leader",
-            "It is false when device 2 has leads True and device 1 has leads True",
+            "“One leader” is false when device 2 has leads True and device 1 has leads True",
             "breaks one leader",
         ),
         ("Relay", ":Odd", "Device 2 delivers an even number", "deliver 2"),
@@ -202,3 +211,11 @@ def test_devices_that_wait_for_each_other_are_named_as_a_circle():
 def test_the_verdict_of_a_run_that_is_stuck_names_what_has_happened_to_it(fault, note):
     run = ("--lecture", 4, "--algorithm", "RicartAgrawala", "--devices", 2, "--seed", 1, "--quiet")
     assert note in command(*run, "--type", "async", *fault).out.splitlines()[-1]
+
+
+def test_a_timeout_after_a_loss_blames_the_lost_message(relay):
+    config = replace(relay("Impatient", ":one_leader"), network=Network.parse({"loss": 1.0}))
+    story = story_in(page_of(config))
+    failure = story.steps[-1].failure
+    assert story.rows[failure.focus.decisive].kind == "lose"
+    assert words(failure.sentence).endswith("after Word from device 0 was lost")
