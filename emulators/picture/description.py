@@ -41,6 +41,7 @@ class Mark(Struct, frozen=True):
     `text` is a role or a value. `numbers` are the devices of dots and points; for pips, how many of
     how many; for cells, how many are final, if some can be. The first `skipped` cells are left out.
     A mark that has `changed` in this step has the `new` devices, or the places of the new `cells`.
+    The cells of one that `is_set` have no order.
     """
 
     kind: str
@@ -52,6 +53,7 @@ class Mark(Struct, frozen=True):
     changed: bool = False
     new: tuple[int, ...] = ()
     skipped: int = 0
+    is_set: bool = False
 
 
 class StateLine(Struct, frozen=True):

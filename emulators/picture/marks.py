@@ -113,7 +113,8 @@ def _cells(name: str, said: Any) -> Mark:
         for entry in entries[-MOST_CELLS:]
     )
     final = (min(max(said[1], 0), len(entries)),) if has_final else ()
-    return Mark("cells", name, numbers=final, cells=cells, skipped=len(entries) - len(cells))
+    skipped, is_set = len(entries) - len(cells), isinstance(said, (set, frozenset))
+    return Mark("cells", name, numbers=final, cells=cells, skipped=skipped, is_set=is_set)
 
 
 _READERS: dict[str, Callable[[str, Any], Mark]] = {

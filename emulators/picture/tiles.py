@@ -58,13 +58,16 @@ def words(text: str, ink: str = "", bold: bool = False, anchor: str = "start") -
 
 
 def wrapped(text: str, width: float, ink: str = "", bold: bool = False, most: int = 3) -> Rows:
-    """Return a text in so many lines at most, broken at spaces where it has some."""
+    """Return a text in so many lines at most. It is broken at spaces only."""
     lines: list[str] = []
-    while text and len(lines) < most - 1 and text_width(text, bold) > width:
-        start = fitted(text, width, bold)[:-1]
-        line = start if text[len(start)] == " " else start.rpartition(" ")[0] or start
-        lines.append(line)
-        text = text[len(line) :].lstrip()
+    while len(lines) < most - 1 and text_width(text, bold) > width:
+        end = text.rfind(" ", 0, len(fitted(text, width, bold)) + 1)
+        if end > 0 and text_width(text[:end], bold) > width:
+            end = text.rfind(" ", 0, end)
+        if end <= 0:
+            break
+        lines.append(text[:end])
+        text = text[end:].lstrip()
     return tuple(words(line, ink, bold) for line in (*lines, fitted(text, width, bold)) if line)
 
 

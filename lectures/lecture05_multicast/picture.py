@@ -67,7 +67,7 @@ def _marks(device: object) -> Marks:
 def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
     from emulators.course.layout import column
 
-    return column(devices) if len(devices) <= 6 else ()
+    return column(devices) if len(devices) <= 12 else ()
 
 
 PICTURE = Picture(

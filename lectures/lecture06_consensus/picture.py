@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from emulators.Device import Device
 
 Marks = dict[str, Any]
-_MOST_IN_A_TABLE = 6
+_MOST_IN_A_TABLE = 12
 
 
 def _shown(owner: object, **names: str) -> Marks:

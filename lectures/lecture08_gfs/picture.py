@@ -57,7 +57,7 @@ def _marks(device: object) -> Marks:
 def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
     from emulators.course.layout import column
 
-    return column(devices) if len(devices) <= 8 else ()
+    return column(devices) if len(devices) <= 12 else ()
 
 
 PICTURE = Picture(

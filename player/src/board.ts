@@ -12,10 +12,11 @@ export interface Link {
   source: number; destination: number; pen: Shape; head: string; reach: number; label: Tile | null; row: number; is_bent: boolean;
 }
 
-export interface Pill { sayings: { text: string; width: number; marks: Tile }[]; holds: boolean }
+export interface Saying { text: string; width: number; marks: Tile }
+export interface Pill { sayings: Saying[]; holds: boolean }
 export interface Stage { places: [number, number][]; radius: number; channels: Link[]; room: number[]; ring: number[]; token: Shape[] }
 
 export interface Board {
   stage: Stage; cards: Card[]; front: number[]; acting: Shape[]; messages: Link[]; together: Link[]; notes: Tile[]; links: Link[];
-  routes: Link[][]; tables: Table[]; trees: Tile[];
+  routes: Link[][]; tables: Table[]; trees: Tile[]; hints: Tile[];
 }

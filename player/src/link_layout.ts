@@ -1,13 +1,16 @@
 /** Lays out the ways between devices, and what is written along them. `emulators/picture/network/link_layout.py` explains it. */
 
-import type { Link, Pill, Table } from "./board";
+import type { Link, Pill, Saying, Table } from "./board";
 import type { Shape } from "./drawing";
 import { MOST_DISCS } from "./placing";
-import { abs, around, type Box, distance, grown, isInside, max, min, movedInto, overlaps, partWay, type Point, type Sheet, towards } from "./sheet";
+import { abs, around, type Box, centerOf, crosses, distance, grown, isInside, type Line, max, min, movedInto, partWay, type Point, type Sheet, towards } from "./sheet";
 
 const [MOST_PILLS, MOST_PLAIN, MOST_FLIGHTS] = [4, 12, 200];
 const [STRAIGHT, BENT] = [[0, 4.5, -4.5, 7, -7], [2.2, 4.5, -8]];
-const GAPS = [[-1, 0.3, 0.9, 1.7], [2.8, 4]];
+const [GAPS, WIDEST_PILL] = [[-1, 0.3, 0.9], 16.5];
+const ABOVE = Array.from({ length: 60 }, (_, step) => -0.7 * step);
+const FAR = ABOVE.flatMap((shift) => [shift, -shift]);
+const CLOSE = FAR.slice(0, 18);
 export type Flight = [source: number, destination: number, row: number];
 type Way = [start: Point, control: Point, end: Point];
 
@@ -19,6 +22,10 @@ function along([start, control, end]: Way, share: number, aside = 0): Point {
   const scale = aside / (distance(near, far) || 1);
   return [x - scale * (far[1] - near[1]), y + scale * (far[0] - near[0])];
 }
+
+const linesOf = (way: Way) => [0, 1, 2, 3].map((part): Line => [along(way, part / 4), along(way, (part + 1) / 4)]);
+const sizeOf = ({ text, width, marks }: Saying): Point =>
+  [max(width, marks.width) + 0.7, (text ? 1.55 : 0.25) + (marks.shapes.length ? marks.height + 0.25 : 0.05)];
 
 function arrowHead([x, y]: Point, tail: Point, size: number): Way {
   const angle = Math.atan2(y - tail[1], x - tail[0]) + Math.PI;
@@ -33,19 +40,30 @@ function distanceToLine(point: Point, start: Point, end: Point): number {
 
 export class LinkLayout {
   private readonly said = new Set<string>();
+  private lines: Line[] = [];
 
   constructor(private readonly sheet: Sheet, private readonly centers: Point[], private readonly radius: number,
     private readonly table: Table | undefined, private readonly pills: (row: number) => Pill, private readonly token: Shape[]) {}
 
   draw(links: Link[], messages: Link[], flights: Flight[], chosen: number): void {
-    const ways = links.map((link) => this.line(link));
+    const ways = links.map((link) => this.line(link, link.is_bent ? BENT : STRAIGHT));
     const atHand = new Set(messages.map(({ row }) => row));
     const others = flights.filter(([source, to, row]) => !atHand.has(row) && this.centers[source] && this.centers[to]);
     const rank = ([source, to]: Flight) => Number(source !== chosen && to !== chosen);
     const spots = this.flights(others.sort((a, b) => rank(a) - rank(b)).slice(0, MOST_FLIGHTS), chosen);
-    this.messages(messages);
+    const arrows = links.map((link, at) => ({ ...link, way: ways[at]! })).filter(({ head }) => head);
+    this.lines = arrows.slice(0, MOST_PLAIN).flatMap(({ way }) => linesOf(way));
+    this.messages(messages, arrows.filter(({ way }) => !isBent(way)));
     links.forEach((link, at) => this.label(link, ways[at]!));
-    if (spots.length <= MOST_PILLS) for (const { row, way, share, ink } of spots) this.pill(row, way, [share], [1], ink, false);
+    if (spots.length <= MOST_PILLS) for (const { row, way, share, spot, ink } of spots) {
+      for (const saying of this.pills(row).sayings) {
+        const box = this.near(way, [share], [1.2], sizeOf(saying), this.lines);
+        if (!box || saying.width > WIDEST_PILL) continue;
+        this.tie(spot, box, ink);
+        this.pill(row, saying, box, ink);
+        break;
+      }
+    }
   }
 
   private way(source: number, destination: number, bends: number[], cards: Box[] = []): Way {
@@ -71,23 +89,23 @@ export class LinkLayout {
     const controls = bends.map((bend) => along(line, 0.5, bend));
     const clear: Point[] = [];
     for (const control of controls) {
-      const points = [0, 1, 2, 3, 4].map((part) => along([start, control, end], part / 4));
-      const spots = points.slice(1, 4).map((point) => around(point, 0.4, 0.4));
-      if (!isInside(spots[1]!, this.sheet.frame) ||
-        near.some((center) => points.slice(1).some((point, at) => distanceToLine(center, points[at]!, point) <= this.radius + 0.15))) continue;
-      if (!cards.some((card) => spots.some((spot) => overlaps(card, spot)))) return control;
+      const lines = linesOf([start, control, end]);
+      if (!isInside(around(along([start, control, end], 0.5), 0.4, 0.4), this.sheet.frame) ||
+        near.some((center) => lines.some((line) => distanceToLine(center, ...line) <= this.radius + 0.15))) continue;
+      if (!cards.some((card) => lines.some((line) => crosses(line, card)))) return control;
       clear.push(control);
     }
     return clear[0] ?? controls[0]!;
   }
 
-  private line(link: Link): Way {
+  private line(link: Link, bends: number[]): Way {
     const { pen, head, source, destination } = link;
-    const way = this.way(source, destination, link.is_bent ? BENT : STRAIGHT, link.is_bent || head === "solid" ? this.sheet.written : []);
+    const way = this.way(source, destination, bends, head ? this.sheet.written : []);
     const reach = source === destination ? 1 : link.reach;
     const [tip, control] = [along(way, reach), partWay(way[0], way[1], reach)];
     const size = min(head === "solid" ? 1.1 : 0.75, 0.5 + 0.5 * distance(control, tip));
     const shapes: Shape[] = [{ ...pen, at: [...way[0], ...control, ...(head === "solid" ? towards(tip, control, 0.6 * size) : tip)] }];
+    if (head === "open") shapes.unshift({ ...shapes[0]!, ink: "surface", dash: "" });
     if (reach < 1) shapes.push({ ...pen, at: [...tip, ...partWay(way[1], way[2], reach), ...way[2]], width: 0.1, opacity: 0.35 });
     const [[x, y], left, right] = arrowHead(tip, control, size);
     const at = [...left, x, y, ...right];
@@ -99,7 +117,9 @@ export class LinkLayout {
     return way;
   }
 
-  private near(way: Way, shares: number[], gaps: number[], width: number, height: number): Box | null {
+  private near(way: Way, shares: number[], gaps: number[], [width, height]: Point, lines: Line[]): Box | null {
+    const own = linesOf(way).map(String);
+    const others = lines.filter((line) => !own.includes(String(line)));
     const middle = partWay(way[0], way[2], 0.5);
     const outer = distance(along(way, 0.5, 1), middle) < distance(along(way, 0.5, -1), middle) - 0.1 ? -1 : 1;
     for (const gap of gaps) for (const share of shares) for (const side of [outer, -outer]) {
@@ -108,77 +128,97 @@ export class LinkLayout {
       const [reach, covered] = [(across * width + down * height) / 2, down * width + across * height];
       if (gap < 0 && (isBent(way) || covered > 1.8 * share * distance(way[0], way[2]) - 3.5)) continue;
       const box = movedInto(around(gap < 0 ? on : along(way, share, side * (reach + gap)), width, height), this.sheet.frame);
-      if (this.sheet.isFree(box)) return box;
+      if (this.sheet.isFree(box, gap < 0 ? others : lines)) return box;
     }
     return null;
+  }
+
+  private apart(point: Point, size: Point, shifts: number[], lines: Line[], ink: string): Box | null {
+    const [sheet, asides] = [this.sheet, this.table ? [0] : [0, size[0] / 2 + 1, -size[0] / 2 - 1]];
+    for (const shift of shifts) for (const aside of asides) {
+      const box = movedInto(around([point[0] + aside, point[1] + shift], ...size), sheet.frame);
+      if (!sheet.isFree(box, lines)) continue;
+      this.tie(point, box, ink);
+      return box;
+    }
+    return null;
+  }
+
+  private tie(point: Point, box: Box, ink: string): void {
+    const end = centerOf(movedInto([...point, 0, 0], grown(box, -0.4)));
+    this.sheet.back.push({ shapes: [{ kind: "line", at: [...point, ...end], ink, width: 0.07 }] });
   }
 
   private label({ label, reach }: Link, way: Way): void {
     const text = label?.shapes.map((shape) => shape.text).join("") ?? "";
     if (!label || this.said.has(text)) return;
-    const box = this.near(way, reach < 1 ? [reach, 0.4, 0.8] : [0.5, 0.35, 0.65], [0.15, 0.8], label.width, label.height);
+    const near = (lines: Line[]) => this.near(way, reach < 1 ? [reach, 0.4, 0.8] : [0.5, 0.35, 0.65], [0.2, 0.8], [label.width, label.height], lines);
+    const box = near(this.lines) ?? near([]);
     if (!box) return;
     this.said.add(text);
     this.sheet.write([label], box);
   }
 
-  private messages(links: Link[]): void {
-    const ways = links.map((link) => this.line(link));
+  private messages(links: Link[], straight: Link[]): void {
+    const pair = ({ source, destination }: Link) => `${min(source, destination)} ${max(source, destination)}`;
+    const ways = links.map((link) => this.line(link, straight.some((arrow) => pair(arrow) === pair(link)) ? BENT : STRAIGHT));
+    if (ways.length <= MOST_PILLS) this.lines.push(...ways.flatMap(linesOf));
     const said = new Set<Pill>();
     links.forEach((link, at) => {
-      const [{ row, reach, pen }, way] = [link, ways[at]!];
+      const [{ row, reach }, way] = [link, ways[at]!];
       const [pill, share] = [this.pills(row), 0.55 * reach];
-      if (pill.holds) {
+      if (pill.holds && reach < 1) {
         const box = around(along(way, share), 1.3, 1.3);
         this.sheet.back.push({ shapes: this.token, at: along(way, share), box, row, start: way[0] });
         this.sheet.taken.push(box);
       }
       this.label(link, way);
       if (said.has(pill) || said.size >= MOST_PILLS) return;
-      if (GAPS.some((gaps) => this.pill(row, way, [share, share - 0.15, share + 0.15], gaps, pen.ink!, true))) said.add(pill);
+      said.add(pill);
+      this.say(link, way, share);
     });
-    for (const way of ways.slice(0, MOST_PILLS))
-      for (let part = 0; part < 8; part++) this.sheet.taken.push(around(along(way, part / 8), 0.2, 0.2));
   }
 
-  private pill(row: number, way: Way, shares: number[], gaps: number[], ink: string, isAtHand: boolean): boolean {
-    return this.pills(row).sayings.some(({ text, width: wide, marks }) => {
-      const [width, top] = [max(wide, marks.width) + 0.7, text ? 1.55 : 0.25];
-      const height = top + (marks.shapes.length ? marks.height + 0.25 : 0.05);
-      const box = this.near(way, shares, gaps, width, height);
-      if (!box) return false;
-      const isSolid = isAtHand && !marks.shapes.length;
-      const shapes: Shape[] = [
-        { kind: "box", at: [0, 0, width, height, 0.4], ink, fill: isSolid ? ink : "surface" },
-        { kind: "text", at: [width / 2, 0.8], ink: isSolid ? "on_color" : ink, text, bold: isAtHand, anchor: "middle" },
-        ...marks.shapes.map((shape) => ({ ...shape, at: shape.at.map((number, at) =>
-          at > 1 && ["box", "disc"].includes(shape.kind) ? number : number + (at % 2 ? top : (width - marks.width) / 2)) })),
-      ];
-      const at: Point = [box[0], box[1]];
-      const start = isAtHand ? partWay(at, [way[0][0] - width / 2, way[0][1] - height / 2], 0.7) : undefined;
-      this.sheet.front.push({ shapes, at, box, row, start });
-      this.sheet.taken.push(grown(box, 0.1));
-      return true;
-    });
+  private say({ row, pen }: Link, way: Way, share: number): void {
+    const sayings = this.pills(row).sayings.filter(({ width }) => this.table || width <= WIDEST_PILL);
+    for (const [shifts, lines] of [[this.table ? ABOVE : CLOSE, this.lines], [FAR, []]] as [number[], Line[]][]) for (const saying of sayings) {
+      const box = this.near(way, [share, share - 0.15, share + 0.15], GAPS, sizeOf(saying), lines) ??
+        this.apart(along(way, share), sizeOf(saying), shifts, lines, pen.ink!);
+      if (box) return this.pill(row, saying, box, pen.ink!, way[0]);
+    }
+  }
+
+  private pill(row: number, { text, marks }: Saying, box: Box, ink: string, source?: Point): void {
+    const [[x, y, width, height], isSolid] = [box, source && !marks.shapes.length];
+    const shapes: Shape[] = [
+      { kind: "box", at: [0, 0, width, height, 0.4], ink, fill: isSolid ? ink : "surface" },
+      { kind: "text", at: [width / 2, 0.8], ink: isSolid ? "on_color" : ink, text, bold: !!source, anchor: "middle" },
+      ...marks.shapes.map((shape) => ({ ...shape, at: shape.at.map((number, at) =>
+        at > 1 && ["box", "disc"].includes(shape.kind) ? number : number + (at % 2 ? height - marks.height - 0.25 : (width - marks.width) / 2)) })),
+    ];
+    const start = source && partWay([x, y], [source[0] - width / 2, source[1] - height / 2], 0.7);
+    this.sheet.front.push({ shapes, at: [x, y], box, row, start });
+    this.sheet.taken.push(grown(box, 0.2));
   }
 
   private flights(flights: Flight[], chosen: number) {
-    const [sheet, aside, isPlain] = [this.sheet, this.table ? 0 : 0.4, flights.length <= MOST_PLAIN];
+    const [sheet, aside, isPlain] = [this.sheet, this.table ? 0 : 0.6, flights.length <= MOST_PLAIN];
     const before = new Map<string, number>();
     return flights.map(([source, destination, row]) => {
       const [ends, ink, way] = [`${source} ${destination}`, `device ${source}`, this.way(source, destination, isPlain ? STRAIGHT : [0])];
       const rank = before.get(ends) ?? 0;
-      if (!rank && isBent(way)) sheet.back.push({ shapes: [{ kind: "curve", at: way.flat(), ink: "lane", width: 0.07 }] });
+      const isClear = isPlain || chosen === source || chosen === destination;
+      if (!rank && isBent(way) && isClear) sheet.back.push({ shapes: [{ kind: "curve", at: way.flat(), ink: "lane", width: 0.07 }] });
       before.set(ends, rank + 1);
       const share = 0.08 + 0.34 / (1 + rank / 3);
       const spot = along(way, share, aside);
       const head = arrowHead(towards(spot, along(way, share + 0.02, aside), 0.5), spot, 1).flat();
-      const opacity = isPlain || chosen === source || chosen === destination ? 1 : 0.3;
+      const opacity = isClear ? 1 : 0.3;
       const box = around(spot, 0.9, 0.9);
       sheet.back.push(this.pills(row).holds ? { shapes: this.token, at: spot, box, row } :
         { shapes: [{ kind: "polygon", at: head, fill: ink, opacity }], box, row });
       if (flights.length <= MOST_PILLS) sheet.taken.push(box);
-      return { row, way, share, ink };
+      return { row, way, share, spot, ink };
     });
   }
 }

@@ -3,10 +3,10 @@
 import type { Board, Pill, Rows, Table, Tile } from "./board";
 import type { Shape } from "./drawing";
 import { type Flight, LinkLayout } from "./link_layout";
-import { arranged, beside, MOST_DISCS, RIM, sidesOf } from "./placing";
-import { abs, around, type Box, grown, LEADING, LINE, max, min, type Piece, type Point, Sheet } from "./sheet";
+import { arranged, beside, linesOf, MOST_DISCS, RIM, sidesOf } from "./placing";
+import { abs, around, type Box, grown, LEADING, type Line, LINE, max, min, type Piece, type Point, Sheet } from "./sheet";
 
-const [FEW, WHOLE, EDGE, PANEL, WIDE_PANEL] = [6, 3, 0.3, 3.4, 14];
+const [FEW, WHOLE, EDGE, PANEL, WIDE_PANEL, LARGE, PILL] = [6, 3, 0.3, 3.9, 14, 39, 1.9];
 const ZERO: Tile = { width: 2.2, height: 1.2, shapes: [{ kind: "text", at: [1.1, 0.6], ink: "muted", text: "id 0", anchor: "middle" }] };
 
 export function emOf(width: number, height: number, least: number): number {
@@ -26,8 +26,9 @@ export class NetworkPicture {
     selected: number, together: boolean) {
     this.front = [...new Set([selected, ...board.front])].filter((index) => board.cards[index]);
     const sheet = (this.sheet = new Sheet(grown([0, 0, ...size], -EDGE)));
-    this.bottom();
+    this.trees();
     const table = board.tables.find((table) => this.spare(table) >= 0);
+    this.notes(size[1] - EDGE - LINE, !table || table.rests.some((ways) => ways.length));
     this.radius = board.stage.radius;
     const centers = (this.centers = table ? this.inLine(table) : this.spread());
     for (const { source, destination, pen } of board.stage.channels) {
@@ -43,15 +44,20 @@ export class NetworkPicture {
     this.pieces = [...sheet.back, ...sheet.front];
   }
 
-  private bottom(): void {
+  private notes(y: number, isFolded: boolean): void {
     const { sheet, board } = this;
-    const [left, top, width] = sheet.frame;
-    let [x, height] = [left + 0.2, sheet.frame[3] - LINE];
-    for (const note of board.notes) {
-      if (x + note.width > left + width) continue;
-      sheet.put(note, x, top + height);
+    let x = EDGE + 0.2;
+    for (const note of [...board.notes, ...(isFolded ? board.hints : [])]) {
+      if (x + note.width > EDGE + sheet.frame[2]) continue;
+      sheet.put(note, x, y);
       x += note.width + 1;
     }
+  }
+
+  private trees(): void {
+    const { sheet, board } = this;
+    const [left, top, width] = sheet.frame;
+    let height = sheet.frame[3] - LINE;
     const tree = board.trees.find((tree) => tree.width <= width && tree.height <= 0.3 * height);
     if (tree) {
       height -= tree.height + 0.3;
@@ -68,19 +74,20 @@ export class NetworkPicture {
 
   private inLine(table: Table): Point[] {
     const [{ sheet, radius }, { strips, legend, band }] = [this, table];
-    const [[left, top, width], [wide, high], count] = [sheet.frame, table.size, strips.length];
-    let height = sheet.frame[3];
-    if (this.spare(table) >= PANEL + (table.is_row ? 2 : 0)) {
+    const [[left, , width], [wide, high], count, spare] = [sheet.frame, table.size, strips.length, this.spare(table)];
+    let [, top, , height] = sheet.frame;
+    if (spare >= PANEL + PILL * (table.is_row ? 2 : 1)) {
       height -= PANEL;
       this.panel = [left, top + height, width, PANEL];
     }
     if (table.is_row) {
       const x = left + (width - legend.width - count * wide) / 2;
-      const y = top + min(0.36 * height, height - high - radius - 0.5);
+      const y = top + min(0.42 * height, height - high - radius - 0.5);
       sheet.put(legend, x, y + radius + 0.5);
       return strips.map((_, at) => [x + legend.width + (at + 0.5) * wide, y]);
     }
-    const pitch = min(5.5, (height - LINE) / count);
+    if (spare >= PILL) [top, height] = [top + PILL, height - PILL];
+    const pitch = min(7, (height - LINE) / count);
     const [x, y] = [left + min(width - wide, 12), top + (height - LINE - count * pitch) / 2];
     if (band.length) sheet.back.push({ shapes: [{ kind: "box", at: [x + band[0]!, y, band[1]!, LINE + count * pitch, 0.3], fill: "bad", opacity: 0.13 }] });
     sheet.put(legend, x, y);
@@ -91,7 +98,7 @@ export class NetworkPicture {
     const { sheet, board: { stage } } = this;
     const [left, top, width, height] = sheet.frame;
     if (!stage.room.length && width > 0.9 * height) {
-      const wide = width > 39 ? 12.8 : min(8.2, width / 3);
+      const wide = width > LARGE ? 12.8 : min(8.2, width / 3);
       [this.panel, sheet.frame] = [[left + width - wide, top, wide, height], [left, top, width - wide - 0.3, height]];
     } else if (!stage.room.length)
       [this.panel, sheet.frame] = [[left, top + height - 2 * PANEL, width, 2 * PANEL], [left, top, width, height - 2 * PANEL]];
@@ -131,10 +138,13 @@ export class NetworkPicture {
     const { sheet, board: { cards, stage } } = this;
     const front = stage.room.length ? this.front : [];
     if (this.radius === stage.radius) {
-      const sides = sidesOf(stage, this.centers, sheet.frame);
+      const [sides] = sidesOf(stage, this.centers, sheet.frame, this.ring);
+      const lines = linesOf(stage, this.centers, this.ring);
+      const isLarge = stage.room.length && sheet.frame[2] > LARGE;
       for (const index of new Set([...front, ...cards.keys()])) {
         const ways = cards[index]![front.includes(index) ? "front" : "back"];
-        this.card(this.centers[index]!, ways, ways.slice(0, !front.includes(index) && cards.length > FEW ? -1 : WHOLE), sides[index]!);
+        const atHome = !front.includes(index) && cards.length > FEW ? ways : ways.slice(0, WHOLE);
+        this.card(this.centers[index]!, ways, isLarge ? [...cards[index]!.front.slice(0, 2), ...atHome] : atHome, sides[index]!, lines);
       }
     }
     if (!stage.room.length) this.enlarge(this.front, (index) => (cards[index]!.front.length ? cards[index]!.front : [[]]));
@@ -146,15 +156,17 @@ export class NetworkPicture {
     if (box) sheet.put(ZERO, box[0], box[1]);
   }
 
-  private card(center: Point, ways: Rows[], atHome: Rows[], sides: Point[]): void {
-    const put = (rows: Rows, side: Point) => {
+  private card(center: Point, ways: Rows[], atHome: Rows[], sides: Point[], lines: Line[]): void {
+    const put = (rows: Rows, side: Point, avoided: Line[] = []) => {
       const height = rows.reduce((sum, row) => sum + (row.height + LEADING), 0) - LEADING;
       const box = beside(center, this.radius, side, [max(...rows.map((row) => row.width)), height], this.sheet.frame);
-      if (!this.sheet.isFree(box)) return false;
+      if (!this.sheet.isFree(box, avoided)) return false;
       this.sheet.write(rows, box, side[0] > 0 ? 0 : side[0] ? 1 : 0.5);
       return true;
     };
-    if (atHome.some((rows) => put(rows, sides[0]!)) || sides.some((side) => ways.slice(0, WHOLE).some((rows) => put(rows, side)))) return;
+    const whole = (first: Rows[], avoided: Line[]) =>
+      sides.some((side, at) => (at ? ways.slice(0, WHOLE) : first).some((rows) => put(rows, side, avoided)));
+    if (whole(atHome.slice(0, WHOLE), lines) || whole(atHome, [])) return;
     ways.slice(WHOLE).some((rows) => sides.some((side) => put(rows, side)));
   }
 

@@ -1,23 +1,42 @@
 /** Places devices that stand freely, and their cards. `emulators/picture/network/placing.py` explains it. */
 
 import type { Stage } from "./board";
-import { around, type Box, centerOf, distance, grown, LINE, max, min, movedInto, overlaps, partWay, type Point, towards } from "./sheet";
+import { abs, around, type Box, centerOf, crosses, distance, grown, type Line, LINE, max, min, movedInto, overlaps, partWay, type Point, towards } from "./sheet";
 
 export const RIM = 0.35;
 export const MOST_DISCS = 100;
-const MARGIN = 0.24;
-const SIDES: Point[] = [[2, 0], [-2, 0], [0, 2], [0, -2], [1, 2], [-1, 2], [1, -2], [-1, -2], [2, 1], [-2, 1], [2, -1], [-2, -1]];
+const [MARGIN, ASKEW, ON_LINE, NO_ROOM] = [0.24, 0.75, 0.55, 0.35];
+const [ASIDES, ABOVE] = [[1, 3.5, 5.5, 7.7], [0.3, 0.7, 1]];
+const SIDES: Point[] = [[2, 0], [-2, 0], [0, 2], [0, -2], [1, 2], [-1, 2], [1, -2], [-1, -2], [2, 1], [-2, 1], [2, -1], [-2, -1],
+  [3, 2], [-3, 2], [3, -2], [-3, -2]];
+type Arrangement = [centers: Point[], radius: number, ring: number[]];
 
-export function arranged(stage: Stage, frame: Box): [centers: Point[], radius: number, ring: number[]] {
-  const [left, top, width, height] = frame;
-  const { places, radius, room: [wide = 0, high = 0] } = stage;
+export function arranged(stage: Stage, frame: Box): Arrangement {
+  const rim = stage.radius + RIM + 0.1;
+  const [across, down] = [frame[2] - 2 * rim, frame[3] - 2 * rim];
+  if (!stage.room.length) return spread(stage, frame, [across, down]);
+  let [best, most]: [Arrangement, number] = [[[], 0, []], -1];
+  for (const aside of ASIDES) for (const above of ABOVE) {
+    const size = inProportion([min(across, max(0.42 * frame[2], across - 2 * aside)), down - 2 * above * cardSize(stage, frame)[1] - 0.6]);
+    let worth = stage.ring.length ? min(...size) ** 2 : size[0] * size[1];
+    if (worth <= most + 0.01) continue;
+    const found = spread(stage, frame, size);
+    worth *= found[1] === stage.radius ? sidesOf(stage, found[0], frame, found[2])[1] : 0;
+    if (worth > most * 1.001) [best, most] = [found, worth];
+  }
+  return best;
+}
+
+function inProportion(size: Point): Point {
+  const [across, down] = [max(1, size[0]), max(1, size[1])];
+  return [min(across, 1.5 * down), min(down, 1.4 * across)];
+}
+
+function spread(stage: Stage, frame: Box, room: Point): Arrangement {
+  const [[left, top, , height], { places, radius }, [across, down]] = [frame, stage, inProportion(room)];
   const rim = radius + RIM + 0.1;
-  const aside = min(0.29 * width, rim + 7.4);
-  let across = max(1, width - 2 * (wide ? max(rim, aside) : rim));
-  let down = max(1, height - 2 * max(rim, min(MARGIN * height, rim + high)));
-  [across, down] = [min(across, 1.7 * down), min(down, 1.5 * across)];
   const [u, v] = centerOf(frame);
-  const gap = wide || stage.ring.length === places.length ? 0 : 2 * rim;
+  const gap = stage.room.length || stage.ring.length === places.length ? 0 : 2 * rim;
   const size = max(1, min(across - gap, down));
   const ring = stage.ring.length ? [u + gap / 2, v, size / 2] : [];
   const centers = places.map(([x, y], index): Point => !ring.length ? [u + x * across, v + y * down] :
@@ -46,22 +65,34 @@ function apart(centers: Point[], radius: number, room: Box): Point[] | null {
 
 export function beside([x, y]: Point, radius: number, side: Point, [width, height]: Point, frame: Box): Box {
   const offset = (steps: number, length: number) =>
-    steps % 2 ? steps * max(0, length / 2 - 0.6 * radius) : (steps / 2) * (radius + RIM + 0.1 + length / 2);
+    Math.sign(steps) * [0, max(0, length / 2 - 0.6 * radius), radius + RIM + 0.3 + length / 2, 0.5 + length / 2][abs(steps)]!;
   return movedInto(around([x + offset(side[0], width), y + offset(side[1], height)], width, height), frame);
 }
 
-export function sidesOf({ radius, room: [wide = 5, high = LINE] }: Stage, centers: Point[], frame: Box): Point[][] {
-  const taken = centers.map((center) => grown([...center, 0, 0], radius + RIM));
-  return centers.map((center) => {
-    const box = (side: Point) => beside(center, radius, side, [wide, max(LINE, min(high, MARGIN * frame[3] - radius - RIM - 0.2))], frame);
-    const costs = new Map(SIDES.map((side) => {
-      const probe = towards(center, [center[0] + side[0], center[1] + side[1]], 2);
+function cardSize({ radius, room: [wide = 5, high = LINE] }: Stage, frame: Box): Point {
+  return [wide, max(LINE, min(high, MARGIN * frame[3] - radius - RIM - 0.2))];
+}
+
+export function linesOf({ channels, room }: Stage, centers: Point[], [x = 0, y = 0, radius]: number[]): Line[] {
+  if (!radius) return (room.length ? channels : []).map(({ source, destination }) => [centers[source]!, centers[destination]!]);
+  return Array.from({ length: 19 }, (_, turn) => [[x, y], [x + radius * Math.sin(turn / 3), y + radius * Math.cos(turn / 3)]]);
+}
+
+export function sidesOf(stage: Stage, centers: Point[], frame: Box, ring: number[]): [sides: Point[][], worth: number] {
+  const taken = centers.map((center) => grown([...center, 0, 0], stage.radius + RIM));
+  const [size, lines] = [cardSize(stage, frame), linesOf(stage, centers, ring)];
+  let worth = 1;
+  const found = centers.map((center) => {
+    const sides = SIDES.map((side) => {
+      const [box, probe] = [beside(center, stage.radius, side, size, frame), towards(center, [center[0] + side[0], center[1] + side[1]], 2)];
       const crowd = centers.reduce((sum, other) => sum + 1 / (1 + distance(probe, other)), 0);
-      return [side, Math.floor(1000 * (crowd + (side[0] && side[1] ? 0.005 : 0)))];
-    }));
-    const sides = [...SIDES].sort((a, b) => costs.get(a)! - costs.get(b)!);
-    const own = sides.find((side) => !taken.some((other) => overlaps(box(side), other))) ?? sides[0]!;
-    taken.push(box(own));
-    return [...new Set([own, ...sides])];
+      const share = lines.some((line) => crosses(line, box)) ? ON_LINE : abs(side[0]) === 3 ? ASKEW : 1;
+      return { side, box, share, cost: Math.floor(1000 * (crowd + (side[0] && side[1] ? 0.005 : 0))) };
+    }).sort((a, b) => b.share - a.share || a.cost - b.cost);
+    const own = sides.find(({ box }) => !taken.some((other) => overlaps(box, other)));
+    worth *= own?.share ?? NO_ROOM;
+    taken.push((own ?? sides[0]!).box);
+    return [...new Set([own ?? sides[0]!, ...sides])].map(({ side }) => side);
   });
+  return [found, worth];
 }

@@ -5,6 +5,7 @@ import type { Shape } from "./drawing";
 
 export type Point = [x: number, y: number];
 export type Box = [x: number, y: number, width: number, height: number];
+export type Line = [Point, Point];
 export interface Piece { shapes: Shape[]; at?: Point; box?: Box; device?: number; row?: number; start?: Point }
 
 export const LINE = 1.4;
@@ -21,6 +22,11 @@ export const overlaps = ([x, y, w, h]: Box, [u, v, s, t]: Box) => x < u + s && u
 export const isInside = ([x, y, w, h]: Box, [u, v, s, t]: Box) => u <= x && v <= y && x + w <= u + s && y + h <= v + t;
 export const movedInto = ([x, y, w, h]: Box, [u, v, s, t]: Box): Box => [max(u, min(x, u + s - w)), max(v, min(y, v + t - h)), w, h];
 
+export function crosses([[x, y], [u, v]]: Line, [left, top, width, height]: Box): boolean {
+  if (min(x, u) > left + width || max(x, u) < left || min(y, v) > top + height || max(y, v) < top) return false;
+  return 2 * abs((u - x) * (top + height / 2 - y) - (v - y) * (left + width / 2 - x)) < abs(u - x) * height + abs(v - y) * width;
+}
+
 export class Sheet {
   readonly back: Piece[] = [];
   readonly front: Piece[] = [];
@@ -29,8 +35,9 @@ export class Sheet {
 
   constructor(public frame: Box) {}
 
-  isFree(box: Box): boolean {
-    return isInside(box, grown(this.frame, 0.01)) && !this.taken.some((other) => overlaps(box, other));
+  isFree(box: Box, lines: Line[] = []): boolean {
+    return isInside(box, grown(this.frame, 0.01)) && !this.taken.some((other) => overlaps(box, other)) &&
+      !lines.some((line) => crosses(line, grown(box, 0.15)));
   }
 
   put({ shapes, width, height }: Tile, x: number, y: number): void {

@@ -46,7 +46,7 @@ class Board(Struct, frozen=True):
     If a device acts, its disc is `acting`.
     `links` are always drawn, and of `routes` that of the selected or acting device. The messages
     at hand are `together` if a broadcast is one step. Of `tables` and of `trees` of blocks the
-    first that fits is shown; `notes` stand below the picture.
+    first that fits is shown; `notes` stand below the picture, and `hints` if marks are folded.
     """
 
     stage: Stage
@@ -60,6 +60,7 @@ class Board(Struct, frozen=True):
     routes: tuple[tuple[Link, ...], ...] = ()
     tables: tuple[Table, ...] = ()
     trees: tuple[Tile, ...] = ()
+    hints: tuple[Tile, ...] = ()
 
 
 class Boards:
@@ -115,6 +116,7 @@ class Boards:
             folded = f"{len(faces) - 1} others folded"
         elif any(mark.numbers for marks in logs.values() for mark in marks):
             notes += (legend_of_cells(),)
+        has_more = FEW < len(faces) <= SOME and any(len(face.marks) > 1 for face in faces)
         return Board(
             stage,
             cards,
@@ -123,6 +125,7 @@ class Boards:
             routes=routes,
             tables=tables_of(faces, company, line == "row", bool(guilty)) if line else (),
             trees=trees_of(step.blocks),
+            hints=(words("a click shows all marks", "muted"),) if has_more else (),
         )
 
     def _draw(
@@ -155,12 +158,12 @@ def _kind(view: DeviceView) -> str:
 
 def _face(view: DeviceView, usual: str, is_on_ring: bool, has_arrows: bool) -> Face:
     """Return what is written beside a device: nothing that its disc or an arrow says, nor the
-    `usual` kind of devices if it has a role.
+    `usual` kind of devices if it has marks.
     """
     kind = _kind(view)
     roles = [mark.text for mark in view.marks if mark.kind == "role"]
     is_plain = is_on_ring or kind.lower() in ("device", view.label, *roles)
-    is_plain = is_plain or (kind == usual and bool(roles))
+    is_plain = is_plain or (kind == usual and bool(view.marks))
     marks = tuple(
         mark
         for mark in view.marks
@@ -190,13 +193,13 @@ def _stage(network: Network, labels: tuple[str, ...]) -> tuple[Stage, str]:
         line = ""
     elif line:  # for a frame that has no room for the table
         places = tuple((round(x, 4), round(y, 4)) for x, y in circle(count))
-    usual = 1.35 if count <= FEW else 1.05 if count <= SOME else 0.92
+    usual = 1.55 if count <= FEW else 1.05 if count <= SOME else 0.92
     widest = max((room_for(label, True) for label in labels), default=0.0)
     stage = Stage(
         places if network.ring else _centered(places),
         round(min(2.2, max(usual, widest / 2 + 0.15)), 2),
         links.channels_of(replace(network, places=places)),
-        (7.0, 4.6) if count <= FEW else (6.0, 3.6) if count <= SOME else (),
+        (7.3, 4.6) if count <= FEW else (6.4, 3.0) if count <= SOME else (),
         network.ring,
     )
     return stage, line if count <= SOME else ""

@@ -19,7 +19,6 @@ from emulators.picture.tiles import (
     fitted,
     flowed,
     lit,
-    more,
     room_for,
     words,
     wrapped,
@@ -34,7 +33,7 @@ WHOLE = 3
 _MOST_VALUES, _MOST_KEPT = 3, 5
 ALARMS = {"crashed": "text", "failed": "bad", "liar": "bad"}
 """The flags that are shown as badges, with their colors."""
-_ALARM, _STATUS, _HOLDS = "alarm", "status", "holds"
+_ALARM, _STATUS, _WAITS, _HOLDS = "alarm", "status", "waits", "holds"
 
 
 class Card(Struct, frozen=True):
@@ -85,7 +84,8 @@ def entries_of(face: Face, width: float, company: Company) -> list[Entry]:
         is_inside = "inside" in face.flags
         said = face.condition if room_for(face.condition) <= width else face.condition.split()[0]
         rows = wrapped(said, width, "inside" if is_inside else "muted", is_inside)
-        entries.insert(len(entries) - is_early.count(False), Entry(_STATUS, rows))
+        kind = _WAITS if "waiting" in face.flags and not is_inside else _STATUS
+        entries.insert(len(entries) - is_early.count(False), Entry(kind, rows))
     if face.text:
         entries.append(Entry("text", wrapped(face.text, width, most=4)))
     for change in face.changes:
@@ -99,28 +99,31 @@ def stacked(entries: list[Entry], folded: int, width: float) -> Rows:
     if len(entries) > 1 and entries[0].kind == _STATUS and entries[1].kind == "role":
         rows[:2] = flowed(rows[:2], width)
     if folded:
-        count = more(folded)
-        if entries and entries[-1].kind == "cells":  # which have counts of their own
-            count = words(f"+{folded} mark{'s' * (folded > 1)}", "muted")
-        rows[-1:] = flowed((*rows[-1:], count), width)
+        count = words(f"+{folded} mark{'s' * (folded > 1)}", "muted")
+        rows[-1:] = flowed((*rows[-1:], count), width, 0.6)
     return tuple(rows)
 
 
 @lru_cache(maxsize=4096)
 def folds_of(face: Face, company: Company) -> tuple[tuple[Rows, ...], tuple[Rows, ...]]:
-    """Return the ways to show a device in front and in the back, by the rules for crowds."""
+    """Return the ways to show a device in front and in the back, by the rules for crowds.
+
+    In the back of a crowd nothing is counted, and the dashed disc is enough to say that it waits.
+    """
     count = len(company.labels)
     entries = {width: entries_of(face, width, company) for width in (WIDE, NARROW, FLAT)}
     kinds = [entry.kind for entry in entries[WIDE]]
 
-    def way(chosen: Sequence[int], width: float) -> Rows:
-        rows = stacked([entries[width][at] for at in chosen], len(kinds) - len(chosen), width)
+    def way(chosen: Sequence[int], width: float, counts: bool) -> Rows:
+        folded = counts * (len(kinds) - len(chosen))
+        rows = stacked([entries[width][at] for at in chosen], folded, width)
         return flowed(rows, width, 0.9) if width == FLAT else rows
 
-    def ways(chosen: Sequence[int], widths: Sequence[float]) -> tuple[Rows, ...]:
-        counts = range(min(len(chosen) - 1, _MOST_KEPT), -1, -1)
-        folded = (way(chosen[:kept], width) for kept in counts for width in widths[:2])
-        return (*(way(chosen, width) for width in widths), *dict.fromkeys(folded)) if kinds else ()
+    def ways(chosen: Sequence[int], widths: Sequence[float], counts: bool = True) -> tuple[Rows, ...]:
+        sizes = range(min(len(chosen) - 1, _MOST_KEPT), -1 if counts else 0, -1)
+        folded = (way(chosen[:kept], width, counts) for kept in sizes for width in widths[:2])
+        whole = (way(chosen, width, counts) for width in widths)
+        return (*whole, *dict.fromkeys(folded)) if kinds else ()
 
     widths = (NARROW, WIDE, FLAT) if FEW < count <= SOME else (WIDE, NARROW, FLAT)
     front = ways(range(len(kinds)), widths)
@@ -129,8 +132,9 @@ def folds_of(face: Face, company: Company) -> tuple[tuple[Rows, ...], tuple[Rows
         usual = [at for at in range(len(kinds)) if at not in late]
         return front, ways(usual, widths) if late else front
     if count <= SOME:
-        early = sum(kind in (_ALARM, _STATUS, "role", _HOLDS) for kind in kinds)
-        return front, ways(range(min(len(kinds), early + 1)), widths)
+        early = sum(kind in (_ALARM, _STATUS, _WAITS, "role", _HOLDS) for kind in kinds)
+        first = range(min(len(kinds), early + 1))
+        return front, ways([at for at in first if kinds[at] != _WAITS] or first, widths, False)
     urgent = [entry for entry in entries[NARROW] if entry.kind in (_ALARM, _HOLDS)]
     return front, (stacked(urgent, 0, NARROW),) if urgent else ()
 
@@ -165,7 +169,7 @@ def _disc(
     if stop:
         shapes += _cross(0, 0, radius + 0.05, stop, 0.3)
     if "liar" in flags:
-        horn = ((0.15, -0.9), (0.95, -1.4), (0.85, -0.35))
+        horn = ((0.1, -0.9), (1.1, -1.2), (0.9, -0.2))
         for side in (-1, 1):
             at = tuple(round(radius * part, 2) for x, y in horn for part in (side * x, y))
             shapes.append(Shape("polygon", at, fill="bad"))
@@ -176,7 +180,7 @@ def _disc(
     width = 0.3 if is_acting and own else 0.08 if "ended" in flags else 0.17
     shapes.append(Shape("polygon" if corners else "disc", at, ink, fill, width=width, dash=dash))
     on_fill = text_color_on(own) if fill == own else "on_color" if is_filled else ""
-    size = 1.2 if radius > 1.2 and len(view.label) < 3 else 1.0
+    size = 1.35 if radius > 1.2 and len(view.label) < 3 else 1.0
     label = fitted(view.label, 2 * radius / size, True)
     shapes.append(Shape("text", (0, 0), on_fill, "", label, True, "middle", size))
     corner = round(0.85 * radius, 2)

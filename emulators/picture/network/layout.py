@@ -18,14 +18,16 @@ from emulators.picture.network.cards import FEW, WHOLE
 from emulators.picture.network.link_layout import Flight, LinkLayout
 from emulators.picture.network.links import Pill
 from emulators.picture.network.mark_table import Table
-from emulators.picture.network.placing import MOST_DISCS, RIM, Side, arranged, beside, sides_of
-from emulators.picture.network.sheet import LEADING, Piece, Sheet
+from emulators.picture.network.placing import MOST_DISCS, RIM, Side, arranged, beside, lines_of, sides_of
+from emulators.picture.network.sheet import LEADING, Line, Piece, Sheet
 from emulators.picture.shapes import Box, Point, distance_to_line
 from emulators.picture.tiles import LINE, Rows, Tile
 
 LAYOUTS = ("circle", "line", "star", "grid")
 """The layouts there are, the usual one first."""
-_EDGE, _PANEL, _WIDE_PANEL = 0.3, 3.4, 14
+_EDGE, _PANEL, _WIDE_PANEL = 0.3, 3.9, 14
+_LARGE, _PILL = 39, 1.9
+"""The width of a frame that shows more, and the height kept above a column for a message."""
 _ZERO = Tile(2.2, 1.2, (Shape("text", (1.1, 0.6), "muted", "", "id 0", anchor="middle"),))
 
 
@@ -63,10 +65,11 @@ class NetworkPicture:
             at for at in dict.fromkeys((selected, *board.front)) if 0 <= at < len(board.cards)
         ]
         self._sheet = sheet = Sheet(Box(0, 0, *size).grown(-_EDGE))
-        self._bottom()
+        self._trees()
         self._table = table = next(
             (table for table in board.tables if self._spare(table) >= 0), None
         )
+        self._notes(size[1] - _EDGE - LINE, is_folded=not table or any(table.rests))
         self._radius, self._panel, self._ring = (
             board.stage.radius,
             Box(0, 0, 0, 0),
@@ -113,15 +116,19 @@ class NetworkPicture:
 
     # -- the parts of the frame
 
-    def _bottom(self) -> None:
-        """Put the notes and the tree of blocks at the bottom, and leave the rest of the frame."""
+    def _notes(self, y: float, is_folded: bool) -> None:
+        """Put the notes into the last line, as many as have room."""
+        board, x = self._board, _EDGE + 0.2
+        for note in (*board.notes, *(board.hints if is_folded else ())):
+            if x + note.width <= _EDGE + self._sheet.frame.width:
+                self._sheet.put(note, x, y)
+                x += note.width + 1
+
+    def _trees(self) -> None:
+        """Put the tree of blocks above the line of notes, and leave the rest of the frame."""
         sheet = self._sheet
         left, top, width, height = sheet.frame
-        x, height = left + 0.2, height - LINE
-        for note in self._board.notes:
-            if x + note.width <= left + width:
-                sheet.put(note, x, top + height)
-                x += note.width + 1
+        height -= LINE
         for tree in self._board.trees:
             if tree.width <= width and tree.height <= 0.3 * height:
                 height -= tree.height + 0.3
@@ -147,15 +154,18 @@ class NetworkPicture:
             self._radius,
         )
         left, top, width, height = sheet.frame
-        if self._spare(table) >= _PANEL + 2 * table.is_row:
+        spare = self._spare(table)
+        if spare >= _PANEL + _PILL * (1 + table.is_row):
             height -= _PANEL
             self._panel = Box(left, top + height, width, _PANEL)
         if table.is_row:
             x = left + (width - table.legend.width - count * wide) / 2
-            y = top + min(0.36 * height, height - high - radius - 0.5)
+            y = top + min(0.42 * height, height - high - radius - 0.5)
             sheet.put(table.legend, x, y + radius + 0.5)
             return [Point(x + table.legend.width + (at + 0.5) * wide, y) for at in range(count)]
-        pitch = min(5.5, (height - LINE) / count)
+        if spare >= _PILL:
+            top, height = top + _PILL, height - _PILL
+        pitch = min(7.0, (height - LINE) / count)
         x, y = left + min(width - wide, 12), top + (height - LINE - count * pitch) / 2
         if table.band:
             band = (x + table.band[0], y, table.band[1], LINE + count * pitch, 0.3)
@@ -168,7 +178,7 @@ class NetworkPicture:
         sheet = self._sheet
         left, top, width, height = sheet.frame
         if not self._stage.room and width > 0.9 * height:
-            wide = 12.8 if width > 39 else min(8.2, width / 3)
+            wide = 12.8 if width > _LARGE else min(8.2, width / 3)
             self._panel = Box(left + width - wide, top, wide, height)
             sheet.frame = Box(left, top, width - wide - 0.3, height)
         elif not self._stage.room:
@@ -211,11 +221,14 @@ class NetworkPicture:
         cards, stage = self._board.cards, self._stage
         front = self._front if stage.room else []
         if self._radius == stage.radius:
-            sides = sides_of(stage, tuple(self.centers), self._sheet.frame)
+            sides, _ = sides_of(stage, tuple(self.centers), self._sheet.frame, self._ring)
+            lines = lines_of(stage, self.centers, self._ring)
+            is_large = bool(stage.room) and self._sheet.frame.width > _LARGE
             for index in dict.fromkeys((*front, *range(len(cards)))):
                 ways = cards[index].front if index in front else cards[index].back
-                at_home = ways[:-1] if index not in front and len(cards) > FEW else ways[:WHOLE]
-                self._card(self.centers[index], ways, at_home, sides[index])
+                at_home = ways if index not in front and len(cards) > FEW else ways[:WHOLE]
+                at_home = (*cards[index].front[:2], *at_home) if is_large else at_home
+                self._card(self.centers[index], ways, at_home, sides[index], lines)
         if not stage.room:
             self._enlarge({index: cards[index].front or ((),) for index in self._front})
         if self._ring:
@@ -227,19 +240,21 @@ class NetworkPicture:
                 self._sheet.put(_ZERO, box.x, box.y)
 
     def _card(
-        self, center: Point, ways: Sequence[Rows], at_home: Sequence[Rows], sides: Sequence[Side]
+        self, center: Point, ways: Sequence[Rows], at_home: Sequence[Rows], sides: Sequence[Side], lines: Sequence[Line]
     ) -> None:
-        """Put a card on its own side in one of some ways, or else on any side, or else folded."""
+        """Put a card where it covers no line; or else on its own side, on any side, or folded."""
         tries = itertools.chain(
-            itertools.product(at_home, sides[:1]),
-            ((rows, side) for side in sides for rows in ways[:WHOLE]),
-            itertools.product(ways[WHOLE:], sides),
+            itertools.product(at_home[:WHOLE], sides[:1], [lines]),
+            ((rows, side, lines) for side in sides[1:] for rows in ways[:WHOLE]),
+            itertools.product(at_home, sides[:1], [()]),
+            ((rows, side, ()) for side in sides[1:] for rows in ways[:WHOLE]),
+            itertools.product(ways[WHOLE:], sides, [()]),
         )
-        for rows, side in tries:
+        for rows, side, avoided in tries:
             height = sum(row.height + LEADING for row in rows) - LEADING
             size = max(row.width for row in rows), height
             box = beside(center, self._radius, side, size, self._sheet.frame)
-            if self._sheet.is_free(box):
+            if self._sheet.is_free(box, avoided):
                 self._sheet.write(rows, box, 0 if side[0] > 0 else 1 if side[0] else 0.5)
                 return
 

@@ -11,18 +11,22 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from emulators.picture.drawing import Shape
-from emulators.picture.network.links import Link, Pill
+from emulators.picture.network.links import WIDEST_PILL, Link, Pill, Saying
 from emulators.picture.network.mark_table import Table
 from emulators.picture.network.placing import MOST_DISCS
-from emulators.picture.network.sheet import Piece, Sheet
+from emulators.picture.network.sheet import Line, Piece, Sheet, crosses
 from emulators.picture.shapes import Box, Point, arrow_head, distance_to_line
 from emulators.picture.tiles import shifted
 
 _MOST_PILLS, _MOST_PLAIN, _MOST_FLIGHTS = 4, 12, 200
 _STRAIGHT, _BENT = (0, 4.5, -4.5, 7, -7), (2.2, 4.5, -8)
 """How far aside the control point of a way may be. Bent ways to and fro never coincide."""
-_GAPS = ((-1, 0.3, 0.9, 1.7), (2.8, 4))
-"""How far from its way a message may stand: a short text near it is better than one far off."""
+_GAPS = (-1, 0.3, 0.9)
+"""How far from its way a message may stand."""
+_ABOVE = [-0.7 * step for step in range(60)]
+_FAR = [sign * shift for shift in _ABOVE for sign in (1, -1)]
+_CLOSE = _FAR[:18]
+"""How far up or down a message may stand that has a line to its way."""
 
 
 class Flight(NamedTuple):
@@ -53,6 +57,17 @@ class Way(NamedTuple):
         scale = aside / (math.hypot(across, down) or 1.0)
         return Point(x + across * share - scale * down, y + down * share + scale * across)
 
+    @property
+    def lines(self) -> list[Line]:
+        """The way as some straight lines."""
+        return [*itertools.pairwise(self.at(part / 4) for part in range(5))]
+
+
+def _size(saying: Saying) -> Point:
+    marks = saying.marks
+    height = (1.55 if saying.text else 0.25) + (marks.height + 0.25 if marks.shapes else 0.05)
+    return Point(max(saying.width, marks.width) + 0.7, height)
+
 
 class LinkLayout:
     """Draws links between discs on a sheet. `pills` says what the message of a row says."""
@@ -69,6 +84,8 @@ class LinkLayout:
         self._sheet, self._centers, self._radius, self._table = sheet, centers, radius, table
         self._pills, self._token = pills, token
         self._said: set[str] = set()
+        self._lines: list[Line] = []
+        self._aside = 0 if table else 0.6
 
     def draw(
         self,
@@ -78,7 +95,7 @@ class LinkLayout:
         chosen: int,
     ) -> None:
         """Draw links, the messages at hand, and the others: first those of the `chosen` device."""
-        ways = [*map(self._line, links)]
+        ways = [self._line(link, _BENT if link.is_bent else _STRAIGHT) for link in links]
         at_hand, known = {link.row for link in messages}, range(len(self._centers))
         others = [
             flight
@@ -87,11 +104,19 @@ class LinkLayout:
         ]
         others.sort(key=lambda flight: chosen not in flight[:2])
         spots = self._flights(others[:_MOST_FLIGHTS], chosen)
-        self._messages(messages)
+        arrows = [(link, way) for link, way in zip(links, ways, strict=True) if link.head]
+        self._lines = [line for _, way in arrows[:_MOST_PLAIN] for line in way.lines]
+        straight = [{link.source, link.destination} for link, way in arrows if not way.is_bent]
+        self._messages(messages, straight)
         for link, way in zip(links, ways, strict=True):
             self._label(link, way)
         for row, way, share, ink in spots if len(spots) <= _MOST_PILLS else ():
-            self._pill(row, way, (share,), (1.0,), ink, False)
+            for saying in self._pills(row).sayings:
+                box = self._near(way, (share,), (1.2,), _size(saying), self._lines)
+                if box and saying.width <= WIDEST_PILL:
+                    self._tie(way.at(share, self._aside), box, ink)
+                    self._pill(row, saying, box, ink, None)
+                    break
 
     def _way(
         self, source: int, destination: int, bends: Sequence[float], cards: Sequence[Box] = ()
@@ -127,28 +152,29 @@ class LinkLayout:
         controls = [line.at(0.5, bend) for bend in bends]
         clear = []
         for control in controls:
-            points = [Way(start, control, end).at(part / 4) for part in range(5)]
-            spots = [Box.around(point, 0.4, 0.4) for point in points[1:4]]
-            if spots[1].is_inside(self._sheet.frame) and all(
-                distance_to_line(center, *part) > self._radius + 0.15
+            way = Way(start, control, end)
+            lines = way.lines
+            if Box.around(way.at(0.5), 0.4, 0.4).is_inside(self._sheet.frame) and all(
+                distance_to_line(center, *line) > self._radius + 0.15
                 for center in near
-                for part in itertools.pairwise(points)
+                for line in lines
             ):
-                if not any(card.overlaps(spot) for card in cards for spot in spots):
+                if not any(crosses(line, card) for card in cards for line in lines):
                     return control
                 clear.append(control)
         return (clear or controls)[0]
 
-    def _line(self, link: Link) -> Way:
+    def _line(self, link: Link, bends: Sequence[float]) -> Way:
         """Draw a link with its head, and return its way."""
-        bends = _BENT if link.is_bent else _STRAIGHT
-        cards = self._sheet.written if link.is_bent or link.head == "solid" else ()
+        cards = self._sheet.written if link.head else ()
         way, pen = self._way(link.source, link.destination, bends, cards), link.pen
         reach = 1.0 if link.source == link.destination else link.reach
         tip, control = way.at(reach), way.start.part_way(way.control, reach)
         size = min(1.1 if link.head == "solid" else 0.75, 0.5 + 0.5 * math.dist(control, tip))
         end = tip.towards(control, 0.6 * size) if link.head == "solid" else tip
         shapes = [replace(pen, at=(*way.start, *control, *end))]
+        if link.head == "open":  # so that no channel shows between its dots
+            shapes.insert(0, replace(shapes[0], ink="surface", dash=""))
         if reach < 1:
             rest = (*tip, *way.control.part_way(way.end, reach), *way.end)
             shapes.append(replace(pen, at=rest, width=0.1, opacity=0.35))
@@ -166,10 +192,11 @@ class LinkLayout:
         return way
 
     def _near(
-        self, way: Way, shares: Sequence[float], gaps: Sequence[float], width: float, height: float
+        self, way: Way, shares: Sequence[float], gaps: Sequence[float], size: Point, lines: Sequence[Line]
     ) -> Box | None:
         """Return a free box beside a way, with a gap to it. A gap below 0 is on the way."""
-        middle = way.start.part_way(way.end, 0.5)
+        (width, height), middle, own = size, way.start.part_way(way.end, 0.5), way.lines
+        others = [line for line in lines if line not in own]
         outer = (
             -1
             if math.dist(way.at(0.5, 1), middle) < math.dist(way.at(0.5, -1), middle) - 0.1
@@ -185,24 +212,50 @@ class LinkLayout:
                 continue
             center = on if gap < 0 else way.at(share, side * (reach + gap))
             box = Box.around(center, width, height).moved_into(self._sheet.frame)
-            if self._sheet.is_free(box):
+            if self._sheet.is_free(box, others if gap < 0 else lines):
                 return box
         return None
+
+    def _apart(self, point: Point, size: Point, shifts: Sequence[float], lines: Sequence[Line], ink: str) -> Box | None:
+        """Return a free box at one of some shifts above or below a point, and draw a line to it."""
+        sheet = self._sheet
+        asides = (0,) if self._table else (0, size.x / 2 + 1, -size.x / 2 - 1)
+        for shift, aside in itertools.product(shifts, asides):
+            center = Point(point.x + aside, point.y + shift)
+            box = Box.around(center, *size).moved_into(sheet.frame)
+            if sheet.is_free(box, lines):
+                self._tie(point, box, ink)
+                return box
+        return None
+
+    def _tie(self, point: Point, box: Box, ink: str) -> None:
+        """Draw a thin line from a message to what it says."""
+        end = Box(*point, 0, 0).moved_into(box.grown(-0.4)).center
+        self._sheet.back.append(Piece([Shape("line", (*point, *end), ink, width=0.07)]))
 
     def _label(self, link: Link, way: Way) -> None:
         label = link.label
         if label is None or (text := "".join(shape.text for shape in label.shapes)) in self._said:
             return
         shares = (link.reach, 0.4, 0.8) if link.reach < 1 else (0.5, 0.35, 0.65)
-        if box := self._near(way, shares, (0.15, 0.8), label.width, label.height):
+        size = Point(label.width, label.height)
+        boxes = (self._near(way, shares, (0.2, 0.8), size, lines) for lines in (self._lines, ()))
+        if box := next(filter(None, boxes), None):
             self._said.add(text)
             self._sheet.write((label,), box)
 
-    def _messages(self, links: Sequence[Link]) -> None:
-        ways, said = [*map(self._line, links)], list[Pill]()
+    def _messages(self, links: Sequence[Link], straight: Sequence[set[int]]) -> None:
+        """Draw the messages at hand. Between devices with a `straight` arrow they are bent."""
+        ways = [
+            self._line(link, _BENT if {link.source, link.destination} in straight else _STRAIGHT)
+            for link in links
+        ]
+        if len(ways) <= _MOST_PILLS:
+            self._lines += [line for way in ways for line in way.lines]
+        said = list[Pill]()
         for link, way in zip(links, ways, strict=True):
             pill, share = self._pills(link.row), 0.55 * link.reach
-            if pill.holds:
+            if pill.holds and link.reach < 1:
                 spot = Box.around(way.at(share), 1.3, 1.3)
                 self._sheet.back.append(
                     Piece(self._token, spot.center, spot, -1, link.row, way.start)
@@ -210,56 +263,51 @@ class LinkLayout:
                 self._sheet.taken.append(spot)
             self._label(link, way)
             if pill not in said and len(said) < _MOST_PILLS:
-                shares = (share, share - 0.15, share + 0.15)
-                if any(
-                    self._pill(link.row, way, shares, gaps, link.pen.ink, True) for gaps in _GAPS
-                ):
-                    said.append(pill)
-        for way in ways[:_MOST_PILLS]:
-            self._sheet.taken += [Box.around(way.at(part / 8), 0.2, 0.2) for part in range(8)]
+                said.append(pill)
+                self._say(link, way, share)
 
-    def _pill(
-        self,
-        row: int,
-        way: Way,
-        shares: Sequence[float],
-        gaps: Sequence[float],
-        ink: str,
-        is_at_hand: bool,
-    ) -> bool:
-        """Put as much as has room of what a message says near its way; return whether some has."""
-        for saying in self._pills(row).sayings:
-            text, wide, marks = saying.text, saying.width, saying.marks
-            width, top = max(wide, marks.width) + 0.7, 1.55 if text else 0.25
-            height = top + (marks.height + 0.25 if marks.shapes else 0.05)
-            if box := self._near(way, shares, gaps, width, height):
-                is_solid = is_at_hand and not marks.shapes
-                on_ground = "on_color" if is_solid else ink
-                shapes = [
-                    Shape("box", (0, 0, width, height, 0.4), ink, ink if is_solid else "surface"),
-                    Shape("text", (width / 2, 0.8), on_ground, "", text, is_at_hand, "middle"),
-                    *shifted(marks.shapes, (width - marks.width) / 2, top),
-                ]
-                at, source = Point(box.x, box.y), Box.around(way.start, width, height)
-                start = at.part_way(Point(source.x, source.y), 0.7) if is_at_hand else None
-                self._sheet.front.append(Piece(shapes, at, box, -1, row, start))
-                self._sheet.taken.append(box.grown(0.1))
-                return True
-        return False
+    def _say(self, link: Link, way: Way, share: float) -> None:
+        """Put as much as has room of what a message says: close to it, or else wherever it can."""
+        sayings = self._pills(link.row).sayings
+        shares = (share, share - 0.15, share + 0.15)
+        for shifts, lines in ((_ABOVE if self._table else _CLOSE, self._lines), (_FAR, ())):
+            for saying in (said for said in sayings if self._table or said.width <= WIDEST_PILL):
+                size = _size(saying)
+                box = self._near(way, shares, _GAPS, size, lines) or self._apart(
+                    way.at(share), size, shifts, lines, link.pen.ink
+                )
+                if box:
+                    self._pill(link.row, saying, box, link.pen.ink, way.start)
+                    return
+
+    def _pill(self, row: int, saying: Saying, box: Box, ink: str, source: Point | None) -> None:
+        """Put what a message says into a box. One that is at hand comes from a `source`."""
+        (x, y, width, height), marks = box, saying.marks
+        is_solid = source is not None and not marks.shapes
+        on_ground = "on_color" if is_solid else ink
+        shapes = [
+            Shape("box", (0, 0, width, height, 0.4), ink, ink if is_solid else "surface"),
+            Shape("text", (width / 2, 0.8), on_ground, "", saying.text, bool(source), "middle"),
+            *shifted(marks.shapes, (width - marks.width) / 2, height - marks.height - 0.25),
+        ]
+        at = Point(x, y)
+        start = source and at.part_way(Point(source.x - width / 2, source.y - height / 2), 0.7)
+        self._sheet.front.append(Piece(shapes, at, box, -1, row, start))
+        self._sheet.taken.append(box.grown(0.2))
 
     def _flights(self, flights: Sequence[Flight], chosen: int) -> list[tuple[int, Way, float, str]]:
         """Draw the messages on their way, and return where they are, each with its color.
 
         A message moves up as those before it arrive.
         """
-        sheet, aside = self._sheet, 0 if self._table else 0.4
+        sheet, aside = self._sheet, self._aside
         is_plain = len(flights) <= _MOST_PLAIN
         ways: dict[tuple[int, int], Way] = {}
         before, spots = Counter[tuple[int, int]](), []
         for source, destination, row in flights:
             ends, ink = (source, destination), f"device {source}"
             way = ways[ends] = ways.get(ends) or self._way(*ends, _STRAIGHT if is_plain else (0,))
-            if not before[ends] and way.is_bent:
+            if not before[ends] and way.is_bent and (is_plain or chosen in ends):
                 sheet.back.append(Piece([Shape("curve", sum(way, ()), "lane", width=0.07)]))
             share = 0.08 + 0.34 / (1 + before[ends] / 3)
             before[ends] += 1

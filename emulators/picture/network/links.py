@@ -19,7 +19,8 @@ from emulators.picture.tiles import Tile, below, dot, fitted, flowed, lit, room_
 MOST_POINTERS = 8
 """Of more pointers only those are drawn that begin at the chosen device, or continue its route."""
 _MOST_LOST = 24
-_WIDEST_PILL = 13.0
+WIDEST_PILL, _LONG_PILL = 16.5, 29.0
+"""The widths of the text of a message: among cards, and beside a table."""
 
 
 class Link(Struct, frozen=True):
@@ -172,17 +173,17 @@ def _message(row: EventRow, back: int, is_decisive: bool) -> Link:
 @lru_cache(maxsize=4096)
 def pill_of(text: str, marks: tuple[Mark, ...], devices: int) -> Pill:
     """Return what a message says. Its dots and other marks stand below the text."""
-    texts = short_texts(text, _WIDEST_PILL, partial(text_width, bold=True))
-    sayings = [
-        Saying(short, room_for(short, True)) for short in dict.fromkeys((texts[0], texts[-1]))
-    ]
+    measure = partial(text_width, bold=True)
+    long, usual, narrow = (short_texts(text, most, measure) for most in (_LONG_PILL, WIDEST_PILL, 11))
+    texts = dict.fromkeys((long[0], usual[0], narrow[0], narrow[-1]))
+    sayings = [Saying(short, room_for(short, True)) for short in texts]
     parts: list[Tile] = []
     for mark in [mark for mark in marks if mark.kind != "holds"][:2]:
         if mark.kind == "dots" and len(mark.numbers) <= MOST_DOTS:
-            parts += flowed(map(dot, mark.numbers), _WIDEST_PILL, 0.06)
+            parts += flowed(map(dot, mark.numbers), WIDEST_PILL, 0.06)
         else:
-            parts += rows_of(mark, _WIDEST_PILL, Company(tuple(map(str, range(devices)))))
+            parts += rows_of(mark, WIDEST_PILL, Company(tuple(map(str, range(devices)))))
     if parts:
-        first = sayings[0] if any(map(str.isalpha, text)) else Saying("", 0)
+        first = Saying(usual[0], room_for(usual[0], True)) if any(map(str.isalpha, text)) else Saying("", 0)
         sayings.insert(0, replace(first, marks=below(parts, 0.5)))
     return Pill(tuple(sayings), any(mark.kind == "holds" for mark in marks))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import math
 from collections import Counter
 from collections.abc import Sequence
@@ -13,7 +14,7 @@ from msgspec import Struct
 from emulators.picture.description import Mark
 from emulators.picture.drawing import Shape
 from emulators.picture.network import mark_tiles
-from emulators.picture.network.cards import ALARMS, FLAT, Face, entries_of, stacked
+from emulators.picture.network.cards import ALARMS, FEW, FLAT, Face, entries_of, stacked
 from emulators.picture.network.mark_tiles import (
     CELL_GAP,
     MOST_COLUMNS,
@@ -35,12 +36,13 @@ from emulators.picture.tiles import (
     wrapped,
 )
 
-_FRAMES = (39.0, 31.0, 25.0)
+_FRAMES = (40.0, 34.5, 31.0, 25.0)
 """The widths for which there is a table."""
 _BEFORE_STRIPS = 6.0
 """In a column: the least room for arcs and discs."""
 _HEAD, _LEAST_COLUMN, _WIDEST_COLUMN = 6.3, 5.0, 9.0
-_ROW_HEIGHTS = (18.0, 14.0)
+_ROW_HEIGHTS = ((20.0, 1.2), (14.0, 0.6))
+"""In a row: the greatest height of a table, and the room around each of its lines."""
 _Key = tuple[str, str]
 _ROLE = "role", "role"
 
@@ -81,7 +83,7 @@ def tables_of(
         names = 5.6 if frame < _FRAMES[0] else 7.0
         width = min(_WIDEST_COLUMN, math.floor(10 * (frame - names) / count) / 10)
         if is_row and width >= _LEAST_COLUMN:
-            tables += [_row(faces, company, names, width, height) for height in _ROW_HEIGHTS]
+            tables += [_row(faces, company, names, width, *height) for height in _ROW_HEIGHTS]
             continue
         for lines in (2,) if count <= 5 else (2, 1) if count <= 9 else (1,):
             tables.append(_column(faces, company, frame - _BEFORE_STRIPS, lines, is_focused))
@@ -108,8 +110,8 @@ def _without(face: Face, keys: Sequence[_Key]) -> Face:
 
 
 @lru_cache(maxsize=4096)
-def _part(mark: Mark | None, width: float, company: Company) -> Tile:
-    return below(flowed(parts_of(mark, width, company), width), 0.5) if mark else Tile()
+def _part(mark: Mark | None, width: float, company: Company, lines: int = 2) -> Tile:
+    return below(flowed(parts_of(mark, width, company, lines), width), 0.5) if mark else Tile()
 
 
 @lru_cache(maxsize=4096)
@@ -117,15 +119,15 @@ def _rest(
     face: Face, width: float, height: float, company: Company, align: float
 ) -> tuple[Tile, tuple[Rows, ...]]:
     """Return what has no place in the table within a size, and the ways to show what that folds."""
-    entries = entries_of(face, width, company)
+    entries, counts = entries_of(face, width, company), len(company.labels) <= FEW
     for kept in range(len(entries), -1, -1):
-        rows = stacked(entries[:kept], len(entries) - kept, width)
+        rows = stacked(entries[:kept], counts * (len(entries) - kept), width)
         tile = below(rows if align else flowed(rows, width, 0.7), align, 0.1)
         if tile.height <= height + 0.01:
             break
     folded = entries_of(face, FLAT, company)[kept:] if kept < len(entries) else []
-    counts = range(len(folded), -1, -1) if folded else ()
-    return tile, tuple(stacked(folded[:count], len(folded) - count, FLAT) for count in counts)
+    sizes = range(len(folded), -1, -1) if folded else ()
+    return tile, tuple(stacked(folded[:size], len(folded) - size, FLAT) for size in sizes)
 
 
 # -- in a row
@@ -144,12 +146,12 @@ def _head(face: Face, width: float, company: Company) -> tuple[Tile, Face]:
 
 
 def _row(
-    faces: Sequence[Face], company: Company, names: float, width: float, highest: float
+    faces: Sequence[Face], company: Company, names: float, width: float, highest: float, air: float
 ) -> Table:
     shared = _keys(faces)
-    usual = 4.8 + sum(2.0 if kind in ("values", "points") else 3.3 for kind, _ in shared)
+    usual = 4.8 + sum(air + (1.4 if kind in ("values", "points") else 2.7) for kind, _ in shared)
     highest = min(highest, max(10.0, round(usual, 1)))
-    heads, faces = zip(*(_head(face, width - 0.05, company) for face in faces), strict=True)
+    heads, faces = zip(*(_head(face, width - 0.3, company) for face in faces), strict=True)
     strips = [[_spot(head, (width - head.width) / 2, 0)] for head in heads]
     y = max(LINE, *(head.height for head in heads)) + 0.4
     legend: list[Shape] = []
@@ -157,7 +159,7 @@ def _row(
     for key in shared:
         name = below(wrapped(key[1], names - 0.1, "muted", most=2))
         parts = [_part(mark, width - 0.4, company) for mark in _marks(faces, key)]
-        height = max(part.height for part in (name, *parts)) + 0.6
+        height = max(part.height for part in (name, *parts)) + air
         if y + height > highest - LINE:
             continue
         keys.append(key)
@@ -198,13 +200,14 @@ def _column(
     if log:  # the others have its room for their marks
         shared = _keys([face for face, mark in zip(faces, _marks(faces, log), strict=True) if mark])
     columns: dict[_Key, _Column] = {}
-    head = _HEAD if lines > 1 else _HEAD + 1.5
+    roles = (room_for(mark.text, mark.bold) + 1.0 for mark in _marks(faces, _ROLE) if mark)
+    head = max(_HEAD if lines > 1 or log else _HEAD + 1, min(8.5, math.ceil(2 * max(roles, default=0)) / 2))
     marks = [mark for mark in _marks(faces, log) if mark] if log else []
     left, least = width - head, 0 if not marks else 16 if marks[0].numbers else 10
     in_head = next((key for key in shared if key[0] == "values"), None) if lines > 1 else None
     for key in (key for key in shared if not log or key not in (log, in_head)):
-        room = min(12.0, left - 0.5 - (10 if log and key[0] == "cells" else least))
-        column = _plain(key, _marks(faces, key), max(6, room), company)
+        room = min(12.0, left - 0.5 - (max(10, left - 8) if log and key[0] == "cells" else least))
+        column = _plain(key, _marks(faces, key), max(6, room), company, lines)
         if column.width <= room + 0.5 and all(part.height <= height + 0.5 for part in column.parts):
             columns[key], left = column, left - column.width
     if log:
@@ -213,7 +216,7 @@ def _column(
     legend, strips, rests = list[Shape](), [], []
     for face in faces:
         rest = _without(face, [*columns])
-        tile, ways = _rest(rest, head if rest != face else width, height, company, 0)
+        tile, ways = _rest(rest, head - 0.3 if rest != face else width, height, company, 0)
         strips.append([_spot(tile, 0, (height - tile.height) / 2)])
         rests.append(ways)
     x, band = head, tuple[float, ...]()
@@ -225,14 +228,14 @@ def _column(
         x += column.width
     if log:
         name = words(fitted(log[1], _HEAD - 0.3), "muted", anchor="end")
-        legend += shifted(name.shapes, head - 0.3 - name.width, 0)
+        legend += shifted(name.shapes, head + 0.2 if marks[0].is_set else head - 0.3 - name.width, 0)
     names = Tile(width, LINE, tuple(legend))
     return Table(False, names, (width, height), tuple(map(tuple, strips)), tuple(rests), band)
 
 
-def _plain(key: _Key, marks: Sequence[Mark | None], room: float, company: Company) -> _Column:
+def _plain(key: _Key, marks: Sequence[Mark | None], room: float, company: Company, lines: int) -> _Column:
     (kind, name), room = key, math.floor(room)
-    tiles = [words(name, "muted", anchor="middle"), *(_part(mark, room, company) for mark in marks)]
+    tiles = [words(name, "muted", anchor="middle"), *(_part(mark, room, company, lines) for mark in marks)]
     width = max(tiles[0].width, *(math.ceil(tile.width) for tile in tiles[1:]))
     width = 0.5 + (max(width, room) if kind == "cells" else width)
     head, *parts = (_centered(tile, width) for tile in tiles)
@@ -248,35 +251,50 @@ def _logs(marks: Sequence[Mark | None], room: float, lines: int, is_focused: boo
     """Return logs with their indices aligned; at a failure the first conflict is marked."""
     logs = tuple(filter(None, marks))
     has_captions = lines > 1 and any(cell.caption for log in logs for cell in log.cells)
-    span, start, width = _span(logs, room, has_captions)
+    span, start, widths = _span(logs, room, has_captions)
     conflict = mark_tiles.first_conflict(logs) if is_focused and logs[0].numbers else None
     head, band = list[Shape](), tuple[float, ...]()
-    for number, index in enumerate(span):
-        x, is_guilty = start + number * (width + CELL_GAP), index == conflict
+    for index, x, width in zip(span, _lefts(start, widths), widths, strict=False):
+        is_guilty = index == conflict
         tile = words(str(index + 1), "bad" if is_guilty else "muted", is_guilty, "middle")
-        head += shifted(tile.shapes, x + (width - tile.width) / 2, 0)
+        head += () if logs[0].is_set else shifted(tile.shapes, x + (width - tile.width) / 2, 0)
         band = (x - CELL_GAP / 2, width + CELL_GAP) if is_guilty else band
-    parts = [_cells(mark, span, start, width, has_captions) if mark else Tile() for mark in marks]
+    parts = [_cells(mark, span, start, widths, has_captions) if mark else Tile() for mark in marks]
     return _Column(room, Tile(room, LINE, tuple(head)), parts, band)
 
 
-def _span(logs: tuple[Mark, ...], width: float, has_captions: bool) -> tuple[range, float, float]:
-    """Return the indices for which logs have room, where the first begins, and how wide each is."""
+def _lefts(start: float, widths: Sequence[float]) -> list[float]:
+    """Return where each column of cells begins, and what follows them."""
+    return [*itertools.accumulate((width + CELL_GAP for width in widths), initial=start)]
+
+
+def _span(
+    logs: tuple[Mark, ...], width: float, has_captions: bool
+) -> tuple[range, float, tuple[float, ...]]:
+    """Return the indices for which logs have room, where the first begins, and how wide each is.
+
+    Before a column is given up, captions that repeat the one before them get no room.
+    """
     first, last = max(log.skipped for log in logs), max(map(length_of, logs))
-    for columns in range(MOST_COLUMNS, 0, -1):
+    for columns, repeats in itertools.product(range(MOST_COLUMNS, 0, -1), (True, False)):
         span = mark_tiles.span_of(mark_tiles.center_of(logs), columns, first, last)
-        cells = [c for log in logs for c in log.cells[span.start - log.skipped :][: len(span)]]
-        wanted = [mark_tiles.cell_width(cell, has_captions) for cell in cells]
-        wide = max((room_for(str(last), True), *wanted))
+        widths = [room_for(str(last), True)] * len(span)
+        for log in logs:
+            cells = log.cells[span.start - log.skipped :][: len(span)]
+            for at, cell in enumerate(cells):
+                is_said = repeats or not at or cell.caption != cells[at - 1].caption
+                widths[at] = max(widths[at], mark_tiles.cell_width(cell, has_captions and is_said))
         start = 0.2 + (room_for(f"1–{span.start}") + 0.3 + CELL_GAP if span.start else 0.0)
         end = room_for(f"+{last - span.stop}") if span.stop < last else 0.0
-        if start + len(span) * (wide + CELL_GAP) + end <= width:
+        if _lefts(start, widths)[-1] + end <= width:
             break
-    return span, start, wide
+    return span, start, tuple(widths)
 
 
 @lru_cache(maxsize=1024)
-def _cells(mark: Mark, span: range, start: float, width: float, has_captions: bool) -> Tile:
+def _cells(
+    mark: Mark, span: range, start: float, widths: tuple[float, ...], has_captions: bool
+) -> Tile:
     """Return the cells of a log in their columns."""
     last, height = length_of(mark), 2.75 if has_captions else 1.6
     tiles = []
@@ -285,12 +303,10 @@ def _cells(mark: Mark, span: range, start: float, width: float, has_captions: bo
         tiles.append(
             (0.2, mark_tiles.folded_start(mark, count, start - 0.2 - CELL_GAP, 1 + has_captions))
         )
+    lefts = _lefts(start, widths)
     for number, index in enumerate(range(span.start, min(last, span.stop))):
-        cell = mark_tiles.cell_at(mark, index, width, has_captions)
-        tiles.append((start + number * (width + CELL_GAP), cell))
+        tiles.append((lefts[number], mark_tiles.cell_at(mark, index, widths[number], has_captions)))
     if last > span.stop:
-        tiles.append(
-            (start + len(span) * (width + CELL_GAP), mark_tiles.folded_end(mark, span.stop))
-        )
+        tiles.append((lefts[-1], mark_tiles.folded_end(mark, span.stop)))
     shapes = (shifted(tile.shapes, x, (height - tile.height) / 2) for x, tile in tiles)
     return Tile(0, height, sum(shapes, ()))

@@ -17,7 +17,6 @@ from emulators.picture.tiles import (
     Rows,
     Tile,
     badge,
-    below,
     beside,
     dot,
     fitted,
@@ -33,7 +32,7 @@ MOST_DOTS = 8
 """More dots or pips are a bar."""
 MOST_COLUMNS = 6
 CELL_GAP = 0.4
-_WIDEST_CELL = 5.0
+_WIDEST_CELL, _AFTER_PIPS = 5.0, 0.22
 _GOLD, _BLACK = "#f2c230", "#1d232b"
 
 
@@ -55,17 +54,18 @@ def rows_of(mark: Mark, width: float, company: Company) -> Rows:
     if mark.kind != "cells":
         parts = parts_of(mark, width, company)
         if mark.kind == "pips":
-            rows = flowed((*parts, *name), width)
-            return rows if len(rows) == 1 else (*parts[:-1], *flowed((parts[-1], *name), width))
+            said = beside((parts[-1], *name))
+            if said.width <= width:
+                return flowed((*parts[:-1], said), width)
         return flowed((*name, *parts), width)
     return flowed((*name, *_some_cells(mark, width, company)), width)
 
 
 @lru_cache(maxsize=4096)
-def parts_of(mark: Mark, width: float, company: Company) -> Rows:
-    """Return a mark without its name, in parts that are no wider than a width."""
+def parts_of(mark: Mark, width: float, company: Company, lines: int = 2) -> Rows:
+    """Return a mark without its name, in parts no wider than a width; cells in so many lines."""
     if mark.kind == "cells":
-        return _some_cells(mark, width, company)
+        return _some_cells(mark, width, company, lines)
     if mark.kind == "dots":
         return _dots(mark, width, len(company.labels))
     if mark.kind == "pips":
@@ -112,16 +112,16 @@ def _pips(count: int, wanted: int, width: float, is_changed: bool) -> Rows:
     if not wanted:
         return (said,)
     if wanted > MOST_DOTS:
-        wide = min(width, room_for(f"{wanted} of {wanted}", True))
-        shapes = [Shape("box", (0, 0.05, wide, 0.4, 0.1), "text", "surface", width=0.07)]
+        wide = min(width - _AFTER_PIPS, 3.0)
+        shapes = [Shape("box", (0, 0.15, wide, 0.7, 0.15), "text", "surface", width=0.08)]
         if count:
             full = round(wide * min(1, count / wanted), 2)
-            shapes.append(Shape("box", (0, 0.05, full, 0.4, 0.1), fill="text"))
-        return (below((Tile(wide, 0.45, tuple(shapes)), said), gap=0.12),)
-    box = (0, 0.1, round(min(1.1, width / wanted - 0.22), 2), 0.8, 0.15)
+            shapes.append(Shape("box", (0, 0.15, full, 0.7, 0.15), fill="text"))
+        return Tile(wide + _AFTER_PIPS, 1.0, tuple(shapes)), said
+    box = (0, 0.1, round(min(1.0, width / wanted - 0.26), 2), 0.8, 0.15)
     fills = ("text" if number < count else "surface" for number in range(wanted))
     pips = [Tile(box[2], 1.0, (Shape("box", box, "text", fill, width=0.08),)) for fill in fills]
-    return beside(pips, 0.22), said
+    return beside((*pips, Tile()), _AFTER_PIPS), said
 
 
 # -- cells
@@ -162,9 +162,14 @@ def cell_width(cell: Cell, has_caption: bool = True) -> float:
 
 
 def cell_at(mark: Mark, index: int, width: float, has_caption: bool) -> Tile:
-    """Return one cell of a mark: solid if it is final, and the last such with the commit mark."""
+    """Return one cell of a mark: solid if it is final, and the last such with the commit mark.
+
+    A caption that has no room is left out if the cell before has the same.
+    """
     cell = mark.cells[index - mark.skipped]
-    texts = [cell.text, cell.caption] if has_caption else [cell.text]
+    is_repeated = index > mark.skipped and mark.cells[index - mark.skipped - 1].caption == cell.caption
+    caption = "" if is_repeated and cell_width(cell) > width else cell.caption
+    texts = [cell.text, caption] if has_caption else [cell.text]
     is_new, final = index - mark.skipped in mark.new, sum(mark.numbers)
     tile = _cell(tuple(texts), width, _color_of(cell.caption), index < final)
     if is_new and index >= final:
@@ -187,8 +192,8 @@ def folded_end(mark: Mark, shown: int) -> Tile:
     return lit(more(length_of(mark) - shown), is_new)
 
 
-def _some_cells(mark: Mark, width: float, company: Company) -> Rows:
-    """Return as many cells as fit into two lines, with a new one among them."""
+def _some_cells(mark: Mark, width: float, company: Company, lines: int = 2) -> Rows:
+    """Return as many cells as fit into some lines, with a new one among them."""
     if not mark.cells:
         return (lit(words(NO_VALUE, "muted"), mark.changed),)
     center = mark.skipped + mark.new[0] if mark.new else dict(company.centers).get(mark.name, 0)
@@ -201,7 +206,7 @@ def _some_cells(mark: Mark, width: float, company: Company) -> Rows:
             tiles.append(cell_at(mark, index, wide, has_caption))
         tiles += [folded_end(mark, span.stop)] if span.stop < last else []
         rows = flowed(tiles, width, CELL_GAP if mark.numbers else 0.2)
-        if len(rows) <= 2:
+        if len(rows) <= lines:
             break
     return tuple(lit(row, mark.changed and not mark.new) for row in rows)
 

@@ -12,6 +12,7 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from emulators.picture.network.board import Stage
+from emulators.picture.network.sheet import Line, crosses
 from emulators.picture.shapes import Box, Point
 from emulators.picture.tiles import LINE
 
@@ -20,11 +21,17 @@ RIM = 0.35
 MOST_DISCS = 100
 _MARGIN = 0.24
 """The share of the height that the cards above the devices get at most, and those below."""
+_ASIDES, _ABOVE = (1.0, 3.5, 5.5, 7.7), (0.3, 0.7, 1.0)
+"""The room for cards that is tried: at the sides, and above and below as a share of a card."""
+_ASKEW, _ON_LINE, _NO_ROOM = 0.75, 0.55, 0.35
+"""What an arrangement is still worth for a card off a corner, over a channel, or without room."""
 Side = tuple[int, int]
-"""Where a card is, across and down: 2 is beyond the disc, 1 level with its edge, 0 its middle."""
+"""Where a card is, across and down: 2 is beyond the disc, 0 at its middle, 1 level with its edge,
+and 3 just clear of its middle.
+"""
 _SIDES = (
     *((2, 0), (-2, 0), (0, 2), (0, -2), (1, 2), (-1, 2), (1, -2), (-1, -2)),
-    *((2, 1), (-2, 1), (2, -1), (-2, -1)),
+    *((2, 1), (-2, 1), (2, -1), (-2, -1), (3, 2), (-3, 2), (3, -2), (-3, -2)),
 )
 
 
@@ -38,17 +45,39 @@ class Arrangement(NamedTuple):
 
 @lru_cache(maxsize=8)
 def arranged(stage: Stage, frame: Box) -> Arrangement:
-    """Return where devices stand. Close ones move apart; without room for that, all are dots."""
-    left, top, width, height = frame
+    """Return where devices stand: as far apart as leaves room for their cards."""
+    rim = stage.radius + RIM + 0.1
+    across, down = frame.width - 2 * rim, frame.height - 2 * rim
+    if not stage.room:
+        return _spread(stage, frame, across, down)
+    best, most = Arrangement((), 0), -1.0
+    for aside, above in itertools.product(_ASIDES, _ABOVE):
+        wide = min(across, max(0.42 * frame.width, across - 2 * aside))
+        high = down - 2 * above * _card_size(stage, frame)[1] - 0.6
+        wide, high = _in_proportion(wide, high)
+        worth = min(wide, high) ** 2 if stage.ring else wide * high
+        if worth > most + 0.01:
+            found = _spread(stage, frame, wide, high)
+            has_discs = found.radius == stage.radius
+            worth *= sides_of(stage, tuple(found.centers), frame, found.ring)[1] if has_discs else 0
+            if worth > most * 1.001:
+                best, most = found, worth
+    return best
+
+
+def _in_proportion(across: float, down: float) -> tuple[float, float]:
+    across, down = max(1.0, across), max(1.0, down)
+    return min(across, 1.5 * down), min(down, 1.4 * across)
+
+
+def _spread(stage: Stage, frame: Box, across: float, down: float) -> Arrangement:
+    """Return devices within a size. Close ones move apart; without room for that, all are dots."""
+    left, top, _, height = frame
     places, rim = stage.places, stage.radius + RIM + 0.1
-    wide, high = stage.room or (0, 0)
-    aside = min(0.29 * width, rim + 7.4)
-    across = max(1.0, width - 2 * (max(rim, aside) if wide else rim))
-    down = max(1.0, height - 2 * max(rim, min(_MARGIN * height, rim + high)))
-    across, down = min(across, 1.7 * down), min(down, 1.5 * across)
+    across, down = _in_proportion(across, down)
     middle, ring = frame.center, tuple[float, ...]()
     if stage.ring:
-        gap = 0 if wide or len(stage.ring) == len(places) else 2 * rim
+        gap = 0 if stage.room or len(stage.ring) == len(places) else 2 * rim
         size = max(1.0, min(across - gap, down))
         ring = (middle.x + gap / 2, middle.y, size / 2)
         centers = [
@@ -86,30 +115,52 @@ def beside(center: Point, radius: float, side: Side, size: Sequence[float], fram
     """Return the box of a size on a side of a disc, moved into the frame."""
 
     def offset(steps: int, length: float) -> float:
-        beyond = radius + RIM + 0.1 + length / 2
-        return steps / 2 * beyond if steps % 2 == 0 else steps * max(0, length / 2 - 0.6 * radius)
+        reach = (0, max(0, length / 2 - 0.6 * radius), radius + RIM + 0.3 + length / 2, 0.5 + length / 2)
+        return math.copysign(reach[abs(steps)], steps)
 
     x, y = map(offset, side, size)
     return Box.around(Point(center.x + x, center.y + y), size[0], size[1]).moved_into(frame)
 
 
-@lru_cache(maxsize=8)
-def sides_of(stage: Stage, centers: tuple[Point, ...], frame: Box) -> list[list[Side]]:
-    """Return the sides of each device: first its own, where a usual card is far from all others."""
-    taken = [Box(*center, 0, 0).grown(stage.radius + RIM) for center in centers]
+def _card_size(stage: Stage, frame: Box) -> tuple[float, float]:
+    """Return the size of a usual card."""
     wide, high = stage.room or (5, LINE)
-    margin = _MARGIN * frame.height - stage.radius - RIM - 0.2
-    size, found = (wide, max(LINE, min(high, margin))), []
+    return wide, max(LINE, min(high, _MARGIN * frame.height - stage.radius - RIM - 0.2))
+
+
+def lines_of(stage: Stage, centers: Sequence[Point], ring: Sequence[float]) -> list[Line]:
+    """Return the lines from which cards keep away: the channels, or the spokes of a ring."""
+    if not ring:
+        links = stage.channels if stage.room else ()
+        return [(centers[link.source], centers[link.destination]) for link in links]
+    x, y, radius = ring
+    ends = ((radius * math.sin(turn / 3), radius * math.cos(turn / 3)) for turn in range(19))
+    return [(Point(x, y), Point(x + across, y + down)) for across, down in ends]
+
+
+@lru_cache(maxsize=32)
+def sides_of(
+    stage: Stage, centers: tuple[Point, ...], frame: Box, ring: tuple[float, ...]
+) -> tuple[list[list[Side]], float]:
+    """Return the sides of each device, and what they are worth, from 0 to 1.
+
+    Its own comes first: there a usual card covers nothing, and is far from all others.
+    """
+    taken = [Box(*center, 0, 0).grown(stage.radius + RIM) for center in centers]
+    size, lines = _card_size(stage, frame), lines_of(stage, centers, ring)
+    found, worth = [], 1.0
     for center in centers:
         boxes = {side: beside(center, stage.radius, side, size, frame) for side in _SIDES}
         costs = {}
-        for side in _SIDES:
+        for side, box in boxes.items():
             probe = center.towards(Point(center.x + side[0], center.y + side[1]), 2)
             crowd = sum(1 / (1 + math.dist(probe, other)) for other in centers)
-            cost = crowd + 0.005 * all(side)
-            costs[side] = math.floor(1000 * cost)
+            is_on_line = any(crosses(line, box) for line in lines)
+            share = _ON_LINE if is_on_line else _ASKEW if abs(side[0]) == 3 else 1
+            costs[side] = -share, math.floor(1000 * (crowd + 0.005 * all(side)))
         sides = sorted(_SIDES, key=costs.__getitem__)
-        own = next((side for side in sides if not any(map(boxes[side].overlaps, taken))), sides[0])
-        found.append([*dict.fromkeys((own, *sides))])
-        taken.append(boxes[own])
-    return found
+        own = next((side for side in sides if not any(map(boxes[side].overlaps, taken))), None)
+        worth *= _NO_ROOM if own is None else -costs[own][0]
+        found.append([*dict.fromkeys((own or sides[0], *sides))])
+        taken.append(boxes[own or sides[0]])
+    return found, worth

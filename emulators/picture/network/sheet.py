@@ -10,6 +10,16 @@ from emulators.picture.shapes import Box, Point
 from emulators.picture.tiles import Rows, Tile
 
 LEADING = 0.15
+Line = tuple[Point, Point]
+
+
+def crosses(line: Line, box: Box) -> bool:
+    """Return whether a line goes through a box."""
+    ((x, y), (u, v)), (left, top, width, height) = line, box
+    if min(x, u) > left + width or max(x, u) < left or min(y, v) > top + height or max(y, v) < top:
+        return False
+    aside = (u - x) * (top + height / 2 - y) - (v - y) * (left + width / 2 - x)
+    return 2 * abs(aside) < abs(u - x) * height + abs(v - y) * width
 
 
 class Piece(NamedTuple):
@@ -35,9 +45,12 @@ class Sheet:
         self.taken: list[Box] = []
         self.written: list[Box] = []
 
-    def is_free(self, box: Box) -> bool:
-        """Return whether a box is inside the frame, and covers nothing."""
-        return box.is_inside(self.frame.grown(0.01)) and not any(map(box.overlaps, self.taken))
+    def is_free(self, box: Box, lines: Sequence[Line] = ()) -> bool:
+        """Return whether a box is inside the frame, and covers nothing, nor one of some lines."""
+        if not box.is_inside(self.frame.grown(0.01)) or any(map(box.overlaps, self.taken)):
+            return False
+        around = box.grown(0.15)
+        return not any(crosses(line, around) for line in lines)
 
     def put(self, tile: Tile, x: float, y: float) -> None:
         """Put a tile at a point."""
