@@ -128,7 +128,8 @@ class Layout:
         if 2 * known.count(common) <= len(known):
             return ()
         found = {}
-        for below, arc in ((True, 3.4), (False, 2.4)):
+        bottom = min(5.0, max(3.4, 0.3 * known.count(common)))
+        for below, arc in ((True, bottom), (False, min(2.4, 6 - bottom))):
             group = [index for index, role in enumerate(known) if (role == common) == below]
             for number, index in enumerate(group):
                 angle = arc * ((number + 0.5) / len(group) - 0.5)

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from typing import Any
 
 from emulators.course import Picture
 from emulators.course.attributes import kept
+
+_MOST_ON_A_FLAT_ARC = 8
 
 
 def _is_a(device: object, name: str) -> bool:
@@ -23,7 +26,10 @@ def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
     places = []
     for index, side in enumerate(sides):
         y = sides[:index].count(side) / (sides.count(side) - 1) if sides.count(side) > 1 else 0.5
-        places.append((side or (y - 0.5) ** 2, y))  # on an arc, nodes do not hide their messages
+        if not side and sides.count(side) > _MOST_ON_A_FLAT_ARC:
+            places.append((0.7 - 0.7 * math.sin(math.pi * y), 0.5 - math.cos(math.pi * y) / 2))
+        else:  # on an arc, nodes do not hide their messages
+            places.append((side or (y - 0.5) ** 2, y))
     return places
 
 

@@ -6,7 +6,7 @@ import { MOST_DISCS } from "./placing";
 import { abs, around, type Box, centerOf, crosses, distance, grown, isInside, type Line, max, min, movedInto, partWay, type Point, type Sheet, towards } from "./sheet";
 
 const [MOST_PILLS, MOST_PLAIN, MOST_FLIGHTS] = [4, 12, 200];
-const [STRAIGHT, BENT] = [[0, 4.5, -4.5, 7, -7], [2.2, 4.5, -8]];
+const [STRAIGHT, BENT] = [[0, 2.4, -2.4, 4.5, -4.5, 7, -7], [4, 6.5, -8]];
 const [GAPS, WIDEST_PILL] = [[-1, 0.3, 0.9], 16.5];
 const ABOVE = Array.from({ length: 60 }, (_, step) => -0.7 * step);
 const FAR = ABOVE.flatMap((shift) => [shift, -shift]);
@@ -41,20 +41,20 @@ function distanceToLine(point: Point, start: Point, end: Point): number {
 export class LinkLayout {
   private readonly said = new Set<string>();
   private lines: Line[] = [];
+  private readonly controls = new Map<string, Point[]>();
 
   constructor(private readonly sheet: Sheet, private readonly centers: Point[], private readonly radius: number,
     private readonly table: Table | undefined, private readonly pills: (row: number) => Pill, private readonly token: Shape[]) {}
 
   draw(links: Link[], messages: Link[], flights: Flight[], chosen: number): void {
-    const ways = links.map((link) => this.line(link, link.is_bent ? BENT : STRAIGHT));
+    const ways = links.map((link) => this.line(link));
     const atHand = new Set(messages.map(({ row }) => row));
     const others = flights.filter(([source, to, row]) => !atHand.has(row) && this.centers[source] && this.centers[to]);
     const rank = ([source, to]: Flight) => Number(source !== chosen && to !== chosen);
     const spots = this.flights(others.sort((a, b) => rank(a) - rank(b)).slice(0, MOST_FLIGHTS), chosen);
-    const arrows = links.map((link, at) => ({ ...link, way: ways[at]! })).filter(({ head }) => head);
-    this.lines = arrows.slice(0, MOST_PLAIN).flatMap(({ way }) => linesOf(way));
-    this.messages(messages, arrows.filter(({ way }) => !isBent(way)));
-    links.forEach((link, at) => this.label(link, ways[at]!));
+    this.lines = ways.filter((_, at) => links[at]!.head).slice(0, MOST_PLAIN).flatMap(linesOf);
+    this.messages(messages);
+    for (const lines of [this.lines, []]) links.forEach((link, at) => this.label(link, ways[at]!, lines));
     if (spots.length <= MOST_PILLS) for (const { row, way, share, spot, ink } of spots) {
       for (const saying of this.pills(row).sayings) {
         const box = this.near(way, [share], [1.2], sizeOf(saying), this.lines);
@@ -66,7 +66,7 @@ export class LinkLayout {
     }
   }
 
-  private way(source: number, destination: number, bends: number[], cards: Box[] = []): Way {
+  private way(source: number, destination: number, bends: number[], used?: Point[]): Way {
     const [start, end, rim, table] = [this.centers[source]!, this.centers[destination], this.radius + 0.25, this.table];
     const [[x, y], [left, top, width, height]] = [start, this.sheet.frame];
     if (destination === source || !end) {
@@ -76,19 +76,20 @@ export class LinkLayout {
     }
     const length = distance(start, end);
     let control = partWay(start, end, 0.5);
-    if (!table && bends.some(Boolean)) control = this.around([start, control, end], bends, cards);
+    if (!table && bends.some(Boolean)) control = this.around([start, control, end], bends, used);
     else if (table && !table.is_row) control[0] = x - min(2 * (x - left) - 2, 3 + 0.35 * length);
-    else if (table && (bends[0] || abs(source - destination) > 1)) control[1] = y - min(2 * (y - top) - 3, 2.5 + 0.33 * length);
+    else if (table && (bends[0] || used?.length || abs(source - destination) > 1)) control[1] = y - min(2 * (y - top) - 3, 2.5 + 0.33 * length);
     return [towards(start, control, rim), control, towards(end, control, rim)];
   }
 
-  private around(line: Way, bends: number[], cards: Box[]): Point {
+  private around(line: Way, bends: number[], used?: Point[]): Point {
     const [start, , end] = line;
     const others = this.centers.length <= MOST_DISCS ? this.centers : [];
     const near = others.filter((center) => center !== start && center !== end && distanceToLine(center, start, end) < 5);
     const controls = bends.map((bend) => along(line, 0.5, bend));
-    const clear: Point[] = [];
+    const [cards, clear] = [used ? this.sheet.written : [], [] as Point[]];
     for (const control of controls) {
+      if (used?.some((other) => distance(control, other) < 1)) continue;
       const lines = linesOf([start, control, end]);
       if (!isInside(around(along([start, control, end], 0.5), 0.4, 0.4), this.sheet.frame) ||
         near.some((center) => lines.some((line) => distanceToLine(center, ...line) <= this.radius + 0.15))) continue;
@@ -98,9 +99,12 @@ export class LinkLayout {
     return clear[0] ?? controls[0]!;
   }
 
-  private line(link: Link, bends: number[]): Way {
+  private line(link: Link): Way {
     const { pen, head, source, destination } = link;
-    const way = this.way(source, destination, bends, head ? this.sheet.written : []);
+    const pair = `${min(source, destination)} ${max(source, destination)}`;
+    const used = this.controls.get(pair) ?? [];
+    const way = this.way(source, destination, link.is_bent ? BENT : STRAIGHT, head ? used : undefined);
+    if (head) this.controls.set(pair, [...used, way[1]]);
     const reach = source === destination ? 1 : link.reach;
     const [tip, control] = [along(way, reach), partWay(way[0], way[1], reach)];
     const size = min(head === "solid" ? 1.1 : 0.75, 0.5 + 0.5 * distance(control, tip));
@@ -149,19 +153,17 @@ export class LinkLayout {
     this.sheet.back.push({ shapes: [{ kind: "line", at: [...point, ...end], ink, width: 0.07 }] });
   }
 
-  private label({ label, reach }: Link, way: Way): void {
+  private label({ label, reach }: Link, way: Way, lines: Line[]): void {
     const text = label?.shapes.map((shape) => shape.text).join("") ?? "";
     if (!label || this.said.has(text)) return;
-    const near = (lines: Line[]) => this.near(way, reach < 1 ? [reach, 0.4, 0.8] : [0.5, 0.35, 0.65], [0.2, 0.8], [label.width, label.height], lines);
-    const box = near(this.lines) ?? near([]);
+    const box = this.near(way, reach < 1 ? [reach, 0.78, 0.4] : [0.5, 0.35, 0.65], [0.2, 0.8, -1], [label.width, label.height], lines);
     if (!box) return;
     this.said.add(text);
     this.sheet.write([label], box);
   }
 
-  private messages(links: Link[], straight: Link[]): void {
-    const pair = ({ source, destination }: Link) => `${min(source, destination)} ${max(source, destination)}`;
-    const ways = links.map((link) => this.line(link, straight.some((arrow) => pair(arrow) === pair(link)) ? BENT : STRAIGHT));
+  private messages(links: Link[]): void {
+    const ways = links.map((link) => this.line(link));
     if (ways.length <= MOST_PILLS) this.lines.push(...ways.flatMap(linesOf));
     const said = new Set<Pill>();
     links.forEach((link, at) => {
@@ -172,7 +174,7 @@ export class LinkLayout {
         this.sheet.back.push({ shapes: this.token, at: along(way, share), box, row, start: way[0] });
         this.sheet.taken.push(box);
       }
-      this.label(link, way);
+      for (const lines of [this.lines, []]) this.label(link, way, lines);
       if (said.has(pill) || said.size >= MOST_PILLS) return;
       said.add(pill);
       this.say(link, way, share);

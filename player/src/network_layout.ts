@@ -174,11 +174,11 @@ export class NetworkPicture {
     const { sheet, board } = this;
     let [left, top, width, height] = this.panel;
     const size = 2 * (board.stage.radius + RIM);
-    const [indent, drop] = width > WIDE_PANEL ? [size + 0.5, 0.2] : [0.5, size + 0.2];
+    const [indent, drop] = width > WIDE_PANEL ? [size + 0.5, 0.4] : [0.5, size];
     for (const index of devices) {
-      const fit = ways(index).map((rows) => flow(rows, width - indent - 0.3)).find(([, high]) => max(size, drop + high + 0.2) <= height + 0.01);
+      const fit = ways(index).map((rows) => flow(rows, width - indent - 0.3)).find(([, high]) => max(size, drop + high + 0.45) <= height + 0.01);
       if (!fit) return;
-      const high = max(size, drop + fit[1] + 0.2);
+      const high = max(size, drop + fit[1] + 0.45);
       sheet.back.push({ shapes: [{ kind: "box", at: [left, top, width, high, 0.5], ink: "lane", width: 0.07 }] });
       sheet.front.push({ shapes: this.disc(index), at: [left + 0.2 + size / 2, top + size / 2] });
       for (const [row, x, y] of fit[0]) sheet.put(row, left + indent + x, top + drop + y);

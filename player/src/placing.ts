@@ -36,7 +36,7 @@ function spread(stage: Stage, frame: Box, room: Point): Arrangement {
   const [[left, top, , height], { places, radius }, [across, down]] = [frame, stage, inProportion(room)];
   const rim = radius + RIM + 0.1;
   const [u, v] = centerOf(frame);
-  const gap = stage.room.length || stage.ring.length === places.length ? 0 : 2 * rim;
+  const gap = stage.room.length || places.length - stage.ring.length <= 2 ? 0 : 2 * rim;
   const size = max(1, min(across - gap, down));
   const ring = stage.ring.length ? [u + gap / 2, v, size / 2] : [];
   const centers = places.map(([x, y], index): Point => !ring.length ? [u + x * across, v + y * down] :
@@ -73,9 +73,10 @@ function cardSize({ radius, room: [wide = 5, high = LINE] }: Stage, frame: Box):
   return [wide, max(LINE, min(high, MARGIN * frame[3] - radius - RIM - 0.2))];
 }
 
-export function linesOf({ channels, room }: Stage, centers: Point[], [x = 0, y = 0, radius]: number[]): Line[] {
+export function linesOf({ channels, room, ring }: Stage, centers: Point[], [x = 0, y = 0, radius]: number[]): Line[] {
   if (!radius) return (room.length ? channels : []).map(({ source, destination }) => [centers[source]!, centers[destination]!]);
-  return Array.from({ length: 19 }, (_, turn) => [[x, y], [x + radius * Math.sin(turn / 3), y + radius * Math.cos(turn / 3)]]);
+  const edge = Array.from({ length: 19 }, (_, turn): Point => [x + radius * Math.sin(turn / 3), y + radius * Math.cos(turn / 3)]);
+  return [...edge, ...centers.filter((_, index) => !ring.includes(index))].map((end) => [[x, y], end]);
 }
 
 export function sidesOf(stage: Stage, centers: Point[], frame: Box, ring: number[]): [sides: Point[][], worth: number] {

@@ -262,15 +262,15 @@ class NetworkPicture:
         """Show some devices in the panel, each in the first of its ways that has room."""
         left, top, width, height = self._panel
         sheet, size = self._sheet, 2 * (self._stage.radius + RIM)
-        indent, drop = (size + 0.5, 0.2) if width > _WIDE_PANEL else (0.5, size + 0.2)
+        indent, drop = (size + 0.5, 0.4) if width > _WIDE_PANEL else (0.5, size)
         for index, ways in devices.items():
             flows = (_flow(rows, width - indent - 0.3) for rows in ways)
             fit = next(
-                (flow for flow in flows if max(size, drop + flow[1] + 0.2) <= height + 0.01), None
+                (flow for flow in flows if max(size, drop + flow[1] + 0.45) <= height + 0.01), None
             )
             if fit is None:
                 return
-            high = max(size, drop + fit[1] + 0.2)
+            high = max(size, drop + fit[1] + 0.45)
             sheet.back.append(
                 Piece([Shape("box", (left, top, width, high, 0.5), "lane", width=0.07)])
             )

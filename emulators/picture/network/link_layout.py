@@ -19,7 +19,7 @@ from emulators.picture.shapes import Box, Point, arrow_head, distance_to_line
 from emulators.picture.tiles import shifted
 
 _MOST_PILLS, _MOST_PLAIN, _MOST_FLIGHTS = 4, 12, 200
-_STRAIGHT, _BENT = (0, 4.5, -4.5, 7, -7), (2.2, 4.5, -8)
+_STRAIGHT, _BENT = (0, 2.4, -2.4, 4.5, -4.5, 7, -7), (4, 6.5, -8)
 """How far aside the control point of a way may be. Bent ways to and fro never coincide."""
 _GAPS = (-1, 0.3, 0.9)
 """How far from its way a message may stand."""
@@ -85,6 +85,7 @@ class LinkLayout:
         self._pills, self._token = pills, token
         self._said: set[str] = set()
         self._lines: list[Line] = []
+        self._controls: dict[frozenset[int], list[Point]] = {}
         self._aside = 0 if table else 0.6
 
     def draw(
@@ -95,7 +96,7 @@ class LinkLayout:
         chosen: int,
     ) -> None:
         """Draw links, the messages at hand, and the others: first those of the `chosen` device."""
-        ways = [self._line(link, _BENT if link.is_bent else _STRAIGHT) for link in links]
+        ways = [*map(self._line, links)]
         at_hand, known = {link.row for link in messages}, range(len(self._centers))
         others = [
             flight
@@ -104,12 +105,12 @@ class LinkLayout:
         ]
         others.sort(key=lambda flight: chosen not in flight[:2])
         spots = self._flights(others[:_MOST_FLIGHTS], chosen)
-        arrows = [(link, way) for link, way in zip(links, ways, strict=True) if link.head]
-        self._lines = [line for _, way in arrows[:_MOST_PLAIN] for line in way.lines]
-        straight = [{link.source, link.destination} for link, way in arrows if not way.is_bent]
-        self._messages(messages, straight)
-        for link, way in zip(links, ways, strict=True):
-            self._label(link, way)
+        arrows = [way for link, way in zip(links, ways, strict=True) if link.head]
+        self._lines = [line for way in arrows[:_MOST_PLAIN] for line in way.lines]
+        self._messages(messages)
+        for lines in (self._lines, []):
+            for link, way in zip(links, ways, strict=True):
+                self._label(link, way, lines)
         for row, way, share, ink in spots if len(spots) <= _MOST_PILLS else ():
             for saying in self._pills(row).sayings:
                 box = self._near(way, (share,), (1.2,), _size(saying), self._lines)
@@ -119,9 +120,12 @@ class LinkLayout:
                     break
 
     def _way(
-        self, source: int, destination: int, bends: Sequence[float], cards: Sequence[Box] = ()
+        self, source: int, destination: int, bends: Sequence[float], used: Sequence[Point] | None = None
     ) -> Way:
-        """Return the way between two devices: an arc where others stand in between."""
+        """Return the way between two devices: an arc where others stand in between.
+
+        An arrow also avoids cards, and the control points that others between them have `used`.
+        """
         start, rim, table = self._centers[source], self._radius + 0.25, self._table
         left, top, width, height = self._sheet.frame
         if destination == source or not 0 <= destination < len(self._centers):
@@ -137,21 +141,23 @@ class LinkLayout:
         end = self._centers[destination]
         length, control = math.dist(start, end), start.part_way(end, 0.5)
         if not table and any(bends):
-            control = self._around(Way(start, control, end), bends, cards)
+            control = self._around(Way(start, control, end), bends, used)
         elif table and not table.is_row:
             control = Point(start.x - min(2 * (start.x - left) - 2, 3 + 0.35 * length), control.y)
-        elif table and (bends[0] or abs(source - destination) > 1):
+        elif table and (bends[0] or used or abs(source - destination) > 1):
             control = Point(control.x, start.y - min(2 * (start.y - top) - 3, 2.5 + 0.33 * length))
         return Way(start.towards(control, rim), control, end.towards(control, rim))
 
-    def _around(self, line: Way, bends: Sequence[float], cards: Sequence[Box]) -> Point:
+    def _around(self, line: Way, bends: Sequence[float], used: Sequence[Point] | None) -> Point:
         """Return the control point of a way that passes no other disc, and if it can no card."""
         start, _, end = line
         others = self._centers if len(self._centers) <= MOST_DISCS else ()
         near = [c for c in others if c not in (start, end) and distance_to_line(c, start, end) < 5]
         controls = [line.at(0.5, bend) for bend in bends]
-        clear = []
+        cards, clear = () if used is None else self._sheet.written, []
         for control in controls:
+            if any(math.dist(control, other) < 1 for other in used or ()):
+                continue
             way = Way(start, control, end)
             lines = way.lines
             if Box.around(way.at(0.5), 0.4, 0.4).is_inside(self._sheet.frame) and all(
@@ -164,10 +170,12 @@ class LinkLayout:
                 clear.append(control)
         return (clear or controls)[0]
 
-    def _line(self, link: Link, bends: Sequence[float]) -> Way:
+    def _line(self, link: Link) -> Way:
         """Draw a link with its head, and return its way."""
-        cards = self._sheet.written if link.head else ()
-        way, pen = self._way(link.source, link.destination, bends, cards), link.pen
+        bends, pen = _BENT if link.is_bent else _STRAIGHT, link.pen
+        used = self._controls.setdefault(frozenset((link.source, link.destination)), [])
+        way = self._way(link.source, link.destination, bends, used if link.head else None)
+        used += [way.control] if link.head else []
         reach = 1.0 if link.source == link.destination else link.reach
         tip, control = way.at(reach), way.start.part_way(way.control, reach)
         size = min(1.1 if link.head == "solid" else 0.75, 0.5 + 0.5 * math.dist(control, tip))
@@ -233,23 +241,18 @@ class LinkLayout:
         end = Box(*point, 0, 0).moved_into(box.grown(-0.4)).center
         self._sheet.back.append(Piece([Shape("line", (*point, *end), ink, width=0.07)]))
 
-    def _label(self, link: Link, way: Way) -> None:
+    def _label(self, link: Link, way: Way, lines: Sequence[Line]) -> None:
         label = link.label
         if label is None or (text := "".join(shape.text for shape in label.shapes)) in self._said:
             return
-        shares = (link.reach, 0.4, 0.8) if link.reach < 1 else (0.5, 0.35, 0.65)
+        shares = (link.reach, 0.78, 0.4) if link.reach < 1 else (0.5, 0.35, 0.65)
         size = Point(label.width, label.height)
-        boxes = (self._near(way, shares, (0.2, 0.8), size, lines) for lines in (self._lines, ()))
-        if box := next(filter(None, boxes), None):
+        if box := self._near(way, shares, (0.2, 0.8, -1), size, lines):
             self._said.add(text)
             self._sheet.write((label,), box)
 
-    def _messages(self, links: Sequence[Link], straight: Sequence[set[int]]) -> None:
-        """Draw the messages at hand. Between devices with a `straight` arrow they are bent."""
-        ways = [
-            self._line(link, _BENT if {link.source, link.destination} in straight else _STRAIGHT)
-            for link in links
-        ]
+    def _messages(self, links: Sequence[Link]) -> None:
+        ways = [*map(self._line, links)]
         if len(ways) <= _MOST_PILLS:
             self._lines += [line for way in ways for line in way.lines]
         said = list[Pill]()
@@ -261,7 +264,8 @@ class LinkLayout:
                     Piece(self._token, spot.center, spot, -1, link.row, way.start)
                 )
                 self._sheet.taken.append(spot)
-            self._label(link, way)
+            for lines in (self._lines, []):
+                self._label(link, way, lines)
             if pill not in said and len(said) < _MOST_PILLS:
                 said.append(pill)
                 self._say(link, way, share)

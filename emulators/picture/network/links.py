@@ -68,7 +68,8 @@ def _pen(ink: str, width: float, dash: str = "", opacity: float = 1.0) -> Shape:
 def channels_of(network: Network) -> tuple[Link, ...]:
     """Return the channels that are drawn; those that a partition cuts are red and dashed."""
     count, edges = len(network.places), network.edges
-    usual = _pen("lane", 0.07) if edges is None else _pen("muted", 0.1, opacity=0.5)
+    is_dense = edges is None or len(edges) > 2 * count
+    usual = _pen("lane", 0.07) if is_dense else _pen("muted", 0.1, opacity=0.5)
     if edges is None or network.ring:
         edges = tuple(itertools.combinations(range(count), 2) if count <= SOME else ())
     sides = [

@@ -77,7 +77,7 @@ def _spread(stage: Stage, frame: Box, across: float, down: float) -> Arrangement
     across, down = _in_proportion(across, down)
     middle, ring = frame.center, tuple[float, ...]()
     if stage.ring:
-        gap = 0 if stage.room or len(stage.ring) == len(places) else 2 * rim
+        gap = 0 if stage.room or len(places) - len(stage.ring) <= 2 else 2 * rim
         size = max(1.0, min(across - gap, down))
         ring = (middle.x + gap / 2, middle.y, size / 2)
         centers = [
@@ -129,13 +129,16 @@ def _card_size(stage: Stage, frame: Box) -> tuple[float, float]:
 
 
 def lines_of(stage: Stage, centers: Sequence[Point], ring: Sequence[float]) -> list[Line]:
-    """Return the lines from which cards keep away: the channels, or the spokes of a ring."""
+    """Return the lines from which cards keep away: the channels, or else those from the middle
+    of a ring to its edge and to the devices outside.
+    """
     if not ring:
         links = stage.channels if stage.room else ()
         return [(centers[link.source], centers[link.destination]) for link in links]
     x, y, radius = ring
     ends = ((radius * math.sin(turn / 3), radius * math.cos(turn / 3)) for turn in range(19))
-    return [(Point(x, y), Point(x + across, y + down)) for across, down in ends]
+    outside = (center for index, center in enumerate(centers) if index not in stage.ring)
+    return [(Point(x, y), end) for end in (*(Point(x + u, y + v) for u, v in ends), *outside)]
 
 
 @lru_cache(maxsize=32)
