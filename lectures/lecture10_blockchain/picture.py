@@ -10,14 +10,13 @@ from emulators.course.attributes import kept, size_of
 
 _DIGITS = 4
 """So much of its hash names a block."""
-_IN_A_TABLE = range(7, 13)
-"""With so many devices only a table has room for all chains."""
+_MOST_IN_A_TABLE = 12
 
 
 def _places(devices: Sequence[object]) -> Sequence[tuple[float, float]]:
     from emulators.course.layout import column
 
-    return column(devices) if len(devices) in _IN_A_TABLE else ()
+    return column(devices) if len(devices) <= _MOST_IN_A_TABLE else ()
 
 
 def _partners(device: object) -> Sequence[int]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from emulators.course import Picture
-from emulators.course.attributes import constant_of, index_of, keeps, kept
+from emulators.course.attributes import constant_of, index_of, kept
 
 
 def _address(device: object) -> int | None:
@@ -30,7 +30,7 @@ def _marks(device: object) -> dict[str, Any]:
     stored, found = kept(device, "stored", dict), kept(device, "found", dict)
     if stored and found:
         return {"pips": {"found": (len(found), len(stored))}}
-    if keeps(device, "routing_data") and _address(device) is None:
+    if vars(device).get("routing_data", ()) is None:
         return {"role": "not in the ring"}
     fingers = [finger for finger in _fingers(device) or () if finger != index_of(device)]
     keys = _keys(kept(device, "saved_data"))

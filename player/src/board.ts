@@ -9,7 +9,7 @@ export interface Spot { tile: Tile; x: number; y: number }
 export interface Table { is_row: boolean; legend: Tile; size: [number, number]; strips: Spot[][]; rests: Rows[][]; band: number[] }
 
 export interface Link {
-  source: number; destination: number; pen: Shape; head: string; reach: number; label: Tile | null; row: number; is_bent: boolean;
+  source: number; destination: number; pen: Shape; head: string; reach: number; label: Tile | null; row: number;
 }
 
 export interface Saying { text: string; width: number; marks: Tile }

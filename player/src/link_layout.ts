@@ -6,7 +6,7 @@ import { MOST_DISCS } from "./placing";
 import { abs, around, type Box, centerOf, crosses, distance, grown, isInside, type Line, max, min, movedInto, partWay, type Point, type Sheet, towards } from "./sheet";
 
 const [MOST_PILLS, MOST_PLAIN, MOST_FLIGHTS] = [4, 12, 200];
-const [STRAIGHT, BENT] = [[0, 2.4, -2.4, 4.5, -4.5, 7, -7], [4, 6.5, -8]];
+const BENDS = [0, 2.4, -2.4, 4.5, -4.5, 7, -7];
 const [GAPS, WIDEST_PILL] = [[-1, 0.3, 0.9], 16.5];
 const ABOVE = Array.from({ length: 60 }, (_, step) => -0.7 * step);
 const FAR = ABOVE.flatMap((shift) => [shift, -shift]);
@@ -77,8 +77,8 @@ export class LinkLayout {
     const length = distance(start, end);
     let control = partWay(start, end, 0.5);
     if (!table && bends.some(Boolean)) control = this.around([start, control, end], bends, used);
-    else if (table && !table.is_row) control[0] = x - min(2 * (x - left) - 2, 3 + 0.35 * length);
-    else if (table && (bends[0] || used?.length || abs(source - destination) > 1)) control[1] = y - min(2 * (y - top) - 3, 2.5 + 0.33 * length);
+    else if (table && !table.is_row) control[0] = x - min(2 * (x - left) - 2, 3 + 0.35 * length) / (1 + 0.4 * (used?.length ?? 0));
+    else if (table && (used?.length || abs(source - destination) > 1)) control[1] = y - min(2 * (y - top) - 3, 2.5 + 0.33 * length);
     return [towards(start, control, rim), control, towards(end, control, rim)];
   }
 
@@ -103,7 +103,7 @@ export class LinkLayout {
     const { pen, head, source, destination } = link;
     const pair = `${min(source, destination)} ${max(source, destination)}`;
     const used = this.controls.get(pair) ?? [];
-    const way = this.way(source, destination, link.is_bent ? BENT : STRAIGHT, head ? used : undefined);
+    const way = this.way(source, destination, BENDS, head ? used : undefined);
     if (head) this.controls.set(pair, [...used, way[1]]);
     const reach = source === destination ? 1 : link.reach;
     const [tip, control] = [along(way, reach), partWay(way[0], way[1], reach)];
@@ -183,8 +183,9 @@ export class LinkLayout {
 
   private say({ row, pen }: Link, way: Way, share: number): void {
     const sayings = this.pills(row).sayings.filter(({ width }) => this.table || width <= WIDEST_PILL);
+    const shares = this.table && !this.table.is_row ? [] : [share, share - 0.15, share + 0.15];
     for (const [shifts, lines] of [[this.table ? ABOVE : CLOSE, this.lines], [FAR, []]] as [number[], Line[]][]) for (const saying of sayings) {
-      const box = this.near(way, [share, share - 0.15, share + 0.15], GAPS, sizeOf(saying), lines) ??
+      const box = this.near(way, shares, GAPS, sizeOf(saying), lines) ??
         this.apart(along(way, share), sizeOf(saying), shifts, lines, pen.ink!);
       if (box) return this.pill(row, saying, box, pen.ink!, way[0]);
     }
@@ -207,7 +208,7 @@ export class LinkLayout {
     const [sheet, aside, isPlain] = [this.sheet, this.table ? 0 : 0.6, flights.length <= MOST_PLAIN];
     const before = new Map<string, number>();
     return flights.map(([source, destination, row]) => {
-      const [ends, ink, way] = [`${source} ${destination}`, `device ${source}`, this.way(source, destination, isPlain ? STRAIGHT : [0])];
+      const [ends, ink, way] = [`${source} ${destination}`, `device ${source}`, this.way(source, destination, isPlain ? BENDS : [0])];
       const rank = before.get(ends) ?? 0;
       const isClear = isPlain || chosen === source || chosen === destination;
       if (!rank && isBent(way) && isClear) sheet.back.push({ shapes: [{ kind: "curve", at: way.flat(), ink: "lane", width: 0.07 }] });

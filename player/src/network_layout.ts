@@ -68,7 +68,7 @@ export class NetworkPicture {
 
   private spare({ size: [wide, high], strips, legend, is_row }: Table): number {
     const [[, , width, height], disc] = [this.sheet.frame, 2 * this.board.stage.radius];
-    if (is_row) return legend.width + strips.length * wide <= width ? height - high - 6 : -1;
+    if (is_row) return legend.width + strips.length * wide <= width ? height - 1.45 * high : -1;
     return wide + disc + 3 <= width ? height - LINE - strips.length * max(high + 0.15, disc + 0.1) : -1;
   }
 
@@ -76,7 +76,7 @@ export class NetworkPicture {
     const [{ sheet, radius }, { strips, legend, band }] = [this, table];
     const [[left, , width], [wide, high], count, spare] = [sheet.frame, table.size, strips.length, this.spare(table)];
     let [, top, , height] = sheet.frame;
-    if (spare >= PANEL + PILL * (table.is_row ? 2 : 1)) {
+    if (spare >= PANEL + 2 * PILL) {
       height -= PANEL;
       this.panel = [left, top + height, width, PANEL];
     }
@@ -161,7 +161,8 @@ export class NetworkPicture {
       const height = rows.reduce((sum, row) => sum + (row.height + LEADING), 0) - LEADING;
       const box = beside(center, this.radius, side, [max(...rows.map((row) => row.width)), height], this.sheet.frame);
       if (!this.sheet.isFree(box, avoided)) return false;
-      this.sheet.write(rows, box, side[0] > 0 ? 0 : side[0] ? 1 : 0.5);
+      const share = (center[0] - box[0]) / (box[2] || 1);
+      this.sheet.write(rows, box, share < 0.4 ? 0 : share > 0.6 ? 1 : 0.5);
       return true;
     };
     const whole = (first: Rows[], avoided: Line[]) =>

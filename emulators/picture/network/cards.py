@@ -119,7 +119,9 @@ def folds_of(face: Face, company: Company) -> tuple[tuple[Rows, ...], tuple[Rows
         rows = stacked([entries[width][at] for at in chosen], folded, width)
         return flowed(rows, width, 0.9) if width == FLAT else rows
 
-    def ways(chosen: Sequence[int], widths: Sequence[float], counts: bool = True) -> tuple[Rows, ...]:
+    def ways(
+        chosen: Sequence[int], widths: Sequence[float], counts: bool = True
+    ) -> tuple[Rows, ...]:
         sizes = range(min(len(chosen) - 1, _MOST_KEPT), -1 if counts else 0, -1)
         folded = (way(chosen[:kept], width, counts) for kept in sizes for width in widths[:2])
         whole = (way(chosen, width, counts) for width in widths)

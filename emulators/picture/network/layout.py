@@ -18,7 +18,15 @@ from emulators.picture.network.cards import FEW, WHOLE
 from emulators.picture.network.link_layout import Flight, LinkLayout
 from emulators.picture.network.links import Pill
 from emulators.picture.network.mark_table import Table
-from emulators.picture.network.placing import MOST_DISCS, RIM, Side, arranged, beside, lines_of, sides_of
+from emulators.picture.network.placing import (
+    MOST_DISCS,
+    RIM,
+    Side,
+    arranged,
+    beside,
+    lines_of,
+    sides_of,
+)
 from emulators.picture.network.sheet import LEADING, Line, Piece, Sheet
 from emulators.picture.shapes import Box, Point, distance_to_line
 from emulators.picture.tiles import LINE, Rows, Tile
@@ -141,7 +149,7 @@ class NetworkPicture:
         _, _, width, height = self._sheet.frame
         (wide, high), count, disc = table.size, len(table.strips), 2 * self._stage.radius
         if table.is_row:
-            return height - high - 6 if table.legend.width + count * wide <= width else -1
+            return height - 1.45 * high if table.legend.width + count * wide <= width else -1
         pitch = max(high + 0.15, disc + 0.1)
         return height - LINE - count * pitch if wide + disc + 3 <= width else -1
 
@@ -155,7 +163,7 @@ class NetworkPicture:
         )
         left, top, width, height = sheet.frame
         spare = self._spare(table)
-        if spare >= _PANEL + _PILL * (1 + table.is_row):
+        if spare >= _PANEL + 2 * _PILL:
             height -= _PANEL
             self._panel = Box(left, top + height, width, _PANEL)
         if table.is_row:
@@ -240,7 +248,12 @@ class NetworkPicture:
                 self._sheet.put(_ZERO, box.x, box.y)
 
     def _card(
-        self, center: Point, ways: Sequence[Rows], at_home: Sequence[Rows], sides: Sequence[Side], lines: Sequence[Line]
+        self,
+        center: Point,
+        ways: Sequence[Rows],
+        at_home: Sequence[Rows],
+        sides: Sequence[Side],
+        lines: Sequence[Line],
     ) -> None:
         """Put a card where it covers no line; or else on its own side, on any side, or folded."""
         tries = itertools.chain(
@@ -255,7 +268,8 @@ class NetworkPicture:
             size = max(row.width for row in rows), height
             box = beside(center, self._radius, side, size, self._sheet.frame)
             if self._sheet.is_free(box, avoided):
-                self._sheet.write(rows, box, 0 if side[0] > 0 else 1 if side[0] else 0.5)
+                share = (center.x - box.x) / (box.width or 1)
+                self._sheet.write(rows, box, 0 if share < 0.4 else 1 if share > 0.6 else 0.5)
                 return
 
     def _enlarge(self, devices: Mapping[int, Sequence[Rows]]) -> None:

@@ -19,8 +19,8 @@ from emulators.picture.shapes import Box, Point, arrow_head, distance_to_line
 from emulators.picture.tiles import shifted
 
 _MOST_PILLS, _MOST_PLAIN, _MOST_FLIGHTS = 4, 12, 200
-_STRAIGHT, _BENT = (0, 2.4, -2.4, 4.5, -4.5, 7, -7), (4, 6.5, -8)
-"""How far aside the control point of a way may be. Bent ways to and fro never coincide."""
+_BENDS = (0, 2.4, -2.4, 4.5, -4.5, 7, -7)
+"""How far aside the control point of a way may be."""
 _GAPS = (-1, 0.3, 0.9)
 """How far from its way a message may stand."""
 _ABOVE = [-0.7 * step for step in range(60)]
@@ -120,7 +120,11 @@ class LinkLayout:
                     break
 
     def _way(
-        self, source: int, destination: int, bends: Sequence[float], used: Sequence[Point] | None = None
+        self,
+        source: int,
+        destination: int,
+        bends: Sequence[float],
+        used: Sequence[Point] | None = None,
     ) -> Way:
         """Return the way between two devices: an arc where others stand in between.
 
@@ -143,8 +147,9 @@ class LinkLayout:
         if not table and any(bends):
             control = self._around(Way(start, control, end), bends, used)
         elif table and not table.is_row:
-            control = Point(start.x - min(2 * (start.x - left) - 2, 3 + 0.35 * length), control.y)
-        elif table and (bends[0] or used or abs(source - destination) > 1):
+            depth = min(2 * (start.x - left) - 2, 3 + 0.35 * length)
+            control = Point(start.x - depth / (1 + 0.4 * len(used or ())), control.y)
+        elif table and (used or abs(source - destination) > 1):
             control = Point(control.x, start.y - min(2 * (start.y - top) - 3, 2.5 + 0.33 * length))
         return Way(start.towards(control, rim), control, end.towards(control, rim))
 
@@ -172,9 +177,11 @@ class LinkLayout:
 
     def _line(self, link: Link) -> Way:
         """Draw a link with its head, and return its way."""
-        bends, pen = _BENT if link.is_bent else _STRAIGHT, link.pen
         used = self._controls.setdefault(frozenset((link.source, link.destination)), [])
-        way = self._way(link.source, link.destination, bends, used if link.head else None)
+        way, pen = (
+            self._way(link.source, link.destination, _BENDS, used if link.head else None),
+            link.pen,
+        )
         used += [way.control] if link.head else []
         reach = 1.0 if link.source == link.destination else link.reach
         tip, control = way.at(reach), way.start.part_way(way.control, reach)
@@ -200,7 +207,12 @@ class LinkLayout:
         return way
 
     def _near(
-        self, way: Way, shares: Sequence[float], gaps: Sequence[float], size: Point, lines: Sequence[Line]
+        self,
+        way: Way,
+        shares: Sequence[float],
+        gaps: Sequence[float],
+        size: Point,
+        lines: Sequence[Line],
     ) -> Box | None:
         """Return a free box beside a way, with a gap to it. A gap below 0 is on the way."""
         (width, height), middle, own = size, way.start.part_way(way.end, 0.5), way.lines
@@ -224,7 +236,9 @@ class LinkLayout:
                 return box
         return None
 
-    def _apart(self, point: Point, size: Point, shifts: Sequence[float], lines: Sequence[Line], ink: str) -> Box | None:
+    def _apart(
+        self, point: Point, size: Point, shifts: Sequence[float], lines: Sequence[Line], ink: str
+    ) -> Box | None:
         """Return a free box at one of some shifts above or below a point, and draw a line to it."""
         sheet = self._sheet
         asides = (0,) if self._table else (0, size.x / 2 + 1, -size.x / 2 - 1)
@@ -273,7 +287,8 @@ class LinkLayout:
     def _say(self, link: Link, way: Way, share: float) -> None:
         """Put as much as has room of what a message says: close to it, or else wherever it can."""
         sayings = self._pills(link.row).sayings
-        shares = (share, share - 0.15, share + 0.15)
+        is_column = self._table and not self._table.is_row
+        shares = () if is_column else (share, share - 0.15, share + 0.15)
         for shifts, lines in ((_ABOVE if self._table else _CLOSE, self._lines), (_FAR, ())):
             for saying in (said for said in sayings if self._table or said.width <= WIDEST_PILL):
                 size = _size(saying)
@@ -310,7 +325,7 @@ class LinkLayout:
         before, spots = Counter[tuple[int, int]](), []
         for source, destination, row in flights:
             ends, ink = (source, destination), f"device {source}"
-            way = ways[ends] = ways.get(ends) or self._way(*ends, _STRAIGHT if is_plain else (0,))
+            way = ways[ends] = ways.get(ends) or self._way(*ends, _BENDS if is_plain else (0,))
             if not before[ends] and way.is_bent and (is_plain or chosen in ends):
                 sheet.back.append(Piece([Shape("curve", sum(way, ()), "lane", width=0.07)]))
             share = 0.08 + 0.34 / (1 + before[ends] / 3)

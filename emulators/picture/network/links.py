@@ -38,7 +38,6 @@ class Link(Struct, frozen=True):
     reach: float = 1.0
     label: Tile | None = None
     row: int = 0
-    is_bent: bool = False
 
 
 class Saying(Struct, frozen=True):
@@ -138,7 +137,7 @@ def waits_of(step: Step) -> tuple[Link, ...]:
     """Return who waits for whom."""
     waits = step.failure.waits if step.failure else ()
     label = words("waits for", "bad", True, "middle")
-    return tuple(Link(a, b, _pen("bad", 0.22), "open", label=label, is_bent=True) for a, b in waits)
+    return tuple(Link(a, b, _pen("bad", 0.22), "open", label=label) for a, b in waits)
 
 
 def messages_of(step: Step, rows: Sequence[EventRow], together: bool) -> tuple[Link, ...]:
@@ -175,7 +174,9 @@ def _message(row: EventRow, back: int, is_decisive: bool) -> Link:
 def pill_of(text: str, marks: tuple[Mark, ...], devices: int) -> Pill:
     """Return what a message says. Its dots and other marks stand below the text."""
     measure = partial(text_width, bold=True)
-    long, usual, narrow = (short_texts(text, most, measure) for most in (_LONG_PILL, WIDEST_PILL, 11))
+    long, usual, narrow = (
+        short_texts(text, most, measure) for most in (_LONG_PILL, WIDEST_PILL, 11)
+    )
     texts = dict.fromkeys((long[0], usual[0], narrow[0], narrow[-1]))
     sayings = [Saying(short, room_for(short, True)) for short in texts]
     parts: list[Tile] = []
@@ -185,6 +186,10 @@ def pill_of(text: str, marks: tuple[Mark, ...], devices: int) -> Pill:
         else:
             parts += rows_of(mark, WIDEST_PILL, Company(tuple(map(str, range(devices)))))
     if parts:
-        first = Saying(usual[0], room_for(usual[0], True)) if any(map(str.isalpha, text)) else Saying("", 0)
+        first = (
+            Saying(usual[0], room_for(usual[0], True))
+            if any(map(str.isalpha, text))
+            else Saying("", 0)
+        )
         sayings.insert(0, replace(first, marks=below(parts, 0.5)))
     return Pill(tuple(sayings), any(mark.kind == "holds" for mark in marks))

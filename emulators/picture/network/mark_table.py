@@ -201,7 +201,9 @@ def _column(
         shared = _keys([face for face, mark in zip(faces, _marks(faces, log), strict=True) if mark])
     columns: dict[_Key, _Column] = {}
     roles = (room_for(mark.text, mark.bold) + 1.0 for mark in _marks(faces, _ROLE) if mark)
-    head = max(_HEAD if lines > 1 or log else _HEAD + 1, min(8.5, math.ceil(2 * max(roles, default=0)) / 2))
+    head = max(
+        _HEAD if lines > 1 or log else _HEAD + 1, min(8.5, math.ceil(2 * max(roles, default=0)) / 2)
+    )
     marks = [mark for mark in _marks(faces, log) if mark] if log else []
     left, least = width - head, 0 if not marks else 16 if marks[0].numbers else 10
     in_head = next((key for key in shared if key[0] == "values"), None) if lines > 1 else None
@@ -228,14 +230,21 @@ def _column(
         x += column.width
     if log:
         name = words(fitted(log[1], _HEAD - 0.3), "muted", anchor="end")
-        legend += shifted(name.shapes, head + 0.2 if marks[0].is_set else head - 0.3 - name.width, 0)
+        legend += shifted(
+            name.shapes, head + 0.2 if marks[0].is_set else head - 0.3 - name.width, 0
+        )
     names = Tile(width, LINE, tuple(legend))
     return Table(False, names, (width, height), tuple(map(tuple, strips)), tuple(rests), band)
 
 
-def _plain(key: _Key, marks: Sequence[Mark | None], room: float, company: Company, lines: int) -> _Column:
+def _plain(
+    key: _Key, marks: Sequence[Mark | None], room: float, company: Company, lines: int
+) -> _Column:
     (kind, name), room = key, math.floor(room)
-    tiles = [words(name, "muted", anchor="middle"), *(_part(mark, room, company, lines) for mark in marks)]
+    tiles = [
+        words(name, "muted", anchor="middle"),
+        *(_part(mark, room, company, lines) for mark in marks),
+    ]
     width = max(tiles[0].width, *(math.ceil(tile.width) for tile in tiles[1:]))
     width = 0.5 + (max(width, room) if kind == "cells" else width)
     head, *parts = (_centered(tile, width) for tile in tiles)

@@ -167,7 +167,9 @@ def cell_at(mark: Mark, index: int, width: float, has_caption: bool) -> Tile:
     A caption that has no room is left out if the cell before has the same.
     """
     cell = mark.cells[index - mark.skipped]
-    is_repeated = index > mark.skipped and mark.cells[index - mark.skipped - 1].caption == cell.caption
+    is_repeated = (
+        index > mark.skipped and mark.cells[index - mark.skipped - 1].caption == cell.caption
+    )
     caption = "" if is_repeated and cell_width(cell) > width else cell.caption
     texts = [cell.text, caption] if has_caption else [cell.text]
     is_new, final = index - mark.skipped in mark.new, sum(mark.numbers)

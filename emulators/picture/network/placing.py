@@ -115,7 +115,12 @@ def beside(center: Point, radius: float, side: Side, size: Sequence[float], fram
     """Return the box of a size on a side of a disc, moved into the frame."""
 
     def offset(steps: int, length: float) -> float:
-        reach = (0, max(0, length / 2 - 0.6 * radius), radius + RIM + 0.3 + length / 2, 0.5 + length / 2)
+        reach = (
+            0,
+            max(0, length / 2 - 0.6 * radius),
+            radius + RIM + 0.3 + length / 2,
+            0.5 + length / 2,
+        )
         return math.copysign(reach[abs(steps)], steps)
 
     x, y = map(offset, side, size)

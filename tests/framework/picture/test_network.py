@@ -18,7 +18,7 @@ from emulators.picture.drawing import text_width
 from emulators.picture.marks import compared, marks_of
 from emulators.picture.network.link_layout import Flight
 from emulators.picture.shapes import Box, Point
-from emulators.picture.tiles import shifted
+from emulators.picture.tiles import shifted, wrapped
 from emulators.runs.run import RunConfig, prepared
 from tests.framework.picture.networks import ARRANGEMENTS, HALLS, busy, picture_of, step_of
 
@@ -75,12 +75,22 @@ VALUES = {"role": "peer", "values": {"a": 1, "b": 2, "c": 3, "d": 4}}
 
 @pytest.mark.parametrize(
     ("count", "roles", "firsts", "folded"),
-    [(6, 6, 6, "+1"), (12, 12, 12, "+3"), (13, 1, 1, "12 others folded")],
+    [(6, 6, 6, "+1 mark"), (12, 12, 12, "a click shows all marks"), (13, 1, 1, "12 others folded")],
 )
 def test_a_crowd_folds_and_counts_all_but_the_acting_device(count, roles, firsts, folded):
-    said = texts(picture_of(step_of([VALUES] * count, actor=0), size=HALLS[2]))
+    said = texts(picture_of(step_of([VALUES] * count, actor=0), size=(38, 41)))
     assert (said.count("peer"), said.count("a"), said.count("d")) == (roles, firsts, 1)
     assert folded in said
+
+
+def test_a_larger_frame_shows_more_marks():
+    step = step_of([{"values": {"a": 1, "b": 2}}] * 8)
+    assert ["b" in texts(picture_of(step, size=size)) for size in HALLS[1:]] == [False, True]
+
+
+def test_a_text_is_broken_between_words_only():
+    lines = wrapped("a commander in chief", 5)
+    assert [line.shapes[0].text for line in lines] == ["a", "comma…"]
 
 
 def test_the_selected_and_the_guilty_devices_show_everything():
@@ -126,6 +136,11 @@ def test_long_logs_are_aligned_around_their_first_difference():
     assert len({round(shapes(picture, text=text)[0].at[0], 1) for text in ("43", "B", "X")}) == 1
 
 
+def test_the_cells_of_a_set_have_no_indices():
+    step = step_of([{"cells": {"knows": {"x", "y", "z"}}}] * 2, "column")
+    assert "3" not in texts(picture_of(step))
+
+
 def test_in_a_row_names_stand_once_and_values_below_their_devices():
     picture = picture_of(step_of([{"values": {"promised": f"#{at}"}} for at in range(5)], "row"))
     assert texts(picture).count("promised") == 1
@@ -157,6 +172,26 @@ def test_a_lost_message_is_crossed_and_the_decisive_one_is_red():
             replace(step, event=0, failure=failure, is_focused=is_focused), [event("receive")]
         )
         assert bool(shapes(picture, kind="curve", ink="bad")) == is_focused
+
+
+@pytest.mark.parametrize("arrangement", ["row", "column"])
+def test_the_message_at_hand_is_said_in_full_beside_a_table(arrangement):
+    step = replace(step_of([VALUES] * 5, arrangement), rows=1, event=0)
+    text = "Promise number 2, nothing accepted"
+    assert text in texts(picture_of(step, [replace(event("receive"), text=text)]))
+
+
+def test_a_message_does_not_cover_a_pointer():
+    step = replace(step_of([{"points": {"vote": 2}}, {}, {}]), rows=1, event=0)
+    picture = picture_of(step, [event("receive")])
+    pointer, message = shapes(picture, kind="curve", ink="device 0")
+    assert math.dist(pointer.at[2:4], message.at[2:4]) > 2
+
+
+def test_a_token_that_has_arrived_is_not_on_its_arrow():
+    step = replace(step_of([{}, {}, {"holds": "token"}]), rows=1, event=0)
+    polygons = shapes(picture_of(step, [event("receive", holds="token")]), kind="polygon")
+    assert [len(shape.at) for shape in polygons].count(12) == 1
 
 
 def test_a_token_is_seen_on_its_way():
