@@ -30,7 +30,7 @@ def _marks(device: object) -> dict[str, Any]:
     stored, found = kept(device, "stored", dict), kept(device, "found", dict)
     if stored and found:
         return {"pips": {"found": (len(found), len(stored))}}
-    if vars(device).get("routing_data", ()) is None:
+    if kept(device, "connected") is False and _address(device) is None:
         return {"role": "not in the ring"}
     fingers = [finger for finger in _fingers(device) or () if finger != index_of(device)]
     keys = _keys(kept(device, "saved_data"))
