@@ -18,7 +18,7 @@ export class Diagram {
   readonly shapes: Shape[] = [];
   readonly spots = new Map<number, Point>();
   private readonly bars = new Map<number, Box>();
-  private readonly said = new Set<number>();
+  private readonly said = new Set<string>();
   private readonly labels: Labels;
   private readonly focus: Focus;
   private readonly radius: number;
@@ -122,12 +122,14 @@ export class Diagram {
     const own = ({ arrow }: Line) => Number([arrow.source, arrow.destination].includes(this.choices.device));
     const lines = all.filter((line) => line.relation !== "concurrent").sort((a, b) => b.weight - a.weight || own(b) - own(a) ||
       Math.sign(a.rise) - Math.sign(b.rise) || b.tip[0] - a.tip[0]);
-    for (const { arrow, weight, tail, tip, rise } of isFitted ? lines : lines.slice(0, 6)) {
-      const [ink, text] = [inkOf(arrow.source), (weight === 3 ? "✗ " : "") + this.story.rows[arrow.start]!.text];
+    for (const { arrow, fate, weight, tail, tip, rise } of isFitted ? lines : lines.slice(0, 6)) {
+      const sent = this.story.rows[arrow.start]!.text, got = fate === "received" ? this.story.rows[arrow.end!]!.text : sent;
+      const [ink, text] = [inkOf(arrow.source), (weight === 3 ? "✗ " : "") + (got === sent ? sent : `${got} instead of ${sent}`)];
+      const [said, owner] = [`${arrow.group} ${got}`, fate === "flying" ? undefined : arrow.group];
       const style = weight === 3 ? WRONG : weight === 2 ? { ...WRONG, fill: ink, outline: ink } : { ink, outline: ink };
       const places = rise ? around([(tail[0] + tip[0]) / 2, tail[1] - rise, 0, rise], 0.35) : along(tail, tip, this.grid.lane);
-      if (!this.said.has(arrow.group) && this.labels.add(text, style, places, weight ? Infinity : isFitted ? 2.9 : 0.85, arrow.group))
-        this.said.add(arrow.group);
+      if (!this.said.has(said) && this.labels.add(text, style, places, weight ? Infinity : isFitted ? 2.9 : 0.85, owner))
+        this.said.add(said);
     }
   }
 

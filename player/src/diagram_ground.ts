@@ -20,6 +20,7 @@ export function* times(grid: Grid, story: Story): Generator<Shape> {
   const ticks = grid.rows.filter((_, place) => place % every === 0)
     .filter((row, place, rows) => !place || story.times[row] !== story.times[rows[place - 1]!])
     .map((row) => [Math.max(grid.left, grid.x(row) - grid.column / 2), story.times[row]!] as const);
+  const [lastX, last] = ticks.at(-1) ?? [0, ""], reserved = Math.min(lastX + 0.25, grid.width - textWidth(last) - 0.2);
   let free = 0;
   for (const [place, [x, whole]] of ticks.entries()) {
     const after = ticks[place + 1]?.[0] ?? grid.width;
@@ -27,8 +28,8 @@ export function* times(grid: Grid, story: Story): Generator<Shape> {
     if (isTight && x === grid.left && !grid.isFitted && ticks[1]) continue;
     const text = isTight && free ? whole.replace("round ", "") : whole;
     let start = Math.min(x + 0.25, grid.width - textWidth(text) - 0.2);
-    if (!free && isTight) start = Math.max(0.2, Math.min(start, after - textWidth(text) - 0.4));
-    const isWritten = start >= free;
+    if (!free && isTight) start = Math.max(0.2, Math.min(start, after - textWidth(text) - 0.5));
+    const isWritten = after === grid.width || (free <= start && start <= reserved - textWidth(text) - 0.4);
     if (isWritten) {
       free = start + textWidth(text) + 0.6;
       yield { kind: "text", at: [start, TOP / 2], ink: "muted", text };

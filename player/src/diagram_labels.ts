@@ -30,7 +30,7 @@ export class Labels {
         if (this.taken.some((box) => overlaps(box, grown))) continue;
         const covered = this.obstacles.filter((line) => line[5] !== owner && crosses(grown, line));
         const moved = Math.hypot(x + width / 2 - middleX, y + height / 2 - middleY);
-        const total = cost + moved + covered.reduce((sum, line) => sum + line[4], 0) + extra;
+        const total = cost + 2 * moved + covered.reduce((sum, line) => sum + line[4], 0) + extra;
         if (total < most - 0.001) [best, most] = [[[x, y, width, height], lines], total];
       }
     }

@@ -40,11 +40,12 @@ export function showLights({ lights, is_end }: Step, go: (step: number) => void)
   find("#lights").replaceChildren(...lights.map((light) => Object.assign(make("li", "", content(light)), { title: light.text })));
 }
 
-/** Show the caption of a step, if it has one; a question has its answer once it `isAnswered`. */
-export function showCaption(caption: Caption | undefined, isAnswered: boolean): void {
+/** Show the caption of a step, if it has one; a question has its answer once it `isAnswered`. Without one, say what the keys do. */
+export function showCaption(caption: Caption | undefined, isAnswered: boolean, isLast: boolean): void {
   const strip = find("#caption");
   strip.className = !caption ? "" : caption.answer && !isAnswered ? "question" : "told";
-  const words = !caption ? [make("small", "soft", "Space goes on to the next caption; → and ← make single steps.")] :
+  const hint = isLast ? "This is the end; B goes back to the last caption." : "Space goes on to the next caption; → and ← make single steps.";
+  const words = !caption ? [make("small", "soft", hint)] :
     !caption.answer ? [caption.text] :
     isAnswered ? [make("small", "", caption.text), make("b", "", "Answer: "), caption.answer] :
     [make("b", "", "Guess first: "), caption.text];

@@ -155,7 +155,7 @@ export class Player {
     if (step.lights !== this.lights || step.is_end) showLights(step, (number) => this.goToStep(number));
     this.lights = step.is_end ? null : step.lights;
     showHeadline(step, together);
-    if (this.story.captions.length) showCaption(this.caption, this.isAnswered);
+    if (this.story.captions.length) showCaption(this.caption, this.isAnswered, this.at === this.last);
     find("#legend").textContent = step.left_out || [...new Set(step.devices.map((view) => view.legend))].join(" ").trim();
     this.showPosition();
     const hasDetails = (this.hasState || this.story.sources.length > 0) && !step.left_out;

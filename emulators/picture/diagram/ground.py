@@ -36,13 +36,17 @@ def stretch(grid: Grid, span: Span) -> tuple[float, float]:
 
 
 def times(grid: Grid, history: EventIndex) -> Iterator[Shape]:
-    """Return the time axis. A round that has no room for its word has only its number."""
+    """Return the time axis. A round that has no room for its word has only its number.
+
+    The last time is always written.
+    """
     every = 1 if grid.column >= _TICK or grid.is_fitted else math.ceil(7 / grid.column)
     ticks: list[tuple[float, str]] = []
     for row in grid.rows[::every]:
         if not ticks or ticks[-1][1] != history.times[row]:
             ticks.append((max(grid.left, grid.x(row) - grid.column / 2), history.times[row]))
-    free = 0.0
+    free, (last_x, last) = 0.0, ticks[-1] if ticks else (0.0, "")
+    reserved = min(last_x + 0.25, grid.width - text_width(last) - 0.2)
     for (x, whole), (after, _) in pairwise([*ticks, (grid.width, "")]):
         is_tight = x + text_width(whole) + 0.5 > after
         if is_tight and x == grid.left and not grid.is_fitted and ticks[1:]:
@@ -50,8 +54,8 @@ def times(grid: Grid, history: EventIndex) -> Iterator[Shape]:
         text = whole.removeprefix("round ") if is_tight and free else whole
         start = min(x + 0.25, grid.width - text_width(text) - 0.2)
         if not free and is_tight:
-            start = max(0.2, min(start, after - text_width(text) - 0.4))
-        if is_written := start >= free:
+            start = max(0.2, min(start, after - text_width(text) - 0.5))
+        if is_written := after == grid.width or free <= start <= reserved - text_width(text) - 0.4:
             free = start + text_width(text) + 0.6
             yield Shape("text", (start, TOP / 2), "muted", text=text)
         if x > grid.left and (is_written or whole.startswith("round")):

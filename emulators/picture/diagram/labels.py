@@ -18,6 +18,8 @@ LINE = 1.2
 WIDEST, _NARROW = 20.0, 8.0
 _WRAPPED, _CUT, _NEEDLESSLY_CUT = 0.9, 2.0, 12.0
 """A further line of a label, or cutting all of it, is as bad as covering so many arrows."""
+NO_OWNER = -2
+"""The owner of a label that covers nothing for free."""
 _EQUAL = 0.001
 _SHARES = 0.5, 0.35, 0.65, 0.2, 0.8, 0.1, 0.9
 """Parts of its way at which an arrow may have its label."""
@@ -54,7 +56,7 @@ class Labels:
         self._area = area
 
     def add(
-        self, text: str, style: Style, places: Places, most: float = math.inf, owner: int = -2
+        self, text: str, style: Style, places: Places, most: float = math.inf, owner: int = NO_OWNER
     ) -> Box | None:
         """Write a text at its cheapest place, if that costs less than `most`; return its box."""
         best = None
@@ -82,7 +84,7 @@ class Labels:
         x = max(area.x, min(middle.x - width / 2, area.x + area.width - width))
         y = max(area.y, min(middle.y - height / 2, area.y + area.height - height))
         moved = math.hypot(x + width / 2 - middle.x, y + height / 2 - middle.y)
-        return Box(x, y, width, height), cost + moved
+        return Box(x, y, width, height), cost + 2 * moved
 
     def _costs(
         self, boxes: list[tuple[Box, float]], owner: int, most: float

@@ -17,7 +17,7 @@ from emulators.picture.description import NOBODY, Focus, Step
 from emulators.picture.diagram import ground
 from emulators.picture.diagram.grid import TOP, Grid, answer_of, operation_text
 from emulators.picture.diagram.ground import ink_of, stretch
-from emulators.picture.diagram.labels import WIDEST, Labels, Obstacle, Style, along, around
+from emulators.picture.diagram.labels import NO_OWNER, WIDEST, Labels, Obstacle, Style, along, around
 from emulators.picture.drawing import Shape, text_width
 from emulators.picture.history import FLYING, LOST, RECEIVED, Arrow, EventIndex, Span
 from emulators.picture.history import NOBODY as UNDELIVERABLE
@@ -87,7 +87,7 @@ class Diagram:
         self.spots: dict[int, Point] = {}
         self.bars: dict[int, Box] = {}
         self.labels = Labels(Box(grid.left, TOP, grid.width - grid.left - 0.2, grid.bottom - TOP))
-        self._said: set[int] = set()
+        self._said: set[tuple[int, str]] = set()
         self._radius = max(0.11, min(0.3, 0.3 * grid.column, 0.2 * grid.lane))
         self._half = min(1.1, max(0.62, 0.27 * grid.lane))
         spans = [span for span in history.spans if grid.shows(span)]
@@ -228,8 +228,11 @@ class Diagram:
             obstacles.append(Obstacle(tip, tip, 2 * cost))
 
     def _message_labels(self, lines: Sequence[Line]) -> None:
-        """Say what messages are, the weighty and the latest first; those of a group only once."""
-        device, is_fitted = self._choices.device, self.grid.is_fitted
+        """Say what messages are, the weighty and the latest first; those of a group only once.
+
+        One that has arrived as another one says both. No label covers one that is on its way.
+        """
+        device, is_fitted, rows = self._choices.device, self.grid.is_fitted, self._history.rows
 
         def order(line: Line) -> tuple[int, bool, bool, float]:
             is_foreign = device not in (line.arrow.source, line.arrow.destination)
@@ -238,15 +241,17 @@ class Diagram:
         lines = sorted((line for line in lines if line.relation != CONCURRENT), key=order)
         for line in lines if is_fitted else lines[:_MOST_LABELS]:
             arrow, weight, ink = line.arrow, line.weight, ink_of(line.arrow.source)
-            text = "✗ " * (weight == 3) + self._history.rows[arrow.start].text
+            sent = rows[arrow.start].text
+            got = rows[arrow.end or arrow.start].text if line.fate == RECEIVED else sent
+            text = "✗ " * (weight == 3) + (sent if got == sent else f"{got} instead of {sent}")
+            said, owner = (arrow.group, got), NO_OWNER if line.fate == FLYING else arrow.group
             style = {3: _WRONG, 2: Style("on_color", ink, ink, True)}.get(weight)
             arc = Box(*line.top, 0, line.rise)
             places = around(arc, 0.35) if line.rise else along(line.tail, line.tip, self.grid.lane)
             most = math.inf if weight else 2.9 if is_fitted else 0.85
-            if arrow.group not in self._said and self.labels.add(
-                text, style or Style(ink, outline=ink), places, most, arrow.group
-            ):
-                self._said.add(arrow.group)
+            style = style or Style(ink, outline=ink)
+            if said not in self._said and self.labels.add(text, style, places, most, owner):
+                self._said.add(said)
 
     # -- events
 

@@ -34,6 +34,7 @@ _NOTES = {
     "enter": "enters",
     "leave": "leaves",
     "cut": "records",
+    "end": "ends",
     "fail": "fails",
     "crash": "crashes",
     "lose": "lost",

@@ -4,14 +4,19 @@ import itertools
 
 import pytest
 
+from emulators.picture.description import Focus
+from emulators.picture.drawing import text_width
 from tests.framework.picture.diagrams import (
     CONFLICT,
     CROWD,
+    GIVEN_UP,
     HALL,
+    LIE,
     PHONE,
     REGISTER,
     TALK,
     drawn,
+    failing,
     history_of,
     relation_to,
     story,
@@ -47,6 +52,23 @@ def test_a_failure_is_fitted_with_its_true_rounds_and_its_decisive_message():
     assert {0, 52, 58} <= diagram.spots.keys() <= {0, *range(45, 59)}
     assert {"round 8", "decides A", "▸ Folded: 9"} <= {*texts(diagram)}
     assert any(text.startswith("✗ Vote 19") for text in texts(diagram))
+
+
+def test_a_message_that_was_changed_says_what_has_arrived():
+    assert {"yes", "no instead of yes"} <= {*texts(drawn(failing(LIE, Focus((0, 1, 2, 3), (0, 1, 2)))))}
+
+
+def test_an_operation_that_was_given_up_has_room_for_its_text():
+    diagram = drawn(GIVEN_UP, viewport=PHONE)
+    assert diagram.bars[0].width > text_width("write 101", bold=True)
+    assert "not finished" in texts(diagram)
+
+
+def test_the_time_of_the_last_event_is_always_written():
+    for number in range(20, 40):
+        assert history_of(TALK).times[number].removeprefix("round ") in {
+            text.removeprefix("round ") for text in texts(drawn(TALK, number, HALL._replace(column=0.5)))
+        }
 
 
 def test_operations_are_bars_that_tell_their_results():
