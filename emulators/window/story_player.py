@@ -173,6 +173,9 @@ class StoryPlayer(QObject):
     def _seek(self, stops: StepFilter, forwards: bool) -> None:
         position, found = self._moment[0], self._next_stop(stops, forwards)
         step = self._steps[found]
+        if any((told < (found, 0)) == forwards for told in self._told(forwards)):
+            self._go((min if forwards else max)(self._told(forwards)))  # past no caption
+            return
         self.go_to(found)
         if step.event < 0 and abs(found - position) != 1:
             self.reported.emit(

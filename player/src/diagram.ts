@@ -113,8 +113,8 @@ export class Diagram {
       this.add("polygon", [...head, baseX + x, baseY + y, baseX - x, baseY - y], "", ink, { opacity });
     }
     if (isFaint) return;
-    this.labels.obstacles.push([...tail, ...rise ? top : tip, 1 + weight, arrow.group], [...tip, ...tip, 2 + 2 * weight]);
-    if (rise) this.labels.obstacles.push([...top, ...tip, 1 + weight, arrow.group]);
+    this.labels.obstacles.push([...tail, ...rise ? top : tip, 1 + weight, ownerOf(arrow, weight)], [...tip, ...tip, 2 + 2 * weight]);
+    if (rise) this.labels.obstacles.push([...top, ...tip, 1 + weight, ownerOf(arrow, weight)]);
   }
 
   private messageLabels(all: Line[]): void {
@@ -125,7 +125,7 @@ export class Diagram {
     for (const { arrow, fate, weight, tail, tip, rise } of isFitted ? lines : lines.slice(0, 6)) {
       const sent = this.story.rows[arrow.start]!.text, got = fate === "received" ? this.story.rows[arrow.end!]!.text : sent;
       const [ink, text] = [inkOf(arrow.source), (weight === 3 ? "✗ " : "") + (got === sent ? sent : `${got} instead of ${sent}`)];
-      const [said, owner] = [`${arrow.group} ${got}`, fate === "flying" ? undefined : arrow.group];
+      const [said, owner] = [`${arrow.group} ${got}`, fate === "flying" ? undefined : ownerOf(arrow, weight)];
       const style = weight === 3 ? WRONG : weight === 2 ? { ...WRONG, fill: ink, outline: ink } : { ink, outline: ink };
       const places = rise ? around([(tail[0] + tip[0]) / 2, tail[1] - rise, 0, rise], 0.35) : along(tail, tip, this.grid.lane);
       if (!this.said.has(said) && this.labels.add(text, style, places, weight ? Infinity : isFitted ? 2.9 : 0.85, owner))
@@ -232,6 +232,10 @@ export class Diagram {
       if (right - left > 2) this.labels.add(text, { ink: "bad" }, around(box, 0.2), 3);
     }
   }
+}
+
+function ownerOf(arrow: Arrow, weight: number): number {
+  return weight === 3 ? -3 : arrow.group;
 }
 
 function towards([x, y]: Point, [otherX, otherY]: Point, distance: number): Point {

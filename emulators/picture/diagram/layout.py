@@ -17,7 +17,15 @@ from emulators.picture.description import NOBODY, Focus, Step
 from emulators.picture.diagram import ground
 from emulators.picture.diagram.grid import TOP, Grid, answer_of, operation_text
 from emulators.picture.diagram.ground import ink_of, stretch
-from emulators.picture.diagram.labels import NO_OWNER, WIDEST, Labels, Obstacle, Style, along, around
+from emulators.picture.diagram.labels import (
+    NO_OWNER,
+    WIDEST,
+    Labels,
+    Obstacle,
+    Style,
+    along,
+    around,
+)
 from emulators.picture.drawing import Shape, text_width
 from emulators.picture.history import FLYING, LOST, RECEIVED, Arrow, EventIndex, Span
 from emulators.picture.history import NOBODY as UNDELIVERABLE
@@ -66,6 +74,11 @@ class Line(NamedTuple):
     rise: float
     relation: str
     weight: int
+
+    @property
+    def owner(self) -> int:
+        """Whose label may cover it: that of its group, but of a decisive one only its own."""
+        return NO_OWNER - 1 if self.weight == 3 else self.arrow.group
 
     @property
     def top(self) -> Point:
@@ -224,7 +237,7 @@ class Diagram:
         if not is_faint:
             way = (tail, line.top, tip) if rise else (tail, tip)
             cost, obstacles = 1.0 + weight, self.labels.obstacles
-            obstacles += [Obstacle(*part, cost, arrow.group) for part in pairwise(way)]
+            obstacles += [Obstacle(*part, cost, line.owner) for part in pairwise(way)]
             obstacles.append(Obstacle(tip, tip, 2 * cost))
 
     def _message_labels(self, lines: Sequence[Line]) -> None:
@@ -244,7 +257,7 @@ class Diagram:
             sent = rows[arrow.start].text
             got = rows[arrow.end or arrow.start].text if line.fate == RECEIVED else sent
             text = "✗ " * (weight == 3) + (sent if got == sent else f"{got} instead of {sent}")
-            said, owner = (arrow.group, got), NO_OWNER if line.fate == FLYING else arrow.group
+            said, owner = (arrow.group, got), NO_OWNER if line.fate == FLYING else line.owner
             style = {3: _WRONG, 2: Style("on_color", ink, ink, True)}.get(weight)
             arc = Box(*line.top, 0, line.rise)
             places = around(arc, 0.35) if line.rise else along(line.tail, line.tip, self.grid.lane)

@@ -18,7 +18,7 @@ _DEPTH = 3
 _MOST_HEARD = 4
 """Messages of one kind that a device has collected; of more, only some are shown."""
 _FEW_ROWS = 14
-"""Events from which on only the decisive message is followed further back."""
+"""Events from which on causes are added to the decisive message only."""
 _MOST_FAULTS = 2
 _MOST_CLASSES, _MOST_LETTERS = 2, 20
 """Classes of messages that the count of the rest names, and letters of their names together."""
@@ -204,7 +204,8 @@ def focus_on(
         else:
             senders = {event.source for event in chosen}
             choice.add_words_of([lane for lane in unseen if lane not in senders], chosen[0])
-        receipts = choice.add_causes((event for event in deeds if event.row in noted), named)
+        caused = [event for event in deeds if event.row in noted and len(choice.rows) < _FEW_ROWS]
+        receipts = choice.add_causes(caused, named)
         receipts = (receipts if len(choice.rows) < _FEW_ROWS else []) + [*filter(None, [decisive])]
         for _ in range(0 if is_missing else _DEPTH - 1):
             receipts = choice.add_triggers(receipts)

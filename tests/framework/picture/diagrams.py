@@ -89,7 +89,9 @@ REGISTER = failing(
     ),
     Focus((*range(7),), (1, 2, 3), (4, 6), 6, "Folded: 64 messages", ((6, "fits no order"),)),
 )
-_TWO_FACED = story(3, ("send", 1, 0, 1, "yes"), ("send", 2, 0, 2, "yes"), ("receive", 1), ("receive", 2))
+_TWO_FACED = story(
+    3, ("send", 1, 0, 1, "yes"), ("send", 2, 0, 2, "yes"), ("receive", 1), ("receive", 2)
+)
 LIE = replace(_TWO_FACED, rows=(*_TWO_FACED.rows[:-1], replace(_TWO_FACED.rows[-1], text="no")))
 GIVEN_UP = failing(
     story(2, ("invoke", 1, "write 101"), *[("invoke", 1, "read")] * 2, ("respond", 1, "7")),

@@ -55,7 +55,9 @@ def test_a_failure_is_fitted_with_its_true_rounds_and_its_decisive_message():
 
 
 def test_a_message_that_was_changed_says_what_has_arrived():
-    assert {"yes", "no instead of yes"} <= {*texts(drawn(failing(LIE, Focus((0, 1, 2, 3), (0, 1, 2)))))}
+    assert {"yes", "no instead of yes"} <= {
+        *texts(drawn(failing(LIE, Focus((0, 1, 2, 3), (0, 1, 2)))))
+    }
 
 
 def test_an_operation_that_was_given_up_has_room_for_its_text():
@@ -67,7 +69,8 @@ def test_an_operation_that_was_given_up_has_room_for_its_text():
 def test_the_time_of_the_last_event_is_always_written():
     for number in range(20, 40):
         assert history_of(TALK).times[number].removeprefix("round ") in {
-            text.removeprefix("round ") for text in texts(drawn(TALK, number, HALL._replace(column=0.5)))
+            text.removeprefix("round ")
+            for text in texts(drawn(TALK, number, HALL._replace(column=0.5)))
         }
 
 

@@ -63,3 +63,11 @@ def test_a_story_is_exported_as_a_page_with_its_captions(shown, tmp_path):
 def test_the_end_of_a_run_is_not_counted_as_a_step(shown):
     steps = sum(step.event >= 0 for step in shown.session.story.steps)
     assert shown.footer.label.text() == f"step 0 of {steps}"
+
+
+def test_next_change_goes_past_no_question(shown):
+    for _ in range(5):
+        if "Who is next?" in told(shown, Key.Key_C)[1]:
+            break
+    assert shown.session.snapshot.position == 5
+    assert told(shown, Key.Key_C) == (5, "Answer: Device 1.")
