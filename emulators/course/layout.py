@@ -128,7 +128,7 @@ class Layout:
         if 2 * known.count(common) <= len(known):
             return ()
         found = {}
-        bottom = min(5.0, max(3.4, 0.3 * known.count(common)))
+        bottom = max(3.4, known.count(common) * min(0.3, 5.3 / len(known)))
         for below, arc in ((True, bottom), (False, min(2.4, 6 - bottom))):
             group = [index for index, role in enumerate(known) if (role == common) == below]
             for number, index in enumerate(group):

@@ -3,7 +3,7 @@
 import type { Link, Pill, Saying, Table } from "./board";
 import type { Shape } from "./drawing";
 import { MOST_DISCS } from "./placing";
-import { abs, around, type Box, centerOf, crosses, distance, grown, isInside, type Line, max, min, movedInto, partWay, type Point, type Sheet, towards } from "./sheet";
+import { abs, around, type Box, centerOf, crosses, distance, grown, isInside, type Line, max, min, movedInto, overlaps, partWay, type Point, type Sheet, towards } from "./sheet";
 
 const [MOST_PILLS, MOST_PLAIN, MOST_FLIGHTS] = [4, 12, 200];
 const BENDS = [0, 2.4, -2.4, 4.5, -4.5, 7, -7];
@@ -188,6 +188,11 @@ export class LinkLayout {
       const box = this.near(way, shares, GAPS, sizeOf(saying), lines) ??
         this.apart(along(way, share), sizeOf(saying), shifts, lines, pen.ink!);
       if (box) return this.pill(row, saying, box, pen.ink!, way[0]);
+    }
+    const { whole, taken } = this.sheet;
+    for (const saying of this.pills(row).sayings) {
+      const box = movedInto([Infinity, Infinity, ...sizeOf(saying)], whole);
+      if (box[2] <= whole[2] && !taken.some((other) => overlaps(box, other))) return this.pill(row, saying, box, pen.ink!, way[0]);
     }
   }
 

@@ -32,8 +32,11 @@ export class Sheet {
   readonly front: Piece[] = [];
   readonly taken: Box[] = [];
   readonly written: Box[] = [];
+  frame: Box;
 
-  constructor(public frame: Box) {}
+  constructor(readonly whole: Box) {
+    this.frame = whole;
+  }
 
   isFree(box: Box, lines: Line[] = []): boolean {
     return isInside(box, grown(this.frame, 0.01)) && !this.taken.some((other) => overlaps(box, other)) &&

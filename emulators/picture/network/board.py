@@ -158,12 +158,12 @@ def _kind(view: DeviceView) -> str:
 
 def _face(view: DeviceView, usual: str, is_on_ring: bool, has_arrows: bool) -> Face:
     """Return what is written beside a device: nothing that its disc or an arrow says, nor the
-    `usual` kind of devices if it has marks.
+    `usual` kind of devices if it has marks, nor in a table any kind beside a role.
     """
     kind = _kind(view)
     roles = [mark.text for mark in view.marks if mark.kind == "role"]
     is_plain = is_on_ring or kind.lower() in ("device", view.label, *roles)
-    is_plain = is_plain or (kind == usual and bool(view.marks))
+    is_plain = is_plain or (kind == usual and bool(view.marks)) or (bool(roles) and not has_arrows)
     marks = tuple(
         mark
         for mark in view.marks

@@ -285,7 +285,7 @@ class LinkLayout:
                 self._say(link, way, share)
 
     def _say(self, link: Link, way: Way, share: float) -> None:
-        """Put as much as has room of what a message says: close to it, or else wherever it can."""
+        """Put as much as has room of what a message says: close to it, far off, or in a corner."""
         sayings = self._pills(link.row).sayings
         is_column = self._table and not self._table.is_row
         shares = () if is_column else (share, share - 0.15, share + 0.15)
@@ -298,6 +298,13 @@ class LinkLayout:
                 if box:
                     self._pill(link.row, saying, box, link.pen.ink, way.start)
                     return
+        for saying in sayings:
+            box = Box(math.inf, math.inf, *_size(saying)).moved_into(self._sheet.whole)
+            if box.width <= self._sheet.whole.width and not any(
+                map(box.overlaps, self._sheet.taken)
+            ):
+                self._pill(link.row, saying, box, link.pen.ink, way.start)
+                return
 
     def _pill(self, row: int, saying: Saying, box: Box, ink: str, source: Point | None) -> None:
         """Put what a message says into a box. One that is at hand comes from a `source`."""

@@ -36,10 +36,10 @@ class Piece(NamedTuple):
 
 
 class Sheet:
-    """Lines in the `back`, discs and texts in the `front`, and the `frame` that is left."""
+    """Lines in the `back`, discs and texts in the `front`, and the `frame` left of the `whole`."""
 
     def __init__(self, frame: Box) -> None:
-        self.frame = frame
+        self.whole = self.frame = frame
         self.back: list[Piece] = []
         self.front: list[Piece] = []
         self.taken: list[Box] = []

@@ -181,6 +181,13 @@ def test_the_message_at_hand_is_said_in_full_beside_a_table(arrangement):
     assert text in texts(picture_of(step, [replace(event("receive"), text=text)]))
 
 
+def test_a_message_is_said_in_the_last_line_if_a_table_fills_the_frame():
+    step = replace(step_of([VALUES] * 10, "column"), rows=1, event=0)
+    assert "Hello there" in texts(
+        picture_of(step, [replace(event("receive"), text="Hello there")], size=HALLS[0])
+    )
+
+
 def test_a_message_does_not_cover_a_pointer():
     step = replace(step_of([{"points": {"vote": 2}}, {}, {}]), rows=1, event=0)
     picture = picture_of(step, [event("receive")])
