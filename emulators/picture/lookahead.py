@@ -28,7 +28,7 @@ from emulators.trace.events import Trace
 _BEFORE = 24
 """Steps before the one asked for that are described too, for who goes back from there."""
 _MOST_KEPT = 5000
-_UNREPEATABLE = "shown before the device acts: this program does something else each time"
+_UNREPEATABLE = "shown before the device acts: the run could not be repeated"
 
 
 class Lookahead:
@@ -97,12 +97,11 @@ class Lookahead:
             for place in range(heard, len(trace)):
                 narrator.on_event(trace[place])
             narrator.pause()
-            step = narrator.end() if stepper.ended else narrator.steps[stepper.position]
+            step = narrator.end() if stepper.ended else narrator.steps[max(narrator.steps)]
             self.findings = findings_of(result_so_far(config, emulator), narrator)
         self._follower, self.rows = (trace, narrator, len(trace)), narrator.rows
         self.files.update(narrator.looks.files)
-        self._known.clear()
-        return judged(structs.replace(step, detail=_UNREPEATABLE), self.findings)
+        return judged(structs.replace(step, number=stepper.position, detail=_UNREPEATABLE), self.findings)
 
     def next_stop(
         self, config: RunConfig, stepper: Stepper, steps: range, stops: StepFilter

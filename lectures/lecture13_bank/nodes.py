@@ -258,7 +258,7 @@ class Node(Device):
 
     def appearance(self) -> dict[str, str]:
         """Return the name of the node, which has its number in the script."""
-        return {"name": f"node {self.number}" if self._is_created else "a new node"}
+        return {"name": f"node {self.number}" if self._is_created else "new node"}
 
     def print_result(self) -> None:
         """Print the balance, if the node was created."""
