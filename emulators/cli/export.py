@@ -22,7 +22,7 @@ def main(arguments: list[str]) -> int:
     """Export a run; return 1 if the program does something else than the recording."""
     options = _parser().read(arguments)
     check_path(options.to, *FORMATS, ".png")
-    data, divergence = _data(options.recording, options)
+    data, divergence = _data(options.recording, options, options.to)
     try:
         if options.to.suffix.lower() == ".png":
             from emulators.start.bootstrap import ensure
@@ -59,7 +59,7 @@ def _with_page(options: argparse.Namespace, page: Path, command: Callable[[], in
         if _identity(recording) in (None, before):
             print(f"No run to show, so {page} was not written", file=sys.stderr)
             return status
-        data, divergence = _data(recording, options)
+        data, divergence = _data(recording, options, page)
     try:
         write(data, page)
     except OSError as error:
@@ -71,9 +71,10 @@ def _with_page(options: argparse.Namespace, page: Path, command: Callable[[], in
     return status
 
 
-def _data(recording: Path, options: argparse.Namespace) -> tuple[dict[str, Any], str]:
+def _data(recording: Path, options: argparse.Namespace, to: Path) -> tuple[dict[str, Any], str]:
+    checks, for_page = tuple(options.checks), to.suffix.lower() == ".html"
     with Progress("Repeating the run, to export it"):
-        return recorded_data(recording, options.exercises, tuple(options.checks))
+        return recorded_data(recording, options.exercises, checks, for_page=for_page)
 
 
 def _identity(file: Path) -> tuple[int, int] | None:

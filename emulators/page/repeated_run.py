@@ -16,9 +16,16 @@ from emulators.simulation.watchdog import rare_garbage_collection
 from emulators.trace.recording import Recorded
 
 
-def run_again(config: RunConfig, recorded: Recorded | None = None) -> tuple[dict[str, Any], str]:
-    """Repeat a run; return its data, and where the program diverges from its recording."""
+def run_again(
+    config: RunConfig, recorded: Recorded | None = None, *, for_page: bool = True
+) -> tuple[dict[str, Any], str]:
+    """Repeat a run; return its data, and where the program diverges from its recording.
+
+    Data that are not `for_page` serve all other formats.
+    """
     recorder = RunRecorder(explains=True)
+    if not for_page:
+        recorder.leave_out_devices()
     with (
         without_output(),
         rare_garbage_collection(),
@@ -30,7 +37,11 @@ def run_again(config: RunConfig, recorded: Recorded | None = None) -> tuple[dict
 
 
 def recorded_data(
-    recording: Path, exercises: Path | None = None, checks: tuple[str, ...] = ()
+    recording: Path,
+    exercises: Path | None = None,
+    checks: tuple[str, ...] = (),
+    *,
+    for_page: bool = True,
 ) -> tuple[dict[str, Any], str]:
     """Return the data of a recorded run, and where the program diverges from the recording.
 
@@ -39,7 +50,8 @@ def recorded_data(
     recorded = read_recording(recording, exercises)
     try:
         config = config_of(recorded.header, exercises)
-        data, divergence = run_again(with_promises(replace(config, checks=checks)), recorded)
+        judged = with_promises(replace(config, checks=checks))
+        data, divergence = run_again(judged, recorded, for_page=for_page)
         if divergence:
             check_damage(config, recorded)
         return data, divergence

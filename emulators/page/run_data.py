@@ -40,11 +40,16 @@ class RunRecorder(Observer):
         narrator = self._narrator = Narrator(explains=explains, skipped=skipped, most=most)
         narrator.closely = lambda number: len(narrator.steps) <= MOST_SEEN
         self._result: Result | None = None
+        self._is_playable = True
 
     def watch(self, emulator: Simulation, picture: Picture | None = None) -> None:
         """Take note of the devices before they begin; `picture` is that of their lecture."""
         self._narrator.watch(emulator, picture or Picture())
         emulator.before_close.append(self._narrator.scene.keep_looks)
+
+    def leave_out_devices(self) -> None:
+        """Keep only what a diagram or a table of the events needs, which takes much less time."""
+        self._narrator.closely, self._is_playable = (lambda number: number == 0), False
 
     def show_only(self, *folders: Path) -> None:
         """Leave out the code and the local variables of all files but those in some folders."""
@@ -75,7 +80,7 @@ class RunRecorder(Observer):
         self, result: Result, verdict: Verdict | None = None, about: str = ""
     ) -> dict[str, Any]:
         """Return the run as JSON values."""
-        return data_of(self.story(result, verdict, about))
+        return data_of(self.story(result, verdict, about), self._is_playable)
 
     def data_with(self, wrong: Violation | None) -> dict[str, Any]:
         """Return the data after the `end`, with a violation found afterwards as the verdict."""
@@ -92,14 +97,14 @@ class RunRecorder(Observer):
         return self.data(self._result, Verdict(BAD, headline, notes, [judgement, *others], ending))
 
 
-def data_of(story: Story) -> dict[str, Any]:
+def data_of(story: Story, is_playable: bool = True) -> dict[str, Any]:
     """Return a story as JSON values: packed for the player, and as a table with its verdict."""
     end = story.steps[-1]
     text = end.verdict or "".join(part.text for part in end.sentence)
     return {
         "title": story.title,
         "about": story.about,
-        "story": packed(illustrated(story)),
+        "story": packed(illustrated(story) if is_playable else story),
         **event_table(story.rows, len(end.devices)),
         "properties": [
             {"name": light.name, "holds": light.holds, "text": light.text} for light in end.lights

@@ -101,7 +101,9 @@ class Lookahead:
             self.findings = findings_of(result_so_far(config, emulator), narrator)
         self._follower, self.rows = (trace, narrator, len(trace)), narrator.rows
         self.files.update(narrator.looks.files)
-        return judged(structs.replace(step, number=stepper.position, detail=_UNREPEATABLE), self.findings)
+        return judged(
+            structs.replace(step, number=stepper.position, detail=_UNREPEATABLE), self.findings
+        )
 
     def next_stop(
         self, config: RunConfig, stepper: Stepper, steps: range, stops: StepFilter

@@ -66,7 +66,7 @@ class Inspector(QWidget):
         if device is None or snapshot is None or not self.isVisible():
             return
         results = snapshot.ended and session.selected_device == NONE and _RESULTS in snapshot.output
-        name = named(device.index, session.names).text
+        name = device.name or f"device {device.index}"
         self.tabs.setTabText(0, "Results" if results else f"State of {name}")
         place = None if results else device.place
         self.code_tab.setVisible(place is not None)

@@ -81,7 +81,7 @@ class Looks:
             state.UNSEEN if stacks is None else self._tree(device, stacks),
             self.place_of(frames),
             self._layout.partners(device) or (),
-            self._legends[kind],
+            self._legends[kind] if "text" in own else "",
         )
 
     def place_of(self, frames: Sequence[FrameType]) -> Place | None:
