@@ -175,7 +175,7 @@ class Focus(Struct, frozen=True):
 class Failure(Struct, frozen=True):
     """What has gone wrong first: a `title` such as a property's name, and one sentence.
 
-    `waits` says who waits for whom.
+    `waits` says who waits for whom. A `heading` stands before the sentence in place of the title.
     """
 
     title: str
@@ -184,6 +184,7 @@ class Failure(Struct, frozen=True):
     devices: tuple[int, ...] = ()
     focus: Focus | None = None
     waits: tuple[tuple[int, int], ...] = ()
+    heading: str = ""
 
 
 class Broadcast(Struct, frozen=True):

@@ -97,7 +97,7 @@ class FailureStrip(Strip):
         failure = snapshot.step.failure
         if failure is None:
             return []
-        title = Span(f"✗ {failure.title}: ", size, theme.bad, bold=True)
+        title = Span(f"✗ {failure.heading or failure.title}: ", size, theme.bad, bold=True)
         return [title, *spans_of(failure.sentence, theme, size, theme.text)]
 
     def ground(self, theme: Theme) -> str:

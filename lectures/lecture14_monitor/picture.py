@@ -26,9 +26,8 @@ def _marks(device: object) -> dict[str, Any]:
 
 def _holds_in_library(device: object) -> bool:
     """Return whether a device leaves the token to the library's protocol, which has it."""
-    from emulators.monitor.suzuki_kasami import Protocol
-
-    return any(isinstance(part, Protocol) and part.holds for part in vars(device).values())
+    parts = vars(device).values()  # not by its class: an import would hand the library out
+    return any(kept(part, "holds") is True for part in parts)
 
 
 def _message_marks(message: object) -> dict[str, Any]:

@@ -43,6 +43,7 @@ export interface Focus {
 
 export interface Failure {
   title: string; sentence: Sentence; step: number; devices: number[]; focus: Focus | null; waits: [number, number][];
+  heading: string;
 }
 
 export interface Broadcast { sentence: Sentence; rows: number[] }

@@ -17,7 +17,7 @@ export function showHeadline(step: Step, together: boolean): void {
   find("#headline").className = step.is_end ? "end" : "";
   find("#detail").textContent = step.detail;
   find("#failure").hidden = !failure;
-  find("#failure").replaceChildren(...failure ? [make("b", "bad", `✗ ${failure.title}:`), " ", ...coloured(failure.sentence)] : []);
+  find("#failure").replaceChildren(...failure ? [make("b", "bad", `✗ ${failure.heading || failure.title}:`), " ", ...coloured(failure.sentence)] : []);
   fit(find("#before"));
   fit(find("#headline"));
 }

@@ -22,7 +22,7 @@ SOLUTIONS = Path(__file__).parents[1] / "solutions"
         (10, 45, 2, "chain [da87, 0dd6, 06b0]; pool 2"),
         (11, 16, 5, "keys [27]; fingers → 6, 2, 4"),
         (12, 2, 0, "seeks 3"),
-        (12, 22, 2, "to 3 → 5; hops to 3 2"),
+        (12, 22, 2, "to 3 → 5; route to 3: 2 hops"),
         (13, 65, 2, "recording; balance 970; snapshot 1 917 + 53"),
         (14, 10, 1, "holds token; counter 2; tasks done 0; queue [2]"),
         (15, 23, 2, "value 101"),

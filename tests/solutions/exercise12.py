@@ -37,7 +37,11 @@ class AodvNode(template.AodvNode):
 
     def appearance(self):
         newest = [*self.cost.items()][-1:]
-        return {"values": {f"hops to {last}": hops for last, (_, hops) in newest}}
+        return {
+            "values": {
+                f"route to {last}:": f"{hops} hop{'s' * (hops > 1)}" for last, (_, hops) in newest
+            }
+        }
 
     # ---- route request
 

@@ -110,7 +110,7 @@ class Failures:
             if focus and focus.decisive >= 0 and self._rows[focus.decisive].kind == "lose":
                 text += f", after {_LOST.format(self._rows[focus.decisive])}"
             text = self._with_liars(text, (row.source for row in heard if row.kind == "receive"))
-        return Failure(title, self._sentence(text), step, blamed, focus)
+        return Failure(title, self._sentence(text), step, blamed, focus, (), f"“{title}” fails")
 
     def _clue(self, past: Past, event: RawEvent, note: str | None = None) -> Clue | None:
         """Return the row of an event; a call has that of an event beside it."""

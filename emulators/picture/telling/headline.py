@@ -76,7 +76,9 @@ def _batch(events: Sequence[EventRow], names: Names) -> Sentence:
     parts = [named(events[0].device, names), Part(f" gets {len(events)} messages at once: ")]
     distinct = {event.text: event for event in events}
     for event in [*distinct.values()][:_MOST_TOLD]:
-        parts += [Part(event.text, event.source or 0, True), Part(", ")]
+        count = sum(other.text == event.text for other in events)
+        parts += [Part(f"{count} × " * (count > 1)), Part(event.text, event.source or 0, True)]
+        parts.append(Part(", "))
     rest = [Part(" …")] if len(distinct) > _MOST_TOLD else []
     return filled("{all}", {"all": (*parts[:-1], *rest)})
 

@@ -203,6 +203,7 @@ class Narrator(Observer):
         self._untrace()
         self._close()
         self._end_handling()
+        self._batch = []
 
     def _opened(self, event: EventRow, frames: list[FrameType]) -> _Open:
         """Begin the step of a message, and follow what its device does with received ones."""

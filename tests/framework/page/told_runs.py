@@ -64,7 +64,9 @@ def _seen(step, last):
         "above": words(step.above),
         "sentence": words(step.sentence),
         "detail": step.detail,
-        "failure": f"✗ {failure.title}: {words(failure.sentence)}" if failure else "",
+        "failure": f"✗ {failure.heading or failure.title}: {words(failure.sentence)}"
+        if failure
+        else "",
         "lights": [f"{signs[light.holds]} {light.title}" for light in step.lights],
     }
 

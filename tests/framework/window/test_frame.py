@@ -76,7 +76,7 @@ def failing(opened, tmp_path):
 
 def test_a_failure_has_a_strip_that_leads_to_it_and_gives_the_diagram_room(failing):
     session, failure = failing.session, failing.session.snapshot.step.failure
-    assert failing.failure.text.startswith(f"✗ {failure.title}: ")
+    assert failing.failure.text.startswith(f"✗ {failure.heading or failure.title}: ")
     QTest.mouseClick(failing.failure, Qt.MouseButton.LeftButton)
     settled(session)
     assert session.snapshot.position == failure.step < failing.footer.slider.maximum()
