@@ -94,7 +94,7 @@ MOVED = {
     "grading.batch.submitted_files": "grading.downloads.paths",
     "grading.runs": "grading.schedules",
     "page.export_formats": "page.html_page page.notebook_cell page.repeated_run page.text_formats",
-    "page.run_data": "picture.sentences check.describe_violations page.event_table",
+    "page.run_data": "picture.sentences check.describe_violations page.event_table runs.verdict",
     "runs.run": "runs.prepared_run runs.recording_reader runs.run_in_steps",
     "todo": "course.unfinished course.class_source course.fingerprints",
     "trace.events": "trace.copies",

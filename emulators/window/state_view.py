@@ -137,7 +137,9 @@ class Lines(QTextBrowser):
 
 
 def _breakable(text: str) -> str:
-    return escape(_JOINTS.sub(_MAY_BREAK, text))
+    """Return a text as HTML that may wrap at its joints; their tiny sign moves no baseline."""
+    joint = f"<span style='font-size:1px'>{_MAY_BREAK}</span>"
+    return joint.join(map(escape, _JOINTS.split(text)))
 
 
 class StateView(Lines):
