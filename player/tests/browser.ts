@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { after, before } from "node:test";
 import { chromium, type Browser, type Page } from "playwright-core";
 
@@ -47,5 +47,6 @@ export async function press(...keys: string[]): Promise<void> {
 }
 
 export function python(...words: string[]): void {
-  execFileSync("python3", words, { cwd: "..", env: { ...process.env, PYTHONHASHSEED: "0" } });
+  const own = resolve("../.venv/bin/python"); // where the tests have installed the packages
+  execFileSync(existsSync(own) ? own : "python3", words, { cwd: "..", env: { ...process.env, PYTHONHASHSEED: "0" } });
 }

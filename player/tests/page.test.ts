@@ -20,7 +20,7 @@ const sentence = async () => (await page.textContent("#sentence"))!;
 test("a page opens at its failure", { skip }, async () => {
   await open(deadlock);
   assert.match(await count(), /^step (\d+) of \1$/);
-  assert.match((await page.textContent("#failure"))!, /^✗ deadlock: /);
+  assert.match((await page.textContent("#failure"))!, /^✗ deadlock: .* wait for the other/);
 });
 
 test("Space, B, Home and End move through the run", { skip }, async () => {

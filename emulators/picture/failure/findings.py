@@ -85,8 +85,9 @@ def _ways(
     ways = []
     is_deadlocked = is_stuck(result) or any(map(_is_deadlock, result.failures))
     for judgement, step in zip(judgements, steps, strict=True):
-        if judgement.violation is not None:
-            is_deadlocked |= judgement.name == DEADLOCK
+        if judgement.violation is not None and judgement.name == DEADLOCK:
+            is_deadlocked = True
+        elif judgement.violation is not None:
             is_of_error = any(event[0] == "fail" for event in judgement.violation.events)
             rank = _FOLLOWS if judgement.violation.at_end or is_of_error else _IN_THE_RUN
             tell = partial(failures.of_violation, title_of(judgement.name), judgement.violation)
