@@ -351,7 +351,7 @@ COMMANDS = {
         Command(
             "together",
             "",
-            "a broadcast is one step, or no longer",
+            "a broadcast as one step, on or off",
             lambda walk, text: walk.switch_broadcasts(),
         ),
         Command(
@@ -438,7 +438,7 @@ def do(walk: Walk, line: str) -> None:
 KEYS = (
     ("space", "one step (also: enter, right, page down)"),
     ("n", "next change: on to the next step that changes what a device shows"),
-    ("t", "together: a broadcast is one step, or no longer"),
+    ("t", "together: a broadcast as one step, on or off"),
     ("o", "only the messages of one device, or of one class"),
     ("f", "fast-forward while held; after a short press, until the next key"),
     ("c", "leave stepping: the run continues to its end, and its results follow"),
