@@ -246,6 +246,7 @@ class SafeProperty(Observer):
     def attach_to(self, run: Simulation) -> SafeProperty:
         """Let the property see the devices of a run; return what is to be told of the run."""
         self._run = run
+        self.judge.note_clocks(run)
         Setbacks.of(run)
         if follows_devices(self.judge):
             run.scheduler.after_step.append(_Ear(self, self._watcher.after_step).hear)

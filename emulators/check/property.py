@@ -27,6 +27,7 @@ from emulators.check.readers import (
 )
 from emulators.check.violation import CannotTell, Missing, Violation
 from emulators.former_names import moved_names
+from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import seconds
 from emulators.trace.copies import IMMUTABLE, all_immutable
 from emulators.trace.events import CHANGE, QUIET, Observer, RawEvent
@@ -118,6 +119,7 @@ class Property(Observer):
     number_of_devices = 0
     violation: Violation | None = None
     _round = 0
+    _drifting_clocks: Mapping[int, DriftingClock] = {}
 
     device: _Computed[Mapping[int, Any]] = _Computed(shown_devices)
     """Copies of the devices that have not crashed, as they are now, by their indices."""
@@ -149,11 +151,21 @@ class Property(Observer):
             return f"in round {self._round}"
         return f"at {seconds(event[1]):.6g} virtual seconds"
 
+    def clock_of(self, device: int) -> DriftingClock:
+        """Return the clock of a device: ``self.clock_of(2).at(event.seconds)`` is what it shows."""
+        return self._drifting_clocks.get(device, DriftingClock())
+
     def attach_to(self, run: Simulation) -> Property | SafeProperty:
         """Return what is to be told of a run in the place of this property."""
         if is_outside(self) or given_code(self):
             return SafeProperty(self, raises=True).attach_to(run)
+        self.note_clocks(run)
         return self
+
+    def note_clocks(self, run: Simulation) -> None:
+        """Keep the clocks of a run for `clock_of`."""
+        if run.clocks:
+            self._drifting_clocks = run.clocks
 
     def begin(self, number_of_devices: int) -> None:
         """Prepare for a run with this number of devices, before its first event."""

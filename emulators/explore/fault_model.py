@@ -230,6 +230,8 @@ def _not_explored(network: Network, faults: Faults) -> Iterator[str]:
         yield "a device that restarts here keeps its stable attributes and its waiting messages"
     if network.corruptions:
         yield "messages that the scenario corrupts on their way are left as they are"
+    if network.clocks:
+        yield "the offsets and drifts of clocks are left out, because a search has no time"
 
 
 _SAMPLE_RUNS = 8

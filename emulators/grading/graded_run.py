@@ -22,6 +22,7 @@ from emulators.check.property import CannotTell, Missing, Property, Violation
 from emulators.Device import Device
 from emulators.errors import Failure, Unresponsive
 from emulators.grading.long_runs import work_of
+from emulators.kernel.drifting_clock import DriftingClock
 from emulators.MessageStub import MessageStub
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import exercise_file
@@ -223,6 +224,11 @@ class GradedRun:
     doubt: CannotTell | None = None
     liars: set[int] = field(default_factory=set)
     stopped_by: str = ""
+    clocks: dict[int, DriftingClock] = field(default_factory=dict)
+
+    def clock_of(self, device: int) -> DriftingClock:
+        """Return the clock that a device had in this run."""
+        return self.clocks.get(device, DriftingClock())
 
     @property
     def work(self) -> int:
@@ -437,6 +443,7 @@ def _as_graded(made: Run, result: Result, output: str, printed: list[str]) -> Gr
         warnings=result.emulator.warnings,
         liars=result.emulator.liars,
         stopped_by=result.emulator.stopped_by,
+        clocks=result.emulator.clocks,
     )
 
 

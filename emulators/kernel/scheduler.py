@@ -22,6 +22,7 @@ from emulators.kernel.coroutines import (
     same_thread,
 )
 from emulators.kernel.decisions import DecisionSource, ReplayDiverged
+from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.this_thread import in_this_thread
 from emulators.kernel.time_units import ticks
 
@@ -123,6 +124,8 @@ class Scheduler:
         """How often a task has read the clock or drawn a number."""
         self.actual_duration: Callable[[int], int] = int
         """Returns how many ticks a wait really takes; by a real clock, more than were requested."""
+        self.clocks: dict[Any, DriftingClock] = {}
+        """The clocks of the owners that do not have the true time."""
         self.switch_directly_timed = False
         self.switch_directly_ready = False
         self.deadline = sys.maxsize
@@ -257,6 +260,15 @@ class Scheduler:
         task = self.task()
         return self.callback_owner if task is None else task.owner
 
+    @contextmanager
+    def on_behalf_of(self, owner: Any) -> Iterator[None]:
+        """Context manager: code that runs outside every task belongs to `owner`."""
+        before, self.callback_owner = self.callback_owner, owner
+        try:
+            yield
+        finally:
+            self.callback_owner = before
+
     def pause(self, duration: int) -> None:
         """Suspend the running task for `duration` ticks.
 
@@ -282,7 +294,15 @@ class Scheduler:
 
     def local_time(self) -> int:
         """Return the time that the running task reads from its clock."""
-        return self.now
+        return self.own_clock().reading(self.now) if self.clocks else self.now
+
+    def own_clock(self) -> DriftingClock:
+        """Return the clock of the code that is running."""
+        return self.clocks.get(self.owner(), DriftingClock())
+
+    def true_duration(self, duration: int) -> int:
+        """Return how many ticks pass until the clock of the running task has gone on so far."""
+        return self.own_clock().true_duration(self.now, duration) if self.clocks else duration
 
     def local_time_after(self, duration: int) -> int:
         """Return the local time at which a wait of `duration` ticks ends."""
@@ -291,6 +311,8 @@ class Scheduler:
     def time_after(self, duration: int) -> int:
         """Return the same moment as `call_at` takes it."""
         actual_duration = self.actual_duration
+        if self.clocks:
+            duration = self.true_duration(duration)
         return self.now + actual_duration(duration)
 
     def yield_until_ready(self) -> None:

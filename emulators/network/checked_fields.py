@@ -161,6 +161,31 @@ def number_between(low: float, high: float = float("inf")) -> Reader:
     return read
 
 
+Range = tuple[float, float]
+"""The lowest and the highest value of a number that is drawn."""
+
+
+def number_or_range(most: float, allowed: str, example: str) -> Reader:
+    """Return a function that reads a number or ``[low, high]``, within `most` on either side of 0.
+
+    `allowed` says that in words, and `example` shows a range.
+    """
+    read_number = number_between(-most, most)
+
+    def read(value: Any) -> float | Range:
+        try:
+            if not isinstance(value, (list, tuple)):
+                return float(read_number(value))
+            low, high = map(read_number, value)
+            if low <= high:
+                return low, high
+        except ValueError:
+            pass
+        raise InvalidValue(f"{allowed}, or a range from low to high, as {example}")
+
+    return read
+
+
 def read_index(value: Any) -> int:
     """Check that a value is the index of a device, and return it."""
     if isinstance(value, bool) or not isinstance(value, int) or value < 0:
@@ -183,7 +208,7 @@ def read_device(value: Any) -> DeviceChoice:
 
 
 def read_devices(value: Any) -> tuple[int, ...] | None:
-    """Read one end of a channel: an index, a list of them, or ``all``, which becomes None."""
+    """Read some devices: an index, a list of them, or ``all``, which becomes None."""
     if value == "all":
         return None
     try:

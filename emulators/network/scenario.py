@@ -25,6 +25,7 @@ from emulators.network.checked_fields import (
     read_time,
     shortened,
 )
+from emulators.network.clocks import ClockRule
 from emulators.network.faults import Corruption, Crash, LinkRule, Partition, Pause
 from emulators.network.latency import Latency, read_latency
 from emulators.network.topology import SHAPES, Topology, read_edges, read_topology
@@ -61,6 +62,7 @@ class Network(ConfigTable):
     crashes: tuple[Crash, ...] = config_field(list_of(Crash.read, "crash"), (), key="crash")
     pauses: tuple[Pause, ...] = config_field(list_of(Pause.read, "pause"), (), key="pause")
     byzantine: tuple[Byzantine, ...] = config_field(list_of(Byzantine.read, "byzantine"), ())
+    clocks: tuple[ClockRule, ...] = config_field(list_of(ClockRule.read, "clock"), (), key="clock")
     stated: frozenset[str] = field(default=frozenset(), compare=False, repr=False)
     """The keys that were given, even with their default: they overrule a lecture's network."""
 
@@ -118,6 +120,8 @@ class Network(ConfigTable):
         for name, rules in (("link", self.links), ("corrupt", self.corruptions)):
             for rule in rules:
                 yield f"[[{name}]]", [*(rule.source or ()), *(rule.destination or ())]
+        for clock in self.clocks:
+            yield "[[clock]]", [*(clock.devices or ())]
         for partition in self.partitions:
             if not isinstance(partition.groups, str):
                 named = [device for group in partition.groups for device in group]
@@ -134,7 +138,7 @@ _SWITCHED_OFF = {
     "duplicate": 0.0,
     "fifo": False,
     "delay_self": True,
-    **dict.fromkeys(("link", "corrupt", "partition", "crash", "pause", "byzantine"), ()),
+    **dict.fromkeys(("link", "corrupt", "partition", "crash", "pause", "byzantine", "clock"), ()),
 }
 
 
@@ -179,7 +183,7 @@ def print_scenarios() -> None:
 
 
 def without_timing(network: Network | None) -> Network | None:
-    """Return a network without latencies and timed faults, or None if nothing remains.
+    """Return a network without latencies, clocks and timed faults, or None if nothing remains.
 
     Topology, FIFO channels and byzantine devices remain: they matter also where schedules have no
     time, as in the model checker.
@@ -199,6 +203,11 @@ def without_timing(network: Network | None) -> Network | None:
         byzantine=network.byzantine,
     )
     return remaining or None
+
+
+def only_clocks(network: Network | None) -> Network | None:
+    """Return a reliable network with the clocks of another one, or None if that has none."""
+    return Network(clocks=network.clocks) if network is not None and network.clocks else None
 
 
 def with_random_parts_drawn(network: Network, devices: int, choices: DecisionSource) -> Network:

@@ -16,7 +16,7 @@ from emulators.errors import Failure, StudentError, location_of_function
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import seconds
-from emulators.network.scenario import Network
+from emulators.network.scenario import Network, only_clocks
 from emulators.processes.codec import Codec, Frame, Malformed, NotSerializable, Transport
 from emulators.processes.history import DeviceHistory
 from emulators.processes.real_time_scheduler import NEVER, RealTimeScheduler
@@ -80,6 +80,7 @@ class ProcessSetup:
             timing=lambda run: RealTiming(run, kind, self),
             seed=self.seed,
             fifo=self.faults.fifo,
+            network=only_clocks(self.faults),
             scheduler=scheduler,
             **options,
         )

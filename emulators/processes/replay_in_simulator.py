@@ -14,7 +14,7 @@ from typing import Any
 from emulators.kernel.decisions import Decision, Intercepted, Seeded
 from emulators.kernel.time_units import ticks
 from emulators.MessageStub import MessageStub
-from emulators.network.scenario import Network
+from emulators.network.scenario import Network, only_clocks
 from emulators.processes.real_time_scheduler import NEVER
 from emulators.processes.real_timing import restore_stable
 from emulators.processes.separate_memory import LOST, IsolatedDevices, ProcessTiming
@@ -43,6 +43,7 @@ def replaying_emulator(
     options.pop("latency", None)
     duplicates = network is not None and network.duplicate > 0
     options["timing"] = lambda run: ReplayedTiming(run, kind, lives, end, duplicates, fifo)
+    options["network"] = only_clocks(network)
     if in_steps:
         return SteppingEmulator(number_of_devices, kind, **options | {"synchronous": False})
     return Simulation(number_of_devices, kind, **options)

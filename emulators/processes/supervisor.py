@@ -47,7 +47,10 @@ _SILENCE = 3.0
 
 # -- faults of a scenario
 
-_SUPPORTED = {"title", "topology", "loss", "duplicate", "latency", "fifo", "delay_self", "crash"}
+_SUPPORTED = {
+    *("title", "topology", "loss", "duplicate", "latency", "fifo", "delay_self"),
+    *("crash", "clock"),
+}
 
 
 def check_scenario_for_processes(network: Network) -> Network:

@@ -25,11 +25,13 @@ from emulators.errors import (
 )
 from emulators.kernel.coroutines import CoroutineBackend
 from emulators.kernel.decisions import Seeded, draw_seed
+from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import Limits, ticks
 from emulators.legacy_syntax import factory_uses_calls
 from emulators.Medium import CallMedium, Medium
 from emulators.MessageStub import MessageStub
+from emulators.network.clocks import draw_clocks
 from emulators.network.scenario import Network, fifo_channels
 from emulators.network.topology import Graph
 from emulators.simulation import notebook_hook, watchdog
@@ -128,6 +130,7 @@ class Simulation(EmulatorStub):
         self.sent = 0
         self.most_messages = self.limits.messages or sys.maxsize
         self.known_types: set[type] = set()
+        self.clocks = draw_clocks(network.clocks if network else (), number_of_devices, self.seed)
 
         self.observers = Observers(self.scheduler, self.when)
         self.findings = Findings(self.scheduler, self.observers, self.when, is_given)
@@ -200,6 +203,7 @@ class Simulation(EmulatorStub):
             kind = ControlledPort if is_controlled else Port
             ports[index] = kind(index, style(index, self), self)
             ports[index].ended = not self.timing.is_local(index)
+        self.scheduler.clocks = {ports[index]: clock for index, clock in self.clocks.items()}
         if self.graph is not None:
             for index, port in ports.items():
                 port.reachable = {near: ports[near] for near in (index, *self.neighbors(index))}
@@ -246,6 +250,10 @@ class Simulation(EmulatorStub):
         """Return the device with an index, or None if there is none yet."""
         port = self.ports.get(index)
         return None if port is None else port.device
+
+    def clock_of(self, index: int) -> DriftingClock:
+        """Return the clock of device `index`, which is the same in all its lives."""
+        return self.clocks.get(index, DriftingClock())
 
     def neighbors(self, index: int) -> list[int]:
         """Return the devices to which device `index` has a channel."""
@@ -412,7 +420,9 @@ class Simulation(EmulatorStub):
         """
         with self.active_run(), self.watchdog:
             for device in self.devices if devices is None else devices:
-                print_result(device, self.ports.get(device._id), self.findings)
+                port = self.ports.get(device._id)
+                with self.scheduler.on_behalf_of(port):
+                    print_result(device, port, self.findings)
 
     def print_statistics(self) -> None:
         """Print totals and averages of the run."""

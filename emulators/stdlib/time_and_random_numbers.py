@@ -2,6 +2,7 @@
 
 The clock is virtual: ``sleep(10)`` takes no real time. Reading it takes a little virtual time and
 lets other tasks run, because some programs wait in a loop until the clock shows a certain time.
+Where a scenario gives a device a clock of its own, it reads that one and sleeps by it.
 
 All random numbers follow from the seed of the run. After ``random.seed(42)`` that module uses a
 generator of its own with this seed, and ``random.Random(42)`` gives the same numbers as always.
@@ -76,7 +77,8 @@ def sleep(duration: float) -> None:
     if duration < 0:
         raise ValueError("sleep length must be non-negative")
     if scheduler.task() is not None:
-        scheduler.pause(scheduler.actual_duration(ticks(duration) or scheduler.clock_read_duration))
+        lasts = scheduler.true_duration(ticks(duration)) or scheduler.clock_read_duration
+        scheduler.pause(scheduler.actual_duration(lasts))
 
 
 def gmtime(moment: float | None = None) -> real_time.struct_time:

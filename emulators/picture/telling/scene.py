@@ -122,7 +122,8 @@ class Scene:
         if frames is None:
             coroutine = port.main.coroutine if port.main else None
             frames = of_program(coroutine.frames()) if coroutine else []
-        look = self._looks.at(port.device, frames, stacks)
+        with self._run.scheduler.on_behalf_of(port):
+            look = self._looks.at(port.device, frames, stacks)
         if frames or self.flags[index] & {"ended", "crashed"}:
             return look
         return look._replace(place=self._seen.get(index, UNSEEN).place)  # the run has ended it

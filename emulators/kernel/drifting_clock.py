@@ -1,0 +1,37 @@
+"""A hardware clock that was set wrong and runs at a rate of its own ([CDK] 14.2)."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from emulators.kernel.time_units import seconds, ticks
+
+_PARTS = 10**12
+"""A rate is a whole number of these parts, so that readings are exact on every computer."""
+
+
+class DriftingClock(NamedTuple):
+    """A clock that shows `offset` seconds when the run begins, and gains `drift` in each second.
+
+    The default one shows the true time.
+    """
+
+    offset: float = 0.0
+    drift: float = 0.0
+
+    def at(self, true_seconds: float) -> float:
+        """Return the seconds that the clock shows at a true time."""
+        return seconds(self.reading(ticks(true_seconds)))
+
+    def reading(self, time: int) -> int:
+        """Return the ticks that the clock shows at a true time in ticks."""
+        return ticks(self.offset) + time * self._rate // _PARTS
+
+    def true_duration(self, time: int, duration: int) -> int:
+        """Return how many true ticks after `time` the clock has gone on by `duration`."""
+        gone = time * self._rate // _PARTS + duration
+        return max(0, -(-gone * _PARTS // self._rate) - time)
+
+    @property
+    def _rate(self) -> int:
+        return _PARTS + round(self.drift * _PARTS)
