@@ -44,12 +44,20 @@ class Device:
     _calls = False
     stable: Sequence[str] = ()
     """Names of attributes that survive a crash, as if they were on a disk."""
+    serves = False
+    """Whether the device is a server, which need not end: the run is over when all is quiet."""
+    lingers = 2.0
+    """Virtual seconds for which busy servers go on after the other devices and the last fault."""
+    time_unit = ""
+    """With ``"seconds"``, its timeouts, timers and `medium.now` are seconds in rounds, too."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         self._id = index
         self._number_of_devices = number_of_devices
         self._medium = callable_medium(medium) if self._calls else medium
         self._finished = False
+        if type(self).time_unit == "seconds":
+            medium._in_seconds = True
 
     def __init_subclass__(cls, **options: Any) -> None:
         super().__init_subclass__(**options)
@@ -102,6 +110,18 @@ _PUBLIC = {"index": "_id", "number_of_devices": "_number_of_devices", "medium": 
 for _name, _slot in _PUBLIC.items():
     setattr(Device, _name, vars(Device)[_slot])
 """Slots and not properties: every message reads them, and reading a slot needs no call."""
+
+
+def serves(device: object) -> bool:
+    """Return whether the class of a device says that it need not end."""
+    return getattr(type(device), "serves", False) is True
+
+
+def lingers(server: object) -> float:
+    """Return the seconds for which a server goes on when only servers are left."""
+    seconds = getattr(type(server), "lingers", None)
+    is_duration = isinstance(seconds, (int, float)) and 0 <= seconds < 1e9
+    return seconds if is_duration else Device.lingers  # type: ignore[return-value]
 
 
 def explain_missing_init(error: BaseException) -> BaseException:

@@ -118,6 +118,14 @@ class EmulatorStub:
         """Call `callback` as device `index` after `delay` rounds or virtual seconds."""
         raise NotImplementedError
 
+    def cancel_timer(self, callback: Callable[[], Any]) -> None:
+        """Cancel the timer that was last set for `callback`."""
+
+    @property
+    def in_rounds(self) -> bool:
+        """Whether the run is synchronous now."""
+        return False
+
     def log(self, index: int, text: str, name: str = "") -> None:
         """Log a line of text, to the log file called `name` if there is one."""
         raise NotImplementedError

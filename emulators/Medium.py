@@ -7,8 +7,44 @@ from typing import Any
 
 from emulators.EmulatorStub import EmulatorStub
 from emulators.errors import StudentError, kind_of
+from emulators.kernel.time_units import ROUND, TICKS_PER_SECOND
 from emulators.legacy_syntax import CallableList
 from emulators.MessageStub import MessageStub
+
+_ROUNDS_PER_SECOND = TICKS_PER_SECOND // ROUND
+
+
+class Timer:
+    """Timer of a device: calls a function when its time is over, and can be used again and again.
+
+    The function runs while the device waits. `is_running` says whether it is still to be called.
+    """
+
+    def __init__(self, medium: Medium, function: Callable[[], Any]) -> None:
+        self._medium, self._function = medium, function
+        self.is_running = False
+
+    def start(self, delay: float) -> None:
+        """Call the function after `delay` from now, and not when it was due before."""
+        self.cancel()
+        medium = self._medium
+        # The run tells a student what is wrong with a function that is none.
+        ring = self._ring if callable(self._function) else self._function
+        medium._emulator.set_timer(medium._id, medium._of_network(delay), ring)
+        self.is_running = True
+
+    def cancel(self) -> None:
+        """Stop the timer, if it is running: the function is not called."""
+        if self.is_running:
+            self.is_running = False
+            self._medium._emulator.cancel_timer(self._ring)
+
+    def _ring(self) -> None:
+        self.is_running = False
+        self._function()
+
+    def __repr__(self) -> str:
+        return "running timer" if self.is_running else "stopped timer"
 
 
 class Medium:
@@ -28,6 +64,9 @@ class Medium:
 
     Only methods that begin with ``wait`` let other devices work. A loop without them never ends.
     """
+
+    _in_seconds = False
+    _roles: tuple[type, ...] = ()
 
     def __init__(self, index: int, emulator: EmulatorStub) -> None:
         self._id = index
@@ -67,10 +106,30 @@ class Medium:
         """Indices of all devices, with this one."""
         return self._emulator.ids
 
+    def ids_of(self, role: type) -> list[int]:
+        """Return the indices of the devices of a class and its subclasses, in a `System`."""
+        if not self._roles:
+            raise StudentError(
+                "ids_of knows the classes of the devices only in a System",
+                "run a class such as: class Store(System): roles = {Server: ..., Client: 2}",
+            )
+        if not isinstance(role, type):
+            raise StudentError(f"ids_of takes a class, not {kind_of(role)}", "as in ids_of(Server)")
+        return [index for index, kind in enumerate(self._roles) if issubclass(kind, role)]
+
     @property
     def now(self) -> float:
         """Number of the round (sync), or virtual time in seconds (async)."""
-        return self._emulator.now()
+        now = self._emulator.now()
+        if self._in_seconds and self._emulator.in_rounds:
+            return max(0, now - 1) / _ROUNDS_PER_SECOND
+        return now
+
+    def _of_network(self, duration: float) -> float:
+        """Return a duration of the device in the unit of the network: rounds or seconds."""
+        if self._in_seconds and self._emulator.in_rounds:
+            return round(duration * _ROUNDS_PER_SECOND, 5)
+        return duration
 
     @property
     def neighbors(self) -> list[int]:
@@ -91,15 +150,26 @@ class Medium:
                 ) from None
             self._emulator.queue(self._id, message)
 
-    def set_timer(self, delay: float, callback: Callable[[], Any]) -> None:
-        """Call the function `callback` after `delay` rounds (sync) or virtual seconds (async)."""
-        self._emulator.set_timer(self._id, delay, callback)
+    def set_timer(self, delay: float, callback: Callable[[], Any]) -> Timer:
+        """Call the function `callback` after `delay` rounds (sync) or virtual seconds (async).
+
+        Return the timer, which can be cancelled and started again.
+        """
+        timer = Timer(self, callback)
+        timer.start(delay)
+        return timer
+
+    def timer(self, function: Callable[[], Any]) -> Timer:
+        """Return a timer for a function. It does nothing until you call its `start`."""
+        return Timer(self, function)
 
     def wait_for_message(self, timeout: float | None = None) -> Any:
         """Wait for the next message and return it.
 
         With a `timeout` in rounds (sync) or virtual seconds (async), return None when it is over.
         """
+        if self._in_seconds and timeout is not None:
+            timeout = self._of_network(timeout)
         return self._emulator.await_message(self._id, timeout)
 
     def cut(self, snapshot: int) -> None:

@@ -26,6 +26,7 @@ from emulators.errors import (
     shown_path,
 )
 from emulators.kernel.scheduler import Scheduler
+from emulators.Medium import Timer
 from emulators.start.file_locations import PACKAGE
 
 OURS = "a fault of the framework, not of your program"
@@ -37,14 +38,14 @@ _PROGRAMS = ("monitor/", "network/byzantine.py")
 """Parts of the framework that run as devices, as a student's code does."""
 _CHECKS_ITS_CALLERS = (
     *("Device.py", "legacy_syntax.py", "Medium.py", "MessageStub.py", "operations.py"),
-    *("todo.py", "grading/batch/access_rules.py", "start/", "stdlib/"),
+    *("requests.py", "todo.py", "grading/batch/access_rules.py", "start/", "stdlib/"),
 )
 """Parts that raise Python's own exceptions on purpose, when a program does something wrong."""
 _ENTRANCES = ("Device.py", "Medium.py", "simulation/port.py")
 """Parts that a device calls with arguments that are checked, there or in `_FITS`."""
 
 _Function = TypeVar("_Function", bound=Callable[..., Any])
-_callers_of_programs: set[CodeType] = {Scheduler._body.__code__}
+_callers_of_programs: set[CodeType] = {Scheduler._body.__code__, Timer._ring.__code__}
 _OF_OBSERVER = "a fault of the observer"
 
 

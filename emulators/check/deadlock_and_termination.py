@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from emulators.check.describe_violations import devices, wait
 from emulators.check.property import Property
+from emulators.Device import serves
 from emulators.kernel.time_units import ROUND
 from emulators.trace.events import RawEvent
 
@@ -129,6 +130,7 @@ class Termination(Property):
         self.crashed: set[int] = set()
         self.failed: set[int] = set()
         self._is_silent = False
+        self._servers: set[int] = set()
 
     def on_fail(self, event: RawEvent) -> None:
         """Note that a device ended by a failure."""
@@ -146,6 +148,7 @@ class Termination(Property):
     def end(self, run: Simulation) -> None:
         """Report the devices that have not ended."""
         self._is_silent = not getattr(run, "sent", True)
+        self._servers = {device._id for device in run.devices if serves(device)}
         if self.failed:
             self.violated(f"{devices(self.failed)} failed", hint="see the report of the failure")
         lasting = [device for device in run.standing if device not in self.crashed]
@@ -160,16 +163,19 @@ class Termination(Property):
 
     def not_judged(self) -> str:
         """Return that nobody is left to end, if all have crashed."""
-        return "every device has crashed" if len(self.crashed) == self.number_of_devices else ""
+        if len(self.crashed | self._servers) < self.number_of_devices:
+            return ""
+        return "only servers are left" if self._servers else "every device has crashed"
 
     def looked_at(self) -> str:
         """Return how many devices have ended."""
-        living = self.number_of_devices - len(self.crashed)
-        return f"{living} of {living} devices ended{', none sent a message' * self._is_silent}"
+        living = self.number_of_devices - len(self.crashed | self._servers)
+        who = "clients" if self._servers else "devices"
+        return f"{living} of {living} {who} ended{', none sent a message' * self._is_silent}"
 
     def exempt(self) -> dict[int, str]:
         """Return the crashed devices."""
-        return dict.fromkeys(self.crashed, "it has crashed")
+        return dict.fromkeys(self.crashed - self._servers, "it has crashed")
 
 
 class MessageBudget(Property):

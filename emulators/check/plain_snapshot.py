@@ -14,7 +14,7 @@ from operator import is_
 from typing import Any
 
 from emulators.check.value_snapshot import Snapshot, Translation, plain_slots, snapshot_of
-from emulators.Medium import Medium
+from emulators.Medium import Medium, Timer
 from emulators.trace.copies import IMMUTABLE, all_immutable, is_frozen
 from emulators.trace.events import is_of_framework
 
@@ -100,6 +100,8 @@ class _Attribute:
             return [_filled, (empty, self._of_table(value, seen, depth))]
         if isinstance(value, tuple) and not kind.__dictoffset__:
             return [_tuple, (kind, [self._part(item, seen, depth + 1) for item in value])]
+        if kind is Timer:  # a copy only says whether it runs
+            return [_object, (kind, [dict, {"is_running": self._keep(vars(value))["is_running"]}])]
         is_simple = plain_slots(kind) == () and kind.__dictoffset__ and not callable(value)
         if not is_simple or is_of_framework(kind) or kind.__module__ == "logging":
             raise _NotPlain

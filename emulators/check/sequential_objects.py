@@ -89,6 +89,23 @@ class Register(SequentialSpecification):
         return hashable(operation.result) if operation.name == "read" else None
 
 
+class Store(SequentialSpecification):
+    """Text in a key-value store: ``put`` one, ``get`` it, or ``append`` -> the new text."""
+
+    initial = ""
+    reads = frozenset({"get"})
+
+    def apply(self, state: Any, name: str, argument: Any) -> tuple[Any, Any]:
+        """Return state and result after ``put``, ``get`` or ``append``."""
+        if name == "get":
+            return state, state
+        if name == "put":
+            return argument, None
+        if name == "append":
+            return (f"{state}{argument}",) * 2
+        raise _unknown(self, name)
+
+
 class Counter(SequentialSpecification):
     """Counter: ``add`` a number, ``get`` the sum, or ``next``: get it, then add 1."""
 
@@ -155,7 +172,7 @@ class Lock(SequentialSpecification):
 
 
 SPECIFICATIONS: dict[str, type[SequentialSpecification]] = {
-    kind.__name__.lower(): kind for kind in (Register, Counter, Queue, Stack, Lock)
+    kind.__name__.lower(): kind for kind in (Register, Store, Counter, Queue, Stack, Lock)
 }
 """The specifications that have a name, as in ``--check linearizable=queue``."""
 Specified = str | SequentialSpecification | type[SequentialSpecification]

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
-from emulators.course.device_classes import find_algorithms, find_bases
+from emulators.course.device_classes import find_algorithms
 from emulators.course.roles import roles_in
 from emulators.start.course_folders import brings_lectures
 from emulators.usage_error import missing_folder
@@ -84,13 +84,13 @@ def print_lectures(exercises: Path | None = None, number: int | None = None) -> 
 def _print_classes(lecture: Lecture, path: str) -> None:
     name = os.path.basename(path)
     try:
-        classes, bases = find_algorithms(path), find_bases(path)
+        classes, roles = find_algorithms(path), roles_in(lecture, path)
     except OSError:
         print(f"    no file {name}")
     except SyntaxError as error:
         print(f"    {name}, line {error.lineno}: {error.msg}")
     else:
-        parts = _parts(lecture, classes, bases)
+        parts = _parts(lecture, classes, roles)
         algorithms = [one for one in classes if one not in parts]
         nothing = "no algorithm" if parts else "no device class"
         print(f"    {name}: {', '.join(algorithms) or nothing}")
@@ -98,11 +98,11 @@ def _print_classes(lecture: Lecture, path: str) -> None:
             print(f"        {what}: {', '.join(one for one in classes if parts.get(one) == what)}")
 
 
-def _parts(lecture: Lecture, classes: list[str], bases: dict[str, list[str]]) -> dict[str, str]:
+def _parts(lecture: Lecture, classes: list[str], roles: dict[str, str]) -> dict[str, str]:
     """Return the classes that are no algorithms by themselves, each with what it is instead."""
     declared = lecture.algorithms.items()
-    roles = {role: f"roles in {whole}" for role, whole in roles_in(lecture, bases).items()}
-    parts = roles | {name: "only to be extended" for name, known in declared if known.only_extended}
+    parts = {role: f"roles in {whole}" for role, whole in roles.items()}
+    parts |= {name: "only to be extended" for name, known in declared if known.only_extended}
     return {name: parts[name] for name in classes if name in parts}
 
 

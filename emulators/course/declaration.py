@@ -39,8 +39,9 @@ class Assumptions(NamedTuple):
     Durations are virtual seconds; a round has 0.1. None means that there is no bound.
     """
 
-    victims: Callable[[int, Constant], Iterable[int]] | None = None
-    """Given the number of devices, returns those that may crash, lie or be cut off; else all."""
+    victims: Callable[[int, Constant], Iterable[int]] | tuple[str, ...] | None = None
+    """The devices that may crash, lie or be cut off, if not all: the names of their classes, or a
+    function that returns them for the number of devices."""
     most_crashes: Count | None = None
     """Victims that are down at one time; by default fewer than half of them, but at least one."""
     most_liars: Count | None = None

@@ -86,7 +86,10 @@ _RULES: dict[str, Rule] = {
     "properties": (_are_properties, "a tuple of properties, or a function that returns one"),
     "picture": (lambda value: isinstance(value, Picture), "a Picture(…)"),
     "assumes": (lambda value: isinstance(value, Assumptions), "Assumptions(…)"),
-    "victims": _FUNCTION,
+    "victims": (
+        lambda value: callable(value) or _are_names(value),
+        'a tuple of names of classes, as ("Server",), or a function',
+    ),
     **dict.fromkeys(("most_crashes", "most_liars"), _COUNT),
     "most_losses": (_is_count, "a whole number from 0 on"),
     "longest_delay": (

@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from pathlib import Path
 
 _ROOTS = frozenset({"Device", "WorkerDevice"})
+_SYSTEM = "System"
 _IMPORT = re.compile(rb"(from|import)\b")
 _OPENS_BODY = re.compile(rb":[ \t]*(#.*)?$")
 
@@ -45,7 +46,7 @@ def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[s
             devices.add(node.name)
         if (extends or node.name in makers) and node.name not in found:
             found.append(node.name)
-    own = {*found, *_ROOTS}
+    own = {*found, *_ROOTS, _SYSTEM}
     return found + [name for name in imported if name not in own and "." not in name]
 
 
@@ -171,6 +172,8 @@ def _devices_of(module: str, files: tuple[str, ...]) -> Iterable[str]:
     """
     if module == "emulators.Device":
         return _ROOTS
+    if module in ("emulators.System", "emulators"):
+        return (_SYSTEM,)
     for path in files_of_module(module, files[0]):
         if os.path.abspath(path) not in files:
             try:

@@ -201,6 +201,7 @@ class IsolatedDevice(EmulatorStub):
         lies, choices = program.liars.get(index), self.scheduler.choices
         self.liar = None if lies is None else lies.liar(index, program.devices, choices)
         self._response: Any = None
+        self._timers: dict[Callable[[], Any], Timer] = {}
         self.requests: dict[Task, Request] = {}
         self._durations: dict[object, int] = {}
         self.scheduler.callback_owner = self
@@ -472,9 +473,19 @@ class IsolatedDevice(EmulatorStub):
         """Call `callback` as a task of the device when the timer ends."""
         scheduler = self.scheduler
         duration = round(delay * ROUND) if self.program.synchronous else ticks(delay)
-        scheduler.call_at(
+        self._timers[callback] = scheduler.call_at(
             scheduler.time + duration, lambda: scheduler.spawn(callback, "timer", self)
         )
+
+    def cancel_timer(self, callback: Callable[[], Any]) -> None:
+        """Cancel the timer that was last set for `callback`."""
+        timer, alarms = self._timers.pop(callback, None), self.scheduler.alarms
+        alarms[:] = [alarm for alarm in alarms if alarm[2] is not timer]
+
+    @property
+    def in_rounds(self) -> bool:
+        """Whether the search is through synchronous runs."""
+        return self.program.synchronous
 
     def log(self, index: int, text: str, name: str = "") -> None:
         """Record a line that the device prints."""

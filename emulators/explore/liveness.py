@@ -16,7 +16,7 @@ from typing import Any, NoReturn
 
 from emulators.check.describe_violations import devices, wait
 from emulators.check.property import Violation
-from emulators.Device import Device
+from emulators.Device import Device, serves
 from emulators.explore.global_states import Edge, TransitionSystem
 from emulators.explore.local_states import FEW_INTERNAL, not_reaching, strong_components
 from emulators.explore.process_automaton import ABSENT, DeviceState
@@ -94,7 +94,8 @@ class Judge:
         found: dict[int, Transition] = {}
         must_end = name == "termination" or self._is_silent
         for device, states in enumerate(self.system.local_states):
-            for one in states.to_quiescence(state[device]):
+            is_server = self.system.automata[device].serves
+            for one in () if is_server else states.to_quiescence(state[device]):
                 last = states.device_state(one.target)
                 if (must_end and not last.is_over) or (name == "deadlock" and last.is_waiting):
                     found.setdefault(device, one)
@@ -138,7 +139,10 @@ class Judge:
         """
         if name == CAN_FINISH:
             busy = self._wanting_to_work(state)
-            lasting = [at for at, one in enumerate(self.device_states(state)) if not one.is_over]
+            pairs = zip(self.system.automata, self.device_states(state), strict=True)
+            lasting = [
+                device.index for device, last in pairs if not (last.is_over or device.serves)
+            ]
             what = "be let in" if busy else "come to an end"
             reason = f"{devices(busy or lasting)} can never {what} any more, whatever happens"
             return Violation(name, GRAPH_CHECKS[name], reason), []
@@ -178,8 +182,12 @@ class _FinalRun:
         alive = [system.automata[at].inspect(one) for at, one in states.items() if one != ABSENT]
         self.devices: list[Device] = [one.device for one in alive if one.device is not None]
         self.ids = list(range(system.devices))
-        self.standing = {one.index: one.source_line for one in alive if one.requests}
-        self.deadlocked = any(one.states[states[one.index]].is_waiting for one in system.automata)
+        waiting = (device for device in alive if device.requests and not serves(device.device))
+        self.standing = {device.index: device.source_line for device in waiting}
+        self.deadlocked = any(
+            automaton.states[states[automaton.index]].is_waiting and not automaton.serves
+            for automaton in system.automata
+        )
         self.standstill = False
         self.scheduler = SimpleNamespace(now=_LATE)
         self.failures: list[Any] = []
@@ -219,6 +227,7 @@ def find_livelock(
             device
             for device, states in enumerate(zip(*map(judge.device_states, cycle), strict=True))
             if all(one.busy if judge.has_workers else not one.is_over for one in states)
+            and not system.automata[device].serves
         ]
         if waiting:
             start = next(state for state in graph if state in cycle)

@@ -11,6 +11,7 @@ from collections import OrderedDict
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 
+from emulators.Device import serves
 from emulators.explore.device_fingerprint import Fingerprint
 from emulators.explore.global_variables import SharedVariables
 from emulators.explore.isolated_device import (
@@ -102,7 +103,7 @@ class ProcessAutomaton:
         self.known: dict[Stimulus, Transition] = {}
         """The transitions of single steps."""
         self.lives = Lives()
-        self.is_worker = False
+        self.is_worker = self.serves = False
         self.most_worked = 0
         self.executed = 0
         self.not_comparable = ""
@@ -259,6 +260,7 @@ class ProcessAutomaton:
             )
             self.history_dependent += fingerprint is None
             self.is_worker |= busy
+            self.serves |= serves(isolated.device)
             self.most_worked = max(self.most_worked, worked)
         return number
 

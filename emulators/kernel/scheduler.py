@@ -351,6 +351,10 @@ class Scheduler:
         heappush(self.timers, (time, serial, timer))
         return timer
 
+    def cancel(self, timer: Timer) -> None:
+        """Cancel a timer of `call_at`."""
+        timer.cancel()
+
     def call_first_at(self, time: int, rank: int, function: Callable[[], Any]) -> None:
         """Call `function` at `time`, before all else that is due then; the lowest `rank` first.
 

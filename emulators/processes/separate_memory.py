@@ -207,6 +207,11 @@ class ProcessTiming(EventTiming):
         self.scheduler.clock_read_duration = ticks(0.0001)
         simulation.graph, simulation.serializer = devices.graph, self
 
+    @property
+    def has_common_clock(self) -> bool:
+        """False: each process has its own."""
+        return False
+
     def begin(self) -> None:
         """Start the devices one tick after another, so that no two events have the same time."""
         scheduler, devices = self.scheduler, len(self.simulation.ports)

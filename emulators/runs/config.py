@@ -19,7 +19,7 @@ from emulators.course.catalog import current_course, default_exercises
 from emulators.course.declaration import NO_LECTURE, USUAL_DEVICES, Algorithm, Lecture
 from emulators.course.device_classes import find_algorithms, title_of
 from emulators.course.property_registry import choose_properties, declared, properties_of
-from emulators.course.roles import roles_in
+from emulators.course.roles import count_roles_anew, is_system, role_tables, roles_in
 from emulators.Device import Device
 from emulators.errors import (
     Unresponsive,
@@ -457,14 +457,12 @@ def load(config: RunConfig, program: Program | None = None) -> tuple[Loader, Mod
         if place and "input(" in place.source:
             what += "; nobody can answer input() here: write the value into the file"
         raise UsageError(f"{where}: the file cannot be loaded: {what}") from None
-    for name, value in config.settings.items():
-        _set(loader.modules(), name, value)
+    _apply_settings(config, loader)
     kind = getattr(module, config.algorithm, None)
     if kind is None:
         raise UnknownAlgorithm(_unknown(config, find_algorithms(path)))
     _check_kind(kind, config, path)
-    requires = _requirement(config)
-    if requires and (problem := requires(config.devices, module)):
+    if problem := _misfit(config, config.devices, module):
         raise UsageError(f"{config.algorithm} {problem}; this run has {config.devices}")
     return loader, module, kind if config.real_run is None else _isolated_devices(config, program)
 
@@ -474,24 +472,37 @@ def _requirement(config: RunConfig) -> Callable[[int, ModuleType], str] | None:
     return algorithms.get(config.algorithm, Algorithm()).requires
 
 
+def _misfit(config: RunConfig, devices: int, module: ModuleType) -> str:
+    """Return in words why an algorithm cannot run with so many devices, or an empty text."""
+    requires, kind = _requirement(config), getattr(module, config.algorithm)
+    problem = requires(devices, module) if requires else ""
+    return problem or (kind.misfit(devices) if is_system(kind) else "")
+
+
+def _apply_settings(config: RunConfig, loader: Loader) -> None:
+    for name, value in config.settings.items():
+        _set(loader.modules(), name, value)
+    if config.settings:
+        count_roles_anew(loader.modules())
+
+
 def usual_devices(config: RunConfig) -> int:
     """Return the default number of devices: 3, or the nearest that the algorithm is meant for.
 
     That may depend on constants of the exercise file, which is executed for it.
     """
     least, most = config.declared.devices or (USUAL_DEVICES, USUAL_DEVICES)
-    usual, requires = min(max(USUAL_DEVICES, least), most), _requirement(config)
-    if requires is None:
-        return usual
+    usual = min(max(USUAL_DEVICES, least), most)
     try:
+        path = exercise_file(config)
+        if _requirement(config) is None and not role_tables(path):
+            return usual
         with capture_output(), active(config.scheduler(Seeded(0))):
-            path = exercise_file(config)
             loader = Loader(path.parent)
             module = loader.load(path.stem)
-            for name, value in config.settings.items():
-                _set(loader.modules(), name, value)
-            fits = (number for number in range(usual, _MOST_USUAL) if not requires(number, module))
-            return next(fits, usual)
+            _apply_settings(config, loader)
+            sizes = (*range(usual, _MOST_USUAL), *range(2, usual))
+            return next((size for size in sizes if not _misfit(config, size, module)), usual)
     except (Exception, SystemExit):  # said when it is loaded for the run
         return usual
 

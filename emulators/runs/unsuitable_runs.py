@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Algorithm, Lecture
-from emulators.course.device_classes import find_bases
-from emulators.course.roles import roles_in
+from emulators.course.roles import role_tables, roles_in
 from emulators.runs.config import REAL, RunConfig, exercise_file
 from emulators.usage_error import UsageError
 
@@ -13,16 +12,14 @@ from emulators.usage_error import UsageError
 def only_a_role(config: RunConfig) -> str:
     """Return in words that the class of a run is a role and what to run, or an empty text."""
     lecture = current_course().get(config.lecture, Lecture())
-    if not any(known.roles for known in lecture.algorithms.values()):
-        return ""
     try:
-        bases = find_bases(exercise_file(config))
+        path = exercise_file(config)
+        whole = roles_in(lecture, path).get(config.algorithm)
     except (OSError, SyntaxError, ValueError, UsageError):  # said when it is loaded
         return ""
-    whole = roles_in(lecture, bases).get(config.algorithm)
     if whole is None:
         return ""
-    is_given = config.algorithm in lecture.algorithms[whole].roles
+    is_given = whole in role_tables(path) or config.algorithm in lecture.algorithms[whole].roles
     return f"a role: run {whole if is_given else f'the class that makes it, as {whole} does'}"
 
 

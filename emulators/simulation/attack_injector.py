@@ -70,6 +70,13 @@ class AttackInjector:
         """Whether the devices have had the time to get over the faults."""
         return self._scheduler.now >= self._settled or self._simulation.lifecycle.all_ended()
 
+    @property
+    def has_plans(self) -> bool:
+        """Whether a fault is known to begin or to end later, or the attack has an end."""
+        times = [self._attack.healed, self._attack.end, *(fault.at for fault in self.faults)]
+        is_to_end = any(self.faults[number].lasts is not None for number in self._ends)
+        return is_to_end or max(filter(None, times), default=0) > self._scheduler.now
+
     def open(self, kind: str) -> list[int]:
         """Return the numbers of the faults of a kind that last, or are about to begin."""
         return [number for number in self._open if self.faults[number].kind == kind]

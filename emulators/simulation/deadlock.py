@@ -68,7 +68,7 @@ class DeadlockDetector:
         Devices that have had messages, and wait for more, may be servers: they go on.
         """
         run = self._run
-        if not run.looks_for_deadlock:
+        if not run.looks_for_deadlock or run.servers.are_alone:
             self.next = sys.maxsize
             return False
         if not self._all_repeat():

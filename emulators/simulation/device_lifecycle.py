@@ -18,6 +18,7 @@ from emulators.errors import (
     warning,
 )
 from emulators.kernel.scheduler import Task, Timer
+from emulators.requests import LAST_REQUEST
 from emulators.simulation.port import Port, StoppedDeviceStub
 from emulators.trace.copies import deep_copy
 
@@ -49,6 +50,7 @@ class DeviceLifecycle:
         self.is_cut_short = False  # whether a device is crashing in the middle of a step
         self._stable: dict[int, dict[str, Any]] = {}
         self._running: Port | None = None
+        self._timers: dict[Callable[[], object], Timer] = {}
         simulation.scheduler.on_task_end = self._task_ended
 
     @calls_program
@@ -100,7 +102,16 @@ class DeviceLifecycle:
             if self.crashes[index] == crashes:
                 function()
 
-        scheduler.call_at(time, lambda: scheduler.spawn(call, "timer", port))
+        def ring() -> None:
+            self._timers.pop(function, None)
+            scheduler.spawn(call, "timer", port)
+
+        self._timers[function] = scheduler.call_at(time, ring)
+
+    def cancel(self, callback: Callable[[], Any]) -> None:
+        """Cancel the last `call_later` of a function."""
+        if (timer := self._timers.pop(callback, None)) is not None:
+            self._simulation.scheduler.cancel(timer)
 
     def _to_call(self, value: object) -> Callable[[], object]:
         """Return the function of a timer. For any other value warn, and fail if the timer ends."""
@@ -140,6 +151,8 @@ class DeviceLifecycle:
         """Stop the run if all devices have ended."""
         if self.all_ended():
             self._simulation.timing.all_ended()
+        else:
+            self._simulation.servers.watch()
 
     def all_ended(self) -> bool:
         """Whether `run` of every device has returned or failed.
@@ -232,8 +245,10 @@ def stable_attributes(device: Any) -> list[str]:
     """Return the attributes of a device that its class declares as `stable`."""
     names = getattr(type(device), "stable", ())
     if not isinstance(names, (list, tuple)):
-        return []
-    return [name for name in names if isinstance(name, str) and hasattr(device, name)]
+        names = ()
+    return [
+        name for name in (*names, LAST_REQUEST) if isinstance(name, str) and hasattr(device, name)
+    ]
 
 
 def not_storable(device: Any, name: str) -> StudentError:

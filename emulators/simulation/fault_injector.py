@@ -154,6 +154,7 @@ class FaultInjector:
         self._down: dict[int, int] = {}
         self._held: list[tuple[RawEnvelope, Port]] = []
         self._plan: list[tuple[int, int, Action]] = []
+        self._last_planned = -1
         self._behaviors: dict[Any, ChannelBehavior] = {}
         self._channels: dict[tuple[int, int], Channel | None] = {}
         self.liars: dict[int, Liar] = {}
@@ -251,8 +252,7 @@ class FaultInjector:
         elif in_ticks(when, simulation.in_rounds) <= simulation.scheduler.now:
             action()
         else:
-            time = in_ticks(when, simulation.in_rounds)
-            simulation.scheduler.call_at(time, action)
+            self._at_time(in_ticks(when, simulation.in_rounds), action)
 
     def _after(self, duration: Time, action: Action) -> int:
         """Schedule a function after a duration; return the expected time in ticks."""
@@ -262,8 +262,17 @@ class FaultInjector:
             rounds = max(1, round(length / ROUND))
             self._in_round(simulation.number_of_rounds + rounds, action)
         else:
-            simulation.scheduler.call_at(simulation.scheduler.now + length, action)
+            self._at_time(simulation.scheduler.now + length, action)
         return simulation.scheduler.now + length
+
+    def _at_time(self, time: int, action: Action) -> None:
+        self._last_planned = max(self._last_planned, time)
+        self.simulation.scheduler.call_at(time, action)
+
+    @property
+    def has_plans(self) -> bool:
+        """Whether a fault of the scenario is still to begin or to end."""
+        return self.rounds_to_come or self._last_planned >= self.simulation.scheduler.now
 
     def _in_round(self, number: int, action: Action) -> None:
         heappush(self._plan, (number, self.simulation.scheduler.next_serial(), action))
@@ -283,7 +292,7 @@ class FaultInjector:
         simulation = self.simulation
         for number, _, action in sorted(self._plan, key=lambda one: one[:2]):
             left = (number - simulation.number_of_rounds) * ROUND
-            simulation.scheduler.call_at(simulation.scheduler.now + left, action)
+            self._at_time(simulation.scheduler.now + left, action)
         self._plan.clear()
 
     # -- partitions

@@ -20,7 +20,7 @@ _RETURN_NOTHING = frozenset(
     ("add", "append", "clear", "discard", "extend", "insert", "remove", "reverse", "sort", "update")
 ) | {"shuffle", "print"}
 """Functions of Python that do something, and return None."""
-_MEDIUM_RETURNS_NOTHING = ("send", "broadcast", "set_timer", "log", "cut")
+_MEDIUM_RETURNS_NOTHING = ("send", "broadcast", "log", "cut")
 _RECEIVES = ("receive", "receive_from")
 _VALUES = (
     *(ast.List, ast.Set, ast.Dict, ast.Tuple, ast.ListComp, ast.SetComp, ast.DictComp),

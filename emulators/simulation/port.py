@@ -323,6 +323,11 @@ class StoppedDeviceStub(EmulatorStub):
         """Return the devices to which device `index` has a channel."""
         return self._simulation.neighbors(index)
 
+    @property
+    def in_rounds(self) -> bool:
+        """Whether the run is synchronous now."""
+        return self._simulation.in_rounds
+
     def now(self) -> float:
         """Return the present time, as the running emulator does."""
         return self._simulation.now()

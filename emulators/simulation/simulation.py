@@ -13,7 +13,7 @@ from collections.abc import Callable, Collection, Iterable
 from contextlib import AbstractContextManager, nullcontext
 from typing import TYPE_CHECKING, Any
 
-from emulators.Device import Device
+from emulators.Device import Device, serves
 from emulators.EmulatorStub import EmulatorStub
 from emulators.errors import (
     Failure,
@@ -51,6 +51,7 @@ from emulators.simulation.port import (
     Transmit,
     check_message,
 )
+from emulators.simulation.servers import Servers
 from emulators.simulation.timing import Timing
 from emulators.simulation.watchdog import rare_garbage_collection
 from emulators.simulation.wrong_addresses import WrongAddresses
@@ -213,6 +214,9 @@ class Simulation(EmulatorStub):
                 self.lifecycle.construct(port)
         self.device_list = [port.device for port in ports.values() if port.device is not None]
         self._code.add_classes_of(self.device_list)
+        self.servers = Servers(self)
+        if self.servers.indices:
+            self.observe(self.servers)
         for port in self.ports.values():
             if not port.ended:
                 port.main = self.scheduler.spawn(port.work, f"device {port.index}", port)
@@ -302,7 +306,7 @@ class Simulation(EmulatorStub):
             return
         self._begin()
         self.scheduler.run()
-        if self.unfinished() and (not self.scheduler.stopped or self.deadlock_detector.hangs()):
+        if (not self.scheduler.stopped or self.deadlock_detector.hangs()) and self.standing:
             self.deadlock_detector.report()
 
     def _begin(self) -> None:
@@ -314,6 +318,7 @@ class Simulation(EmulatorStub):
         if self.attack_injector is not None:
             self.attack_injector.begin()
         self.timing.begin()
+        self.servers.watch()
 
     def _close(self) -> None:
         while self.before_close:
@@ -328,10 +333,11 @@ class Simulation(EmulatorStub):
 
     @property
     def standing(self) -> dict[int, SourceLocation | None]:
-        """The line of code where each device that has not ended waits, or waited at the end."""
+        """The line of code where each device waits, or waited at the end, that has yet to end."""
         if self.closed:
             return self._standing
-        return {port.index: self.place(port) for port in self.unfinished()}
+        waiting = (port for port in self.unfinished() if not serves(port.device))
+        return {port.index: self.place(port) for port in waiting}
 
     def unfinished(self) -> list[Port]:
         """Return the ports of the devices that have not ended."""
@@ -339,8 +345,9 @@ class Simulation(EmulatorStub):
 
     @property
     def all_terminated(self) -> bool:
-        """Whether `run` of every device has returned, and none has failed."""
-        return self.lifecycle.all_ended() and not any(failure.fatal for failure in self.failures)
+        """Whether `run` of every device but the servers has returned, and none has failed."""
+        have_ended = self.lifecycle.all_ended() or self.servers.are_alone
+        return have_ended and not any(failure.fatal for failure in self.failures)
 
     @property
     def stopped_by(self) -> str:
@@ -356,7 +363,7 @@ class Simulation(EmulatorStub):
     @property
     def is_settled(self) -> bool:
         """Whether a quiet network means anything: not while an adversary may disturb it."""
-        attacked = self.attack_injector
+        attacked = None if self.servers.is_over else self.attack_injector
         return not self.timing.has_own_clocks and (attacked is None or attacked.is_settled)
 
     def leave_round(self, port: Port) -> None:
@@ -459,6 +466,10 @@ class Simulation(EmulatorStub):
     def set_timer(self, index: int, delay: float, callback: Callable[[], Any]) -> None:
         """Call `callback` as device `index` after `delay` rounds or virtual seconds."""
         self.timing.set_timer(index, delay, callback)
+
+    def cancel_timer(self, callback: Callable[[], Any]) -> None:
+        """Cancel the timer that was last set for `callback`."""
+        self.lifecycle.cancel(callback)
 
     def now(self) -> float:
         """Return the number of the round, or the virtual time in seconds."""

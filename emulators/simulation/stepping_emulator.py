@@ -157,7 +157,7 @@ class SteppingEmulator(Simulation):
         self.ended = True
         hangs = self.looks_for_deadlock and self.deadlock_detector.hangs()
         has_run_dry = not self.scheduler.stopped and not self.findings.has_failed
-        if self.unfinished() and (hangs or has_run_dry):
+        if (hangs or has_run_dry) and self.standing:
             self.deadlock_detector.report()
 
     def _run(self) -> None:

@@ -43,6 +43,11 @@ class Timing:
         self.short_timeouts = simulation.first_release and simulation.in_steps
         """Whether a timeout is rounded down, and the inbox not looked into when it is over."""
 
+    @property
+    def has_common_clock(self) -> bool:
+        """Whether all devices run here, by one virtual clock."""
+        return not (self.is_scheduled or self.has_own_clocks)
+
     # -- messages
 
     def before_send(self, port: Port) -> None:

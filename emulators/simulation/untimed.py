@@ -191,6 +191,10 @@ class UntimedScheduler(Scheduler):
         self.alarms.sort(key=lambda alarm: alarm[:2])
         return timer
 
+    def cancel(self, timer: Timer) -> None:
+        """Cancel a timer, so that its end is nothing to decide on."""
+        self.alarms[:] = [alarm for alarm in self.alarms if alarm[3] is not timer]
+
 
 def scheduled_emulator(*arguments: Any, plan: ScheduleOptions, **options: Any) -> SteppingEmulator:
     """Return an emulator with a `ScheduleTiming`; it needs an `UntimedScheduler`."""

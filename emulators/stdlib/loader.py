@@ -30,11 +30,13 @@ from emulators.start import file_locations as place
 from emulators.start.course_folders import homes
 from emulators.stdlib import FROM_SOURCE, UNAVAILABLE, StandInModules
 from emulators.stdlib.generated_code import generated_code_kept
+from emulators.stdlib.given_programs import give_stand_ins
 from emulators.stdlib.namesakes import joined_module
 
 PROJECT = Path(place.PROJECT).resolve()
 """The folder that contains ``exercises``."""
 _PACKAGE = "exercises"
+_DECLARATIONS = "lectures."
 _lazily = getattr(builtins, "__lazy_import__", None)
 """Python's own function, which only the code of a module can call."""
 
@@ -124,7 +126,11 @@ class Loader:
         importer = (names or {}).get("__file__", "")
         module = self._find(name, importer)
         if module is None:
-            return builtins.__import__(name, names, inner_names, fromlist, 0)
+            module = builtins.__import__(name, names, inner_names, fromlist, 0)
+            if name.startswith(_DECLARATIONS):
+                for imported in (name, *(f"{name}.{part}" for part in fromlist or ())):
+                    give_stand_ins(sys.modules.get(imported))
+            return module
         if fromlist:
             for part in fromlist:
                 self._attach(module, name, part, importer)

@@ -21,6 +21,7 @@ from emulators.EmulatorStub import EmulatorStub, set_active_emulator
 from emulators.errors import is_framework_file, is_library_file
 from emulators.kernel.scheduler import Scheduler, set_active_scheduler
 from emulators.stdlib import replaced_objects
+from emulators.stdlib.given_programs import give_stand_ins
 from emulators.stdlib.loader import Loader
 
 _REPLACED_TYPES: dict[type, tuple[str, str, tuple[str, ...]]] = {
@@ -139,6 +140,7 @@ def _replacements(kinds: Iterable[Any], stand_ins: StandIns) -> Iterator[list[An
     for module in [module for kind in kinds for module in _modules_of(kind, seen)]:
         names = _contents(module)
         for _, value in names:
+            give_stand_ins(value)
             if isinstance(value, type) and value.__module__ == module.__name__:
                 yield from _in_class(value, stand_ins)
         for name, value in names:

@@ -8,6 +8,7 @@ from itertools import product
 from typing import Any
 
 from emulators.course.declaration import FAULTS, Assumptions, Count
+from emulators.course.roles import devices_with_roles
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active
 from emulators.runs.config import NO_CHECKS, RunConfig, check, constant_of, load, usual_devices
@@ -74,7 +75,7 @@ def models_of(
         _limited(replace(config, type=kind, devices=size, settings=settings), assumes)
         for size, settings, kind in product(sorted(devices), _settings(config, assumes), kinds)
     ]
-    models = (_model(fitting, allowed, victims, assumes) for fitting in _runnable(candidates))
+    models = (_model(*fitting, allowed, victims, assumes) for fitting in _runnable(candidates))
     return [replace(model, rank=(model.config.devices, at)) for at, model in enumerate(models)]
 
 
@@ -119,8 +120,8 @@ def _limited(config: RunConfig, assumes: Assumptions) -> RunConfig:
     return replace(config, max_messages=config.max_messages or limits.messages)
 
 
-def _runnable(configs: Sequence[RunConfig]) -> Iterator[RunConfig]:
-    """Return the configurations that the algorithm is meant for; raise the reason if none is."""
+def _runnable(configs: Sequence[RunConfig]) -> Iterator[tuple[RunConfig, object]]:
+    """Return the configurations that fit, each with its class; raise the reason if none does."""
     if not configs:
         raise UsageError("there is no run: no number of devices was given")
     check(configs[-1])
@@ -130,7 +131,7 @@ def _runnable(configs: Sequence[RunConfig]) -> Iterator[RunConfig]:
             scheduler = config.scheduler(Seeded(0))
             scheduler.attach()
             with capture_output(), active(scheduler):
-                load(config, program)
+                kind = load(config, program)[2]
             if config.network is not None:
                 config.network.check(config.devices)
         except UsageError as refusal:
@@ -138,21 +139,30 @@ def _runnable(configs: Sequence[RunConfig]) -> Iterator[RunConfig]:
             if not program:  # the file itself cannot be loaded
                 raise
         else:
-            yield config
+            yield config, kind
     if len(refusals) == len(configs):
         raise refusals[0]
 
 
 def _model(
-    config: RunConfig, faults: frozenset[str], named: Collection[int] | None, assumes: Assumptions
+    config: RunConfig,
+    kind: object,
+    faults: frozenset[str],
+    named: Collection[int] | None,
+    assumes: Assumptions,
 ) -> Model:
     def constant(name: str, default: Any) -> Any:
         found = config.settings[name] if name in config.settings else constant_of(config, name)
         return default if found is None else found
 
-    if named is None:
-        everybody = range(config.devices)
-        named = [*assumes.victims(config.devices, constant)] if assumes.victims else everybody
+    if named is None and callable(assumes.victims):
+        named = [*assumes.victims(config.devices, constant)]
+    elif named is None:
+        named = range(config.devices)
+        if isinstance(assumes.victims, (tuple, list)):
+            named = devices_with_roles(kind, config.devices, assumes.victims)
+    elif any(isinstance(name, str) for name in named):
+        named = devices_with_roles(kind, config.devices, map(str, named))
     victims = tuple(sorted({device for device in named if 0 <= device < config.devices}))
 
     def counted(count: Count | None, usual: int) -> int:

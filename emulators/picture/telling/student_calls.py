@@ -64,7 +64,7 @@ class _MediumToRead:
         return self
 
     def __getattr__(self, name: str) -> object:
-        if name not in ("ids", "now", "neighbors"):
+        if name not in ("ids", "ids_of", "now", "neighbors"):
             raise RuntimeError("it may only read, and this would change the run")
         return getattr(self._own, name)
 

@@ -1,0 +1,96 @@
+"""`request` and `reply`: a message that is sent again and again until it is answered.
+
+That is the request-reply protocol ([CDK] 5.2) with at-least-once semantics. A server that must not
+do a thing twice remembers the `source` and the `request_id` of what it has done.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from itertools import count
+from typing import Any
+
+from emulators.blame import calls_program
+from emulators.Device import Device
+from emulators.errors import StudentError, kind_of
+from emulators.MessageStub import MessageStub
+
+LAST_REQUEST = "_last_request_id"
+"""The attribute in which a device counts its requests. It survives a crash."""
+
+
+@calls_program
+def request(
+    client: Device,
+    message: MessageStub,
+    timeout: float,
+    to: Iterable[int] | None = None,
+    attempts: int | None = None,
+    accepts: Callable[[Any], object] | None = None,
+    others: Callable[[Any], object] | None = None,
+) -> Any:
+    """Send a message, and again after each `timeout`; return its answer, or None after `attempts`.
+
+    The devices in `to` are asked in turn, beginning with the destination of the message. After an
+    answer that the function `accepts` refuses, the next one is asked at once; when all have been
+    asked, after the timeout. Answers to earlier requests are dropped. Every other message that
+    arrives meanwhile is given to the function `others`.
+    """
+    _check_message("request", message)
+    if not isinstance(timeout, (int, float)) or timeout <= 0:
+        raise StudentError(f"the timeout of a request is {timeout!r}", "give a number above 0")
+    servers = [message.destination] if to is None else [*to]
+    if not servers:
+        raise StudentError("a request has nobody to ask", "name at least one device in to=[…]")
+    first = servers.index(message.destination) if message.destination in servers else 0
+    number = vars(client)[LAST_REQUEST] = vars(client).get(LAST_REQUEST, 0) + 1
+    vars(message)["request_id"] = number
+    medium, turn = client._medium, 0
+    for _ in count() if attempts is None else range(attempts):
+        asked = message.destination = servers[(first + turn) % len(servers)]
+        turn = (turn + 1) % len(servers)
+        medium.send(message)
+        end, left = medium.now + timeout, timeout
+        while (answer := medium.wait_for_message(left)) is not None:
+            answered = vars(answer).get("reply_to")
+            if answered is None:
+                _pass_on(answer, others)
+            elif answered == number and (accepts is None or accepts(answer)):
+                return answer
+            elif answered == number and answer.source == asked and turn:
+                break
+            left = max(0.0, end - medium.now)
+        del end, left  # to a search, one attempt is then like the other
+    return None
+
+
+def reply(server: Device, message: MessageStub | int, answer: MessageStub) -> None:
+    """Send the `answer` to a `message` of `request`, or to the request with this `request_id`."""
+    _check_message("reply", answer)
+    number = message if isinstance(message, int) else getattr(message, "request_id", None)
+    if number is None:
+        raise StudentError(
+            f"reply got {kind_of(message)} that is no request",
+            "write reply(self, message, answer), for a message that was sent with request(…)",
+        )
+    vars(answer)["reply_to"] = number
+    server._medium.send(answer)
+
+
+def _check_message(function: str, message: object) -> None:
+    if not isinstance(message, MessageStub):
+        raise StudentError(
+            f"{function} sends a message, not {kind_of(message)}",
+            "give it an object of a class that extends MessageStub",
+        )
+
+
+@calls_program
+def _pass_on(message: MessageStub, others: Callable[[Any], object] | None) -> None:
+    if others is None:
+        raise StudentError(
+            f"while it waited for an answer, the device got {message}, which is none",
+            "answer with reply(self, message, answer); for other messages, give request a "
+            "function, as in others=self.handle",
+        )
+    others(message)

@@ -1,0 +1,82 @@
+"""Servers: devices that need not end, and the end of a run in which only they are left."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from emulators.Device import lingers, serves
+from emulators.kernel.time_units import ROUND, ticks
+from emulators.trace.events import Observer, RawEvent
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+_LAST = (1 << 40) + 1
+"""Rank of a look at the run: after the faults of the same moment."""
+
+
+class Servers(Observer):
+    """The servers of a run. Once only they are left, it ends the run when all is quiet.
+
+    All is quiet when nothing can happen any more. Servers that send heartbeats never get there:
+    they may linger for a time after the last other device has ended and the last fault is over.
+    """
+
+    def __init__(self, run: Simulation) -> None:
+        self._run = run
+        self.indices = frozenset(port.index for port in run.ports.values() if serves(port.device))
+        self._linger = ticks(max((lingers(run.device_at(at)) for at in self.indices), default=0))
+        self._calm_since = 0
+        self._is_looking = self.is_over = False
+
+    @property
+    def are_alone(self) -> bool:
+        """Whether there are servers, and all other devices have ended."""
+        running = (port.index for port in self._run.unfinished())
+        return bool(self.indices) and self.indices.issuperset(running)
+
+    def on_crash(self, event: RawEvent) -> None:
+        """Let the time to linger begin anew."""
+        self._calm_since = event[1]
+
+    on_restart = on_partition = on_heal = on_crash
+
+    def watch(self) -> None:
+        """Begin to look for the end if only servers are left, and a common clock can tell it."""
+        run = self._run
+        if self.indices and run.timing.has_common_clock and not self._is_looking and self.are_alone:
+            self._is_looking, self._calm_since = True, run.scheduler.now
+            self._look_again()
+
+    def _look_again(self) -> None:
+        scheduler = self._run.scheduler
+        scheduler.call_first_at(scheduler.now + ROUND, _LAST, self._look)
+
+    def _look(self) -> None:
+        scheduler = self._run.scheduler
+        if not self.are_alone:  # one of the others was restarted
+            self._is_looking = False
+            return
+        if self._expects_fault():
+            self._calm_since = scheduler.now
+        elif scheduler.now - self._calm_since >= self._linger or self._all_wait():
+            self.is_over = True  # a step of its own, in which properties see a quiet network
+            scheduler.call_first_at(scheduler.now, _LAST, self._run.timing.all_ended)
+            return
+        self._look_again()
+
+    def _expects_fault(self) -> bool:
+        """Return whether a fault is still to begin or to end."""
+        run = self._run
+        injectors = filter(None, (run.fault_injector, run.attack_injector))
+        return run.lifecycle.returning > 0 or any(injector.has_plans for injector in injectors)
+
+    def _all_wait(self) -> bool:
+        """Return whether nothing can happen any more. Nobody knows that of an adversary."""
+        run, scheduler = self._run, self._run.scheduler
+        return (
+            run.attack_injector is None
+            and all(task.waiting for task in scheduler.tasks)
+            and all(item.is_void for _, _, item in scheduler.timers)
+            and not any(port.inbox or port.arriving for port in run.unfinished())
+        )

@@ -1,0 +1,72 @@
+"""Timers that are cancelled and started again, and devices that count in seconds."""
+
+import pytest
+
+from emulators.AsyncEmulator import AsyncEmulator
+from emulators.Device import Device
+from emulators.network.scenario import Network
+from tests.framework.making import both, run
+
+
+class Sleeper(Device):
+    time_unit = "seconds"
+
+    def __init__(self, *given):
+        super().__init__(*given)
+        self.rang = []
+        self.alarm = self.medium.timer(lambda: self.rang.append(round(self.medium.now, 1)))
+
+    def run(self):
+        self.prepare()
+        self.medium.wait_for_message(3)
+
+
+def sleeper(prepare):
+    return type("Kind", (Sleeper,), {"prepare": prepare})
+
+
+@both
+def test_a_timer_that_is_started_again_rings_once_at_its_new_time(emulator):
+    def prepare(self):
+        self.alarm.start(1)
+        self.medium.wait_for_message(0.5)
+        self.alarm.start(1)
+
+    (device,) = run(emulator, sleeper(prepare), 1).devices
+    assert device.rang == [pytest.approx(1.5, abs=0.11)]
+    assert not device.alarm.is_running
+
+
+@both
+def test_a_cancelled_timer_does_not_ring(emulator):
+    def prepare(self):
+        self.medium.set_timer(1, lambda: self.rang.append("in vain")).cancel()
+
+    assert run(emulator, sleeper(prepare), 1).devices[0].rang == []
+
+
+def test_the_function_of_a_timer_can_start_it_again():
+    def prepare(self):
+        beat = self.medium.timer(lambda: (self.rang.append(self.medium.now), beat.start(1.25)))
+        beat.start(1.25)
+
+    assert run(AsyncEmulator, sleeper(prepare), 1).devices[0].rang == [1.25, 2.5]
+
+
+def test_a_timer_dies_in_a_crash():
+    rang = []
+    kind = sleeper(lambda self: self.medium.set_timer(2, lambda: rang.append(self.medium.now)))
+    network = Network.parse({"crash": [{"device": 0, "at": "0.25s", "recovery": "0.25s"}]})
+    run(AsyncEmulator, kind, 1, network=network)
+    assert rang == [2.5]
+
+
+def test_a_function_with_arguments_is_the_mistake_of_the_program():
+    ran = run(AsyncEmulator, sleeper(lambda self: self.medium.set_timer(1, lambda why: 0)), 1)
+    assert [failure.ours for failure in ran.simulation.failures] == [False]
+
+
+@both
+def test_a_device_that_counts_seconds_waits_equally_long_in_both_networks(emulator):
+    ran = run(emulator, sleeper(lambda self: None), 1)
+    assert ran.times("end") == [3_000_000]
