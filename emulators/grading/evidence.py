@@ -49,9 +49,10 @@ def evidence(run: GradedRun, context: str, recording: Path | None, page: bool = 
     replay = replay_of(recording, run.config) if recording is not None else ""
     if is_costly or (wanted and not replay):
         replay = _same_run(run.config)
+    story = ["The story so far:", *run.story, "The last events:"] if run.story else []
     return Evidence(
         run=f"{described(run.config)}; {context}",
-        lines=tuple(_excerpt(run, events, witness)),
+        lines=(*story, *_excerpt(run, events, witness)),
         recording=recording,
         replay=replay,
         window=f"{replay} --gui" if replay else "",

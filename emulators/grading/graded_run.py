@@ -21,6 +21,8 @@ from emulators.check.mistakes import mistakes_of
 from emulators.check.property import CannotTell, Missing, Property, Violation
 from emulators.Device import Device
 from emulators.errors import Failure, Unresponsive
+from emulators.grading.director import STORY, Director
+from emulators.kernel.time_units import seconds
 from emulators.grading.long_runs import work_of
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.MessageStub import MessageStub
@@ -203,6 +205,7 @@ class GradedRun:
     to judge, each with the reason; `judged` names the others.
     `doubt` is why a judgement cannot tell. `liars` are the devices that the scenario lets lie.
     `stopped_by` names the limit at which it was stopped, such as ``messages``.
+    `story` is that of the case in words, a line for each step.
     """
 
     config: RunConfig
@@ -224,6 +227,7 @@ class GradedRun:
     doubt: CannotTell | None = None
     liars: set[int] = field(default_factory=set)
     stopped_by: str = ""
+    story: list[str] = field(default_factory=list)
     clocks: dict[int, DriftingClock] = field(default_factory=dict)
 
     def clock_of(self, device: int) -> DriftingClock:
@@ -365,6 +369,9 @@ def graded_run(
         for judge in result.properties:
             _note(run, judge.name, "" if judge.violation else judge.not_judged())
             run.exempted |= judge.exempt()
+        if isinstance(adversary, Director):
+            _add_story(run, adversary)
+            asked = asked if adversary.is_complete else []
         for judgement in asked:
             try:
                 violation = None if isinstance(judgement, Property) else _asked(judgement, run)
@@ -374,6 +381,19 @@ def graded_run(
         run.doubt = next(iter(undecided), None)
         made.emulator.observers.clear()
     return run
+
+
+def _add_story(run: GradedRun, director: Director) -> None:
+    """Add what its story has found to a run, which has ended with it and so before its own end."""
+    director.conclude()
+    for early in [violation for violation in run.violations if violation.at_end]:
+        run.violations.remove(early)
+        run.judged[:] = [name for name in run.judged if name != early.property]
+        _note(run, early.property, "the story ends before the run does")
+    _note(run, STORY, director.idle)
+    found = [*run.violations, *filter(None, [director.violation])]
+    run.violations, run.story = [*map(director.illustrated, found)], director.lines()
+    run.config = replace(run.config, max_time=int(seconds(run.statistics.time)) + 2)
 
 
 def _note(run: GradedRun, name: str, nothing_to_judge: str) -> None:

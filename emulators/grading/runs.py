@@ -47,6 +47,8 @@ _VARIED = 20_000
 """Messages of all its variants, if each were as long as the run."""
 _SHORT = 12
 """Messages of a run that is shown as it is."""
+_TOLD_IS_BETTER = 3
+"""A run that has lost its story is shown only if it is so many times shorter."""
 FAILS = "no_failure"
 NO_FAILURE, _SOME_MESSAGES = "The run ends without a failure.", "The devices send messages."
 SENTENCES_OF_ANY_RUN = (NO_FAILURE, _SOME_MESSAGES, REASONABLE_EFFORT)
@@ -169,7 +171,7 @@ class Runs:
         Only a promise, or a failure, means the same in another scenario than that of the case.
         """
         name, config = run.violations[0].property, run.config
-        is_promise = name in config.promises and name in config.checks
+        is_promise = name in config.promises and not {name, "all"}.isdisjoint(config.checks)
         if run.hangs or run.statistics.received <= _SHORT or not (is_promise or name == FAILS):
             return run, ""
         checks = (name,) * is_promise
@@ -184,6 +186,7 @@ class Runs:
             if find is not None and find.shortening:  # perhaps only because of that bound
                 unbounded = replace(find.run.config, checks=(), max_messages=config.max_messages)
                 short = self.one(unbounded, checks)
+                most = run.statistics.sent // _TOLD_IS_BETTER if run.story else most
                 if _kind(short) == _kind(run) and short.statistics.sent <= most:
                     return short, find.shortening
         return run, ""

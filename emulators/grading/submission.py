@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from itertools import cycle, islice, product
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -16,6 +17,8 @@ from emulators.course.template_choice import template_of_file
 from emulators.course.unfinished import adds_nothing_to, is_given, is_open
 from emulators.errors import UsageError
 from emulators.grading.coverage import Coverage
+from emulators.grading.director import LONGEST_STORY, Director
+from emulators.grading.stage import Stage
 from emulators.grading.former_methods import FormerMethods
 from emulators.grading.graded_run import Judgement, graded_run
 from emulators.grading.runs import Runs, no_class, template_of
@@ -192,6 +195,7 @@ class Submission(FormerMethods):
         decisions: Callable[[int, int], Iterable[float]] | None = None,
         judged_apart: str = "",
         adversary: Callable[[], Adversary] | None = None,
+        story: Callable[[Stage], object] | None = None,
         **options: Any,
     ) -> Runs:
         """Return runs with each number of devices, network type and seed.
@@ -201,12 +205,18 @@ class Submission(FormerMethods):
         devices and a seed. `decisions`, likewise, are the random numbers that are drawn first: what
         devices propose, for instance. A failure in the function `judged_apart` does not count: for
         checks of an exercise, where a property says the same. `adversary` makes one for each run.
+        A `story` is told in each run instead, which lasts as long (docs/writing-suites.md).
         `options` are those of a `RunConfig`: limits, latency, fifo, settings.
         Raises `NotYetImplemented` where the file has no such class, `CouldNotRun` where it cannot
         be loaded.
         """
         name = self.name_of(algorithm or self.algorithm)
         template = self.template_name
+        if story is not None:
+            if adversary is not None:
+                raise ValueError("a run has a story or an adversary, not both")
+            adversary = partial(Director, story, Stage)
+            options = options if "max_rounds" in options else {"max_time": LONGEST_STORY, **options}
         configs = [
             RunConfig(
                 self.lecture,

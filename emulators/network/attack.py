@@ -54,20 +54,34 @@ class Step(NamedTuple):
     sends: _Count = 0
 
 
+class Cue(NamedTuple):
+    """One cue: `at` a time in ticks, a device calls a `method` of its own."""
+
+    at: _Count
+    device: _Count
+    method: str
+    arguments: tuple[Word | tuple[Word, ...], ...] = ()
+
+
 class Attack(NamedTuple):
     """The `faults` of a run with one clock, or all `steps` of a run with a clock for each device.
 
-    At `healed` all faults end, but for crashes without a restart. At `end` the run is cut off.
+    At `healed` all faults end, but for crashes without a restart. At `end` the run is cut off;
+    one that `stays_open` does not end before. At the `alarms` nothing happens, but rounds go on.
     """
 
     faults: tuple[Fault, ...] = ()
     steps: tuple[Step, ...] | None = None
     healed: _Count | None = None
     end: _Count | None = None
+    cues: tuple[Cue, ...] = ()
+    alarms: tuple[_Count, ...] = ()
+    stays_open: bool = False
 
     def plain(self) -> dict[str, Any]:
         """Return this attack as values for a recording."""
-        return self._asdict()
+        fields = self._asdict().items()
+        return {name: value for name, value in fields if value or name not in _ONLY_IF_SET}
 
     @classmethod
     def parse(cls, plain: dict[str, Any]) -> Attack:
@@ -77,7 +91,9 @@ class Attack(NamedTuple):
 
     def fits(self, number_of_devices: int) -> bool:
         """Return whether the attack is complete, and names only devices that there are."""
-        named = [step.device for step in self.steps or ()]
+        if self.steps is not None and (self.cues or self.alarms or self.stays_open):
+            return False
+        named = [step.device for step in self.steps or ()] + [cue.device for cue in self.cues]
         for fault in self.faults:
             named += [fault.device, *(device for group in fault.groups for device in group)]
             if fault.message is None and (fault.at is None or fault.kind not in _OF_DEVICES):
@@ -86,3 +102,4 @@ class Attack(NamedTuple):
 
 
 _OF_DEVICES = ("crash", "restart", "cut")
+_ONLY_IF_SET = ("cues", "alarms", "stays_open")

@@ -74,9 +74,10 @@ def _faults_of_attack(
     """Return the faults of an adversary. What it does to the messages of a liar is a lie."""
     if config.attack is None:
         return
-    for fault in config.attack.faults:
+    for place, fault in enumerate(faults := config.attack.faults):
         if fault.kind == "crash":
-            yield "crash" if fault.lasts is None else "restart"
+            back = (later.device for later in faults[place:] if later.kind == "restart")
+            yield "crash" if fault.lasts is None and fault.device not in back else "restart"
         elif fault.message is None or fault.message.sender not in liars:
             yield _OF_ATTACK.get(fault.kind, "byzantine")
     if config.has_own_clocks:  # such a run may end before a device is back

@@ -6,7 +6,8 @@ from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any
 
 from emulators.kernel.time_units import ticks
-from emulators.network.attack import Fault, MessageName, Path, Word
+from emulators.network.attack import Cue, Fault, MessageName, Path, Word
+from emulators.simulation.cues import cued_method, is_plain
 from emulators.trace.events import MESSAGE_KINDS, Observer, RawEvent
 
 if TYPE_CHECKING:
@@ -43,13 +44,13 @@ class Adversary(Observer):
     def after(self, seconds: float, function: Callable[[], object]) -> None:
         """Call a function after some time."""
         scheduler = self.run.scheduler
-        scheduler.call_first_at(scheduler.now + _duration(seconds), -1, function)
+        scheduler.call_first_at(scheduler.now + duration_in_ticks(seconds), -1, function)
 
     # -- devices and partitions
 
     def crash(self, device: int, restart_after: float | None = None) -> None:
         """Crash a device. In `on_send` of its own message, it does nothing after that send."""
-        lasts = None if restart_after is None else _duration(restart_after)
+        lasts = None if restart_after is None else duration_in_ticks(restart_after)
         sending, fault = self._injector.sending, Fault("crash", None, lasts, None, device)
         if sending is not None and sending.sender == self._device(device):
             self._injector.plan(fault._replace(message=sending))
@@ -67,13 +68,28 @@ class Adversary(Observer):
         sides = [tuple(sorted(map(self._device, group))) for group in groups]
         if len(sides) == 1:
             sides.append(tuple(device for device in self.run.ids if device not in sides[0]))
-        lasts = None if heal_after is None else _duration(heal_after)
+        lasts = None if heal_after is None else duration_in_ticks(heal_after)
         self._injector.plan(Fault("cut", self._soon, lasts, groups=tuple(sides)))
 
     def heal(self) -> None:
         """End all partitions of this adversary."""
         for number in self._injector.open("cut"):
             self._injector.shorten(number, self._soon)
+
+    def cue(
+        self, device: int, method: str, *arguments: Any, on_return: Callable[[Any], object] = id
+    ) -> None:
+        """Let a device call a public method of its class as a task of its own, unless it is down.
+
+        The arguments are numbers, texts, truth values, None, or tuples of these.
+        """
+        called = self.run.device_at(self._device(device))
+        if cued_method(called, method) is None:
+            getattr(called, method)  # says that there is none
+            raise ValueError(f"cue takes a public method that a class adds to Device, not {method}")
+        if not all(map(is_plain, arguments)):
+            raise TypeError(f"cue takes numbers, texts, None and tuples of them, not {arguments!r}")
+        self._injector.plan_cue(Cue(self._soon, int(device), method, arguments), on_return)
 
     # -- messages, each given as an event in which it is sent or received
 
@@ -86,7 +102,7 @@ class Adversary(Observer):
 
         On a FIFO channel the later ones wait behind it.
         """
-        lasts = None if seconds is None else _duration(seconds)
+        lasts = None if seconds is None else duration_in_ticks(seconds)
         self._injector.plan(Fault("hold", None, lasts, self._being_sent(message, "hold")))
 
     def release(self, message: RawEvent | None = None) -> None:
@@ -138,7 +154,8 @@ class Adversary(Observer):
         return name
 
 
-def _duration(seconds: float) -> int:
+def duration_in_ticks(seconds: float) -> int:
+    """Return virtual seconds as ticks. Raises `ValueError` for negative ones."""
     if seconds < 0:
         raise ValueError(f"a duration cannot be negative, as {seconds} is")
     return ticks(seconds)

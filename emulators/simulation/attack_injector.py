@@ -13,8 +13,9 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from emulators.kernel.time_units import ROUND, ticks
-from emulators.network.attack import Attack, Fault, MessageName
+from emulators.network.attack import Attack, Cue, Fault, MessageName
 from emulators.network.message_parts import with_part
+from emulators.simulation import cues
 from emulators.simulation.port import Port, Transmit
 from emulators.trace.events import RawEnvelope
 
@@ -37,7 +38,7 @@ class AttackInjector:
         attack = attack or Attack()
         self._network, self._simulation = network, network.simulation
         self._scheduler = self._simulation.scheduler
-        self._attack = attack._replace(faults=())
+        self._attack = attack._replace(faults=(), cues=(), alarms=(), stays_open=False)
         self._onward: Transmit = network.transmit
         self.sending: MessageName | None = None
         self.names: dict[int, MessageName] = {}
@@ -53,8 +54,16 @@ class AttackInjector:
         self._queues: dict[tuple[int, int], deque[RawEnvelope]] = {}
         self._holds: Counter[int] = Counter()
         self._settled = 0
+        self._cues: list[Cue] = []
+        self._alarms: list[int] = []
         for fault in attack.faults:
             self.plan(fault)
+        for cue in attack.cues:
+            self.plan_cue(cue)
+        for time in attack.alarms:
+            self.set_alarm(time)
+        if attack.stays_open:
+            self.stay_open()
         if attack.healed is not None:
             self.heal_at(attack.healed)
         if attack.end is not None:
@@ -63,11 +72,16 @@ class AttackInjector:
     @property
     def attack(self) -> Attack:
         """The attack so far, with the faults that have happened."""
-        return self._attack._replace(faults=tuple(self.faults[at] for at in sorted(self._began)))
+        faults = tuple(self.faults[at] for at in sorted(self._began))
+        return self._attack._replace(
+            faults=faults, cues=tuple(self._cues), alarms=tuple(self._alarms)
+        )
 
     @property
     def is_settled(self) -> bool:
         """Whether the devices have had the time to get over the faults."""
+        if self._attack.stays_open:
+            return False
         return self._scheduler.now >= self._settled or self._simulation.lifecycle.all_ended()
 
     @property
@@ -96,6 +110,22 @@ class AttackInjector:
         elif fault.message is not None:
             self._at_send[fault.message].append(number)
         return number
+
+    def plan_cue(self, cue: Cue, on_return: Callable[[Any], object] = id) -> None:
+        """Let a device carry out a cue when its moment comes, after the faults of that moment."""
+        self._cues.append(cue)
+        give = partial(cues.give, self._simulation, cue, on_return)
+        self._scheduler.call_first_at(cue.at, _LAST, give)
+
+    def set_alarm(self, time: int) -> None:
+        """Let the scheduler take a step at a time. That can add a round, so it is kept."""
+        self._alarms.append(time)
+        self._scheduler.call_first_at(time, _LAST, lambda: None)
+
+    def stay_open(self) -> None:
+        """Let the run go on until it is cut off, even if all devices end or wait for ever."""
+        self._attack = self._attack._replace(stays_open=True)
+        self._simulation.lifecycle.returning += 1
 
     def begin(self) -> None:
         """Let the faults happen that come before any device begins."""

@@ -290,6 +290,7 @@ def _causes(outcome: _Outcome) -> list[_Cause]:
         *(_Cause(1, "faults", at) for at, fault in enumerate(faults) if fault.kind != "restart"),
         *(_Cause(2, "luck", name) for name in outcome.unlucky if name not in planned),
         *(_Cause(3, "actions", action) for action in config.actions),
+        *(_Cause(4, "cues", cue) for cue in (config.attack.cues if config.attack else ())),
     ]
 
 
@@ -304,5 +305,6 @@ def _with_causes(config: RunConfig, causes: list[_Cause]) -> RunConfig:
     ]
     if network is not None:
         network = replace(network, **{table: left(table) for table in _TABLES})  # type: ignore[arg-type]
-    attack = attack._replace(faults=tuple(faults), end=None)
+    end = attack.end if attack.stays_open else None
+    attack = attack._replace(faults=tuple(faults), cues=left("cues"), end=end)
     return replace(config, network=network, attack=attack, actions=left("actions"), decisions=())

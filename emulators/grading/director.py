@@ -1,0 +1,188 @@
+"""Director: the adversary that runs the story of a case beside the devices, and ends the run.
+
+The story is a coroutine that is no task of the scheduler. It goes on only between two moments of
+the run, and all that it does is in the attack. So the attack alone repeats the run.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from typing import Any, NoReturn
+
+from emulators.check.mistakes import RAISED, codes_of, mistake_in, mistake_of
+from emulators.check.violation import Violation
+from emulators.Device import Device
+from emulators.kernel.coroutines import GreenletBackend, Killed
+from emulators.kernel.this_thread import in_this_thread
+from emulators.kernel.time_units import seconds
+from emulators.simulation.adversary import Adversary
+from emulators.trace.events import Event, RawEvent
+
+STORY = "story"
+"""What a story is called among the judgements of its run."""
+LONGEST_STORY = 600
+"""Virtual seconds after which a story is taken for endless, unless its case sets a limit."""
+_TOLD = 24
+"""Steps of a story that a report tells, the last ones."""
+
+
+class Director(Adversary):
+    """Runs a `story`, and calls it with what `stage` makes of this director.
+
+    Afterwards `violation` is what the story has found wrong, and `idle` why it had nothing to
+    judge. `is_complete` says that nothing has cut it short.
+    """
+
+    def __init__(self, story: Callable[[Any], object], stage: Callable[[Director], object]) -> None:
+        self._story, self._stage = story, stage
+        self.violation: Violation | None = None
+        self.idle = ""
+        self.is_complete = self._is_over = False
+        self.sent: list[Event] = []
+        self.rules: list[Callable[[Event], object]] = []
+        self.illustration: Callable[[list[Device]], str] = lambda devices: ""
+        self._shown = ""
+        self._steps: list[tuple[int, str]] = []
+        self._mistake: BaseException | None = None
+        self._condition: Callable[[], object] | None = None
+        self._alarm = 0
+
+    # -- beside the run
+
+    def begin(self) -> None:
+        """Let the story run up to its first step."""
+        self._injector.stay_open()
+        self._judges = [guard.judge for guard in self.run.properties if guard.judge.final]
+        self._carrier = GreenletBackend()
+        self._coroutine = self._carrier.spawn(self._tell)
+        self.run.scheduler.after_step.append(self._look)
+        self.run.before_close.append(self._close)
+        with self._apart():
+            self._coroutine.resume()
+
+    def on_send(self, event: RawEvent) -> None:
+        """Keep a message, and let the rules of the story decide on its fate."""
+        self.sent.append(Event(*event))
+        if self.rules and not self._is_over:
+            with self._apart():
+                for rule in self.rules:
+                    rule(self.sent[-1])
+
+    def _look(self, item: object) -> None:
+        """Let the story go on if its moment has come, and nothing else is due at that time."""
+        scheduler = self.run.scheduler
+        if self._is_over or scheduler.peek() == scheduler.now:
+            return
+        if self._has_failed() or any(judge.violation for judge in self._judges):
+            self._end()
+        elif self._condition or scheduler.now >= self._alarm:
+            with self._apart():
+                if scheduler.now >= self._alarm or (self._condition and self._condition()):
+                    self._coroutine.resume()
+
+    def _has_failed(self) -> bool:
+        return any(failure.fatal for failure in self.run.failures)
+
+    @contextmanager
+    def _apart(self) -> Iterator[None]:
+        """Context manager for code of the story: it has no run, and its mistakes end the story."""
+        before, in_this_thread.active = in_this_thread.active, (None, None, {})
+        try:
+            yield
+        except RAISED as error:
+            self._mistake = self._mistake or error
+            self._end()
+        finally:
+            in_this_thread.active = before
+
+    def _tell(self) -> None:
+        try:
+            self._story(self._stage(self))
+        except Killed:
+            return
+        self.is_complete = not self._is_over
+        self._end()
+
+    def _end(self) -> None:
+        if not self._is_over:
+            self._is_over = True
+            self._injector.end_at(self.run.scheduler.now)
+
+    def _close(self) -> None:
+        self._is_over = True
+        with self._apart():
+            self._coroutine.kill()
+            self._shown = "" if self.is_complete else self.illustration(self.devices)
+
+    # -- for the story
+
+    @property
+    def devices(self) -> list[Device]:
+        """The devices that are not down."""
+        return [port.device for port in self.run.ports.values() if port.main is not None]
+
+    def block(self, until: int, condition: Callable[[], object] | None = None) -> None:
+        """Suspend the story up to a time, or until a condition is true."""
+        if self._is_over:
+            raise Killed
+        self._alarm, self._condition = until, condition
+        self._injector.set_alarm(until)
+        self._carrier.suspend()
+
+    def step(self) -> None:
+        """Suspend the story until what it has just done has happened."""
+        self.block(self._soon)
+
+    def note(self, words: str) -> None:
+        """Add a step to what the report tells."""
+        self._steps.append((self.run.scheduler.now, words))
+
+    def stop(self, violation: Violation | None = None, idle: str = "") -> NoReturn:
+        """End the story and its run here."""
+        self.violation, self.idle = violation, idle
+        self._end()
+        raise Killed
+
+    # -- afterwards
+
+    def conclude(self) -> None:
+        """Raise the mistake of a story whose run is over, or note why it could not go on."""
+        story = self._story
+        if isinstance(self._mistake, Exception):
+            raise self._mistake
+        if self._mistake is not None:
+            raise mistake_of(self._mistake, {code.co_filename for code in codes_of(story)}, story)
+        limit = self.run.stopped_by
+        if self.is_complete or self.violation or self.idle:
+            return
+        if self._has_failed():
+            self.violation = Violation(STORY, "No device fails.", "a device fails", at_end=True)
+        elif limit == "messages":
+            self.violation = Violation(
+                STORY,
+                f"The devices get by with {self.run.limits.messages:,} messages.",
+                f"they have sent as many after {seconds(self.run.scheduler.now):.2f} s",
+                hint="does each answer cause another message at once, or even several?",
+            )
+        elif limit in ("time", "rounds"):
+            raise mistake_in("the story is not over when its run reaches the limit of time", story)
+
+    def illustrated(self, violation: Violation) -> Violation:
+        """Return a violation with what the story shows of the devices, unless it has a table."""
+        if not self._shown or "\n" in violation.reason:
+            return violation
+        return replace(violation, reason=f"{violation.reason}\n{self._shown}")
+
+    def lines(self) -> list[str]:
+        """Return the story so far in words, a line for each step."""
+        told = [f"  {seconds(time):7.2f} s  {words}" for time, words in self._steps]
+        return told if len(told) <= _TOLD else ["  …", *told[-_TOLD:]]
+
+    def ask(self, device: int, method: str, arguments: tuple[Any, ...]) -> Any:
+        """Give a cue, and return what the method has returned by the next moment, or else None."""
+        results: list[Any] = []
+        self.cue(device, method, *arguments, on_return=results.append)
+        self.step()
+        return results[0] if results else None

@@ -1,0 +1,270 @@
+"""Stage: what the story of a case can do to a run, and expect of it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from random import Random
+from typing import Any, NoReturn, TypeVar
+
+from emulators.check.violation import Violation
+from emulators.Device import Device
+from emulators.errors import listed
+from emulators.grading.director import STORY, Director
+from emulators.kernel.time_units import seconds as in_seconds
+from emulators.simulation.adversary import duration_in_ticks
+from emulators.simulation.cues import in_words
+from emulators.trace.events import Event
+
+Devices = list[Any]
+"""The devices that are not down."""
+Who = int | Device
+"""A device, or its index."""
+Which = Callable[[Any], object]
+"""Says of a message whether it is meant."""
+Otherwise = str | Callable[[Devices], str]
+"""What is the case in place of what was expected, or a function of the devices that says it."""
+_Found = TypeVar("_Found")
+
+
+class Stage:
+    """The `story` that the function of a case gets. Its calls block, as those of a device do.
+
+    Times are virtual seconds. Each text is a clause in the present tense, as ``a leader is
+    elected``: the report makes its sentences of these. `random` is the story's own, and the seed of
+    the run decides its draws.
+    """
+
+    def __init__(self, director: Director) -> None:
+        self._director = director
+        self._names: dict[int, str] = {}
+        self._rules: list[Rule] = []
+        self.random = Random(director.run.seed)
+
+    # -- looking
+
+    @property
+    def devices(self) -> Devices:
+        """The devices that are not down; to look at only."""
+        return self._director.devices
+
+    def device(self, index: int) -> Any:
+        """Return the device with an index. One that is down is as its crash has left it."""
+        return self._director.run.ports[index].device
+
+    @property
+    def now(self) -> float:
+        """The time of the run."""
+        return in_seconds(self._director.run.scheduler.now)
+
+    def sent(self, which: Which | None = None, since: float = 0) -> list[Event]:
+        """Return the events in which messages were sent from a time on, lost ones too."""
+        first = duration_in_ticks(since)
+        recent = (event for event in self._director.sent if event.time >= first)
+        return [event for event in recent if which is None or which(event.message)]
+
+    # -- waiting and expecting
+
+    def wait(
+        self, seconds: float, until: Callable[[Devices], _Found] | None = None
+    ) -> _Found | None:
+        """Let time pass. With `until`, only until that finds something; return it, or else None.
+
+        All that is true counts as found, and so does the index 0.
+        """
+        director = self._director
+        end = director.run.scheduler.now + duration_in_ticks(seconds)
+        if until is None:
+            director.block(end)
+            self.tell(f"{seconds:g} s {'has' if seconds == 1 else 'have'} passed")
+            return None
+        while not _is_found(found := until(self.devices)):
+            if director.run.scheduler.now >= end:
+                return None
+            director.block(end, lambda: _is_found(until(self.devices)))
+        return found
+
+    def until(
+        self,
+        find: Callable[[Devices], _Found | None],
+        within: float,
+        expected: str,
+        otherwise: Otherwise = "",
+        hint: str = "",
+    ) -> _Found:
+        """Wait until something is found, and return it. The case fails if that takes too long."""
+        expected = _clause(expected)
+        found = self.wait(within, find)
+        if found is None:
+            instead = self._said(otherwise) or f"it is still not true that {expected}"
+            self.fail(f"after {within:g} s, {instead}", f"within {within:g} s, {expected}", hint)
+        is_device = isinstance(found, Device)
+        self.tell(f"{expected}: {self.name(found)}" if is_device else expected)  # type: ignore[arg-type]
+        return found
+
+    def throughout(
+        self,
+        holds: Callable[[Devices], object],
+        seconds: float,
+        expected: str,
+        otherwise: Otherwise = "",
+        hint: str = "",
+    ) -> None:
+        """Let time pass. The case fails as soon as something does not hold."""
+        expected, began = _clause(expected), self.now
+        if self.wait(seconds, lambda devices: not _is_found(holds(devices))):
+            instead = self._said(otherwise) or f"it is not true that {expected}"
+            reason = f"after {self.now - began:.2f} s, {instead}"
+            self.fail(reason, f"for {seconds:g} s, {expected}", hint)
+        self.tell(f"for {seconds:g} s, {expected}")
+
+    def expect(
+        self, holds: object, expected: str, otherwise: Otherwise = "", hint: str = ""
+    ) -> None:
+        """Let the case fail unless a value is true, or a function of the devices says so now."""
+        expected = _clause(expected)
+        if not (_is_found(holds(self.devices)) if callable(holds) else holds):
+            self.fail(self._said(otherwise) or f"it is not true that {expected}", expected, hint)
+        self.tell(expected)
+
+    def fail(self, reason: str, expected: str, hint: str = "") -> NoReturn:
+        """End the story: the case has failed."""
+        expected = _clause(expected)
+        self.tell(f"but {_clause(reason).splitlines()[0]}")
+        sentence = f"{expected[0].upper()}{expected[1:]}."
+        self._director.stop(Violation(STORY, sentence, reason, hint=hint))
+
+    def nothing_to_judge(self, reason: str) -> NoReturn:
+        """End the story: this run has not got into the situation that it is about."""
+        self._director.stop(idle=_clause(reason))
+
+    # -- devices and partitions
+
+    def cue(self, device: Who, method: str, *arguments: object) -> Any:
+        """Let a device call a method of its own; return the result, or None if the method waits."""
+        self.tell(f"{self.name(device)} {in_words(method, arguments)}")
+        return self._director.ask(_index(device), method, arguments)
+
+    def crash(self, *devices: Who) -> None:
+        """Crash some devices."""
+        for device in devices:
+            self._director.crash(_index(device))
+        self._do(devices, "crashes", "crash")
+
+    def restart(self, *devices: Who) -> None:
+        """Restart crashed devices, with what their classes declare as `stable`."""
+        for device in devices:
+            self._director.restart(_index(device))
+        self._do(devices, "starts again", "start again")
+
+    def cut(self, *groups: Iterable[Who]) -> None:
+        """Lose all messages between groups of devices; one group is cut off from all others."""
+        sides = [[*map(_index, group)] for group in groups]
+        self._director.cut(*sides)
+        rest = f" from {' and from '.join(self.name(*side) for side in sides[1:])}"
+        rest = rest if sides[1:] else ""
+        self._do(sides[0], f"is cut off{rest}", f"are cut off{rest}")
+
+    def heal(self) -> None:
+        """End all partitions, and all rules that lose or hold messages."""
+        self._director.heal()
+        for rule in self._rules:
+            rule.lift()
+        self._rules.clear()
+        self.tell("the network heals")
+        self._director.step()
+
+    def _do(self, devices: Iterable[Who], of_one: str, of_many: str) -> None:
+        if indices := [*map(_index, devices)]:
+            self.tell(f"{self.name(*indices)} {of_many if indices[1:] else of_one}")
+        self._director.step()
+
+    # -- messages
+
+    def lose(self, which: Which, what: str) -> Rule:
+        """Lose some messages from now on; `what` names them, as ``the votes for server 2``."""
+        return self._rule(which, what, "lost", self._director.lose)
+
+    def hold(self, which: Which, what: str) -> Rule:
+        """Hold some messages back from now on. They go on when the rule ends."""
+        return self._rule(which, what, "held back", self._director.hold)
+
+    def _rule(self, which: Which, what: str, fate: str, hit: Callable[[Event], None]) -> Rule:
+        self._rules.append(Rule(self._director, which, hit, f"{what} are no longer {fate}"))
+        self.tell(f"from now on, {_clause(what)} are {fate}")
+        return self._rules[-1]
+
+    def repeat(self, events: Iterable[Event], what: str) -> None:
+        """Send copies of messages, each given as one of the events of `sent`."""
+        for event in events:
+            self._director.repeat(event)
+        self.tell(f"copies of {_clause(what)} are on their way")
+        self._director.step()
+
+    # -- the report
+
+    def tell(self, words: str) -> None:
+        """Add a line to the story that a report tells."""
+        self._director.note(_clause(words))
+
+    def show(self, illustration: Callable[[Devices], str]) -> None:
+        """Add to the report of a failure what a function says of the devices at that moment."""
+        self._director.illustration = illustration
+
+    def call(self, word: str, devices: Iterable[Who]) -> None:
+        """Call some devices by another word than ``device``, such as ``server``."""
+        self._names |= dict.fromkeys(map(_index, devices), word)
+
+    def name(self, *devices: Who) -> str:
+        """Return some devices in words: ``servers 0 and 2``."""
+        indices = sorted(map(_index, devices))
+        words = [self._names.get(index, "device") for index in indices]
+        if len(indices) > 1 and len(set(words)) == 1:
+            return f"{words[0]}s {listed(map(str, indices))}"
+        return listed(f"{word} {index}" for word, index in zip(words, indices, strict=True))
+
+    def _said(self, otherwise: Otherwise) -> str:
+        return otherwise(self.devices) if callable(otherwise) else otherwise
+
+
+class Rule:
+    """A rule by which a story loses or holds messages; `events` are those that it has hit."""
+
+    def __init__(
+        self, director: Director, which: Which, hit: Callable[[Event], None], ending: str
+    ) -> None:
+        self._director, self._which, self._hit, self._ending = director, which, hit, ending
+        self.events: list[Event] = []
+        director.rules.append(self._apply)
+
+    def _apply(self, event: Event) -> None:
+        if self._which(event.message):
+            self.events.append(event)
+            self._hit(event)
+
+    def lift(self) -> None:
+        """Spare all further messages, and let those that are held go on at the next moment."""
+        if self._apply in self._director.rules:
+            self._director.rules.remove(self._apply)
+            for event in self.events:
+                self._director.release(event)
+
+    def end(self) -> None:
+        """End the rule, as a step of the story."""
+        self.lift()
+        self._director.note(self._ending)
+        self._director.step()
+
+
+def _index(device: Who) -> int:
+    return device._id if isinstance(device, Device) else device
+
+
+def _is_found(value: object) -> bool:
+    return bool(value) or type(value) is int
+
+
+def _clause(text: object) -> str:
+    """Return a text that the report can put into its sentences. Raises `ValueError`."""
+    if not isinstance(text, str) or not text.strip(". "):
+        raise ValueError(f'a story takes a clause such as "a leader is elected", not {text!r}')
+    return text.rstrip(". ")

@@ -1,0 +1,187 @@
+"""A case can be written as a story, whose run is told, recorded and repeated."""
+
+import json
+
+import pytest
+
+from emulators.course.declaration import NO_LECTURE
+from emulators.grading import case
+from emulators.grading.grader import judged
+from emulators.grading.graded_run import graded_run
+from emulators.grading.submission import Submission
+from emulators.grading.suites import cases_of
+from emulators.grading.verdict import Outcome
+from emulators.network.attack import Attack, Cue
+from emulators.runs.prepared_run import replay_silently
+from emulators.runs.run import RunConfig
+from emulators.trace.recording import Recorded
+
+PROGRAM = """
+import random
+from emulators.Device import Device
+from emulators.MessageStub import MessageStub
+
+class Word(MessageStub):
+    def __init__(self, source, destination, text):
+        super().__init__(source, destination)
+        self.text = text
+
+class Chat(Device):
+    stable = ("heard",)
+
+    def __init__(self, index, number_of_devices, medium):
+        super().__init__(index, number_of_devices, medium)
+        self.heard = []
+
+    def run(self):
+        while True:
+            self.heard.append(self.medium.wait_for_message().text)
+
+    def say(self, text):
+        for other in self.medium.neighbors:
+            self.medium.send(Word(self.index, other, text))
+        return random.random()
+
+    def stumble(self):
+        return 1 / 0
+
+    def _secret(self):
+        self.say("secret")
+"""
+
+
+@pytest.fixture
+def file(tmp_path):
+    (tmp_path / "theirs").mkdir()
+    (tmp_path / "theirs" / "exercise1.py").write_text(PROGRAM)
+    return tmp_path / "theirs" / "exercise1.py"
+
+
+def verdict(file, story, *judgements, types=("sync", "async"), **options):
+    def test_it(submission):
+        """It holds."""
+        runs = submission.runs(story=story, devices=(3,), seeds=1, types=types, **options)
+        runs.satisfy(*judgements)
+
+    (made,) = cases_of(case("Chat")(test_it))
+    return judged(made, Submission(1, file.parent, out=file.parent.parent, pages=False))
+
+
+def heard(index, *texts):
+    return lambda devices: any(
+        device.index == index and device.heard == [*texts] for device in devices
+    )
+
+
+def cut_off(story):
+    story.call("server", story.devices)
+    story.show(lambda devices: str([device.heard for device in devices]))
+    story.wait(1.23)
+    story.cue(0, "say", "A")
+    story.until(heard(2, "A"), within=1, expected="A is heard")
+    story.cut([2])
+    story.cue(0, "say", "B")
+    story.until(heard(2, "A", "B"), within=5, expected="B is heard", otherwise="B is missing")
+
+
+def test_a_failed_expectation_tells_the_story_so_far(file):
+    found = verdict(file, cut_off)
+    assert (found.outcome, found.expected) == (Outcome.FAILED, "Within 5 s, B is heard.")
+    assert found.happened == "after 5 s, B is missing\n[[], ['A', 'B'], ['A']]"
+    told = "\n".join(found.evidence.lines)
+    assert "1.23 s  server 0 is asked to say('A')" in told
+    assert "s  server 2 is cut off" in told
+
+
+@pytest.mark.parametrize("kind", ["sync", "async"])
+def test_the_run_of_a_story_is_repeated_without_it_and_replays(file, kind):
+    def again(run):
+        repeated = graded_run(run.config)
+        same.append([event[:3] for event in repeated.trace] == [event[:3] for event in run.trace])
+
+    same = []
+    verdict(file, lambda story: (story.wait(3.21), story.cue(0, "say", "A"), story.wait(2)), again)
+    assert same == [True, True]
+    recording = verdict(file, cut_off, types=(kind,)).evidence.recording
+    events, departure = replay_silently(Recorded(recording), file.parent)
+    assert events
+    assert not departure
+
+
+def test_messages_are_lost_held_repeated_and_counted(file):
+    def story(story):
+        story.lose(lambda message: message.destination == 1, "words for 1")
+        held = story.hold(lambda message: message.destination == 2, "words for 2")
+        assert story.cue(0, "say", "A") < 1
+        story.throughout(lambda devices: not any(other.heard for other in devices), 1, "it is calm")
+        held.end()
+        story.until(heard(2, "A"), within=1, expected="A comes late")
+        story.heal()
+        story.repeat(story.sent(lambda message: message.destination == 1), "old words")
+        story.until(heard(1, "A"), within=1, expected="the copy comes")
+        story.expect(len(story.sent()) == 2 and not story.sent(since=1), "two were sent")
+
+    assert verdict(file, story).outcome is Outcome.PASSED
+
+
+def test_a_story_goes_on_while_all_devices_are_down(file):
+    def story(story):
+        story.crash(0, 1, 2)
+        story.expect(story.devices == [] and story.cue(0, "say", "A") is None, "all are down")
+        story.wait(20)
+        story.restart(0, 1)
+        story.cue(0, "say", "B")
+        index = story.until(lambda devices: 0 if devices[1].heard else None, 1, "B is heard")
+        story.expect(index == 0, "the index 0 counts as found")
+
+    assert verdict(file, story).outcome is Outcome.PASSED
+
+
+@pytest.mark.parametrize(
+    "story",
+    [
+        lambda story: story.crash(7),
+        lambda story: story.cue(0, "run"),
+        lambda story: story.cue(0, "say", object()),
+        lambda story: story.until(lambda devices: 1 / 0 if story.now else None, 1, "it holds"),
+        lambda story: (story.lose(lambda message: 1 / 0, "all"), story.cue(0, "say", "A")),
+        lambda story: story.expect(True, ""),
+        lambda story: story.wait(10_000),
+    ],
+)
+def test_a_mistake_in_a_story_is_a_suite_error(file, story):
+    assert verdict(file, story).outcome is Outcome.SUITE_ERROR
+
+
+def test_a_device_that_fails_ends_the_story(file):
+    found = verdict(file, lambda story: (story.cue(0, "say", "A"), story.cue(1, "stumble"), 1 / 0))
+    assert found.outcome is Outcome.FAILED
+    assert "ZeroDivisionError" in found.happened
+
+
+def test_a_flood_fails(file):
+    found = verdict(
+        file, lambda story: [story.cue(0, "say", "A") for _ in range(9)], max_messages=5
+    )
+    assert found.expected == "The devices get by with 5 messages."
+
+
+def test_a_story_that_misses_its_situation_has_nothing_to_judge(file):
+    def story(story):
+        story.cue(0, "say", "A")
+        story.nothing_to_judge("nobody has answered")
+
+    assert "nothing to judge: nobody has answered" in verdict(file, story).happened
+
+
+@pytest.mark.parametrize("method", ["_secret", "run", "__init__", "heard", "medium.send", "other"])
+def test_a_recording_calls_nothing_but_public_methods(file, method):
+    attack = Attack(cues=(Cue(1, 0, method),), end=10, stays_open=True)
+    run = graded_run(RunConfig(NO_LECTURE, "Chat", "async", 3, 1, file, attack=attack))
+    assert list(run.trace) == []
+
+
+def test_an_attack_without_a_story_is_written_as_ever():
+    assert [*Attack().plain()] == ["faults", "steps", "healed", "end"]
+    attack = Attack(cues=(Cue(1, 0, "say", ("A", (1, None))),), alarms=(2,), stays_open=True)
+    assert Attack.parse(json.loads(json.dumps(attack.plain()))) == attack
