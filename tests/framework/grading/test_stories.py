@@ -1,6 +1,7 @@
 """A case can be written as a story, whose run is told, recorded and repeated."""
 
 import json
+from contextlib import closing
 
 import pytest
 
@@ -103,7 +104,8 @@ def test_the_run_of_a_story_is_repeated_without_it_and_replays(file, kind):
     verdict(file, lambda story: (story.wait(3.21), story.cue(0, "say", "A"), story.wait(2)), again)
     assert same == [True, True]
     recording = verdict(file, cut_off, types=(kind,)).evidence.recording
-    events, departure = replay_silently(Recorded(recording), file.parent)
+    with closing(Recorded(recording)) as recorded:
+        events, departure = replay_silently(recorded, file.parent)
     assert events
     assert not departure
 
