@@ -22,9 +22,9 @@ from emulators.check.property import CannotTell, Missing, Property, Violation
 from emulators.Device import Device
 from emulators.errors import Failure, Unresponsive
 from emulators.grading.director import STORY, Director
-from emulators.kernel.time_units import seconds
 from emulators.grading.long_runs import work_of
 from emulators.kernel.drifting_clock import DriftingClock
+from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import exercise_file

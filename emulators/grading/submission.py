@@ -18,10 +18,10 @@ from emulators.course.unfinished import adds_nothing_to, is_given, is_open
 from emulators.errors import UsageError
 from emulators.grading.coverage import Coverage
 from emulators.grading.director import LONGEST_STORY, Director
-from emulators.grading.stage import Stage
 from emulators.grading.former_methods import FormerMethods
 from emulators.grading.graded_run import Judgement, graded_run
 from emulators.grading.runs import Runs, no_class, template_of
+from emulators.grading.stage import Stage
 from emulators.grading.stress_case import Stress
 from emulators.grading.suites import Case
 from emulators.grading.verdict import CouldNotRun, NotPassed, NotYetImplemented

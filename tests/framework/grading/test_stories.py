@@ -7,8 +7,8 @@ import pytest
 
 from emulators.course.declaration import NO_LECTURE
 from emulators.grading import case
-from emulators.grading.grader import judged
 from emulators.grading.graded_run import graded_run
+from emulators.grading.grader import judged
 from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_of
 from emulators.grading.verdict import Outcome
