@@ -7,19 +7,18 @@ do a thing twice remembers the `source` and the `request_id` of what it has done
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from itertools import count
 from typing import Any
 
 from emulators.blame import calls_program
 from emulators.Device import Device
 from emulators.errors import StudentError, kind_of
+from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 
 LAST_REQUEST = "_last_request_id"
 """The attribute in which a device counts its requests. It survives a crash."""
 
 
-@calls_program
 def request(
     client: Device,
     message: MessageStub,
@@ -45,22 +44,38 @@ def request(
     first = servers.index(message.destination) if message.destination in servers else 0
     number = vars(client)[LAST_REQUEST] = vars(client).get(LAST_REQUEST, 0) + 1
     vars(message)["request_id"] = number
-    medium, turn = client._medium, 0
-    for _ in count() if attempts is None else range(attempts):
-        asked = message.destination = servers[(first + turn) % len(servers)]
+    turn = 0
+    while attempts is None or (attempts := attempts - 1) >= 0:
+        message.destination = servers[(first + turn) % len(servers)]
         turn = (turn + 1) % len(servers)
-        medium.send(message)
-        end, left = medium.now + timeout, timeout
-        while (answer := medium.wait_for_message(left)) is not None:
-            answered = vars(answer).get("reply_to")
-            if answered is None:
-                _pass_on(answer, others)
-            elif answered == number and (accepts is None or accepts(answer)):
+        answer = _attempt(client._medium, message, timeout, accepts, others, is_last=not turn)
+        if answer is not None:
+            return answer
+    return None
+
+
+@calls_program
+def _attempt(
+    medium: Medium,
+    message: Any,
+    timeout: float,
+    accepts: Callable[[Any], object] | None,
+    others: Callable[[Any], object] | None,
+    is_last: bool,
+) -> Any:
+    """Send a request once; return its answer, or None. A refusal ends all but the last attempt."""
+    medium.send(message)
+    end = medium.now + timeout
+    while (answer := medium.wait_for_message(timeout)) is not None:
+        answered = vars(answer).get("reply_to")
+        if answered is None:
+            _pass_on(answer, others)
+        elif answered == message.request_id:
+            if accepts is None or accepts(answer):
                 return answer
-            elif answered == number and answer.source == asked and turn:
+            if answer.source == message.destination and not is_last:
                 break
-            left = max(0.0, end - medium.now)
-        del end, left  # to a search, one attempt is then like the other
+        timeout = max(0.0, end - medium.now)
     return None
 
 

@@ -100,6 +100,10 @@ class _Attribute:
             return [_filled, (empty, self._of_table(value, seen, depth))]
         if isinstance(value, tuple) and not kind.__dictoffset__:
             return [_tuple, (kind, [self._part(item, seen, depth + 1) for item in value])]
+        return self._of_object(value, seen, depth)
+
+    def _of_object(self, value: Any, seen: set[int], depth: int) -> list[Any]:
+        kind = type(value)
         if kind is Timer:  # a copy only says whether it runs
             return [_object, (kind, [dict, {"is_running": self._keep(vars(value))["is_running"]}])]
         is_simple = plain_slots(kind) == () and kind.__dictoffset__ and not callable(value)

@@ -367,6 +367,7 @@ _BUILT_IN: dict[Any, Writer] = {
     bytearray: lambda encoder, value: encoder.put(bytes(value)),
     Random: lambda encoder, value: encoder.tokens.append(value.getstate()),
     **dict.fromkeys((timedelta, timezone, Decimal), _put_text),
+    type(...): _put_text,
     type: _put_class,
     ModuleType: _put_address,
     FunctionType: _put_function,

@@ -140,9 +140,7 @@ class Judge:
         if name == CAN_FINISH:
             busy = self._wanting_to_work(state)
             pairs = zip(self.system.automata, self.device_states(state), strict=True)
-            lasting = [
-                device.index for device, last in pairs if not (last.is_over or device.serves)
-            ]
+            lasting = [own.index for own, last in pairs if not (last.is_over or own.serves)]
             what = "be let in" if busy else "come to an end"
             reason = f"{devices(busy or lasting)} can never {what} any more, whatever happens"
             return Violation(name, GRAPH_CHECKS[name], reason), []

@@ -116,7 +116,9 @@ class Refused(msgspec.Struct, tag="refused"):
 
 
 class Built(msgspec.Struct, tag="built"):
-    """Report that the device is constructed."""
+    """Report that the device is constructed; a server says for how many seconds it `lingers`."""
+
+    lingers: float | None = None
 
 
 class Met(msgspec.Struct, tag="met"):
@@ -280,6 +282,7 @@ class ChildProcess:
     address: str = ""
     refused: str = ""
     built: bool = False
+    lingers: float | None = None
     failed: bool = False
     ended: bool = False
     stopped: Stopped | None = None
@@ -306,7 +309,7 @@ class ChildProcess:
             case Refused():
                 self.refused = report.problem
             case Built():
-                self.built = True
+                self.built, self.lingers = True, report.lingers
             case Failed():
                 self.failed = self.failed or report.failure.fatal
             case Ended():

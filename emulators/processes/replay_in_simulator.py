@@ -97,6 +97,12 @@ class ReplayedTiming(ProcessTiming):
                 scheduler.call_at(began, partial(self._restart, port, *rest))
         scheduler.deadline = self._end
         scheduler.call_at(self._end + 1, lambda: None)  # tasks that wait for ever wait until then
+        if simulation.servers.indices:
+            scheduler.call_at(self._end, self._end_with_servers)
+
+    def _end_with_servers(self) -> None:
+        if self.simulation.servers.are_alone and not self._departed:
+            self.all_ended()
 
     def _crash(self, port: Port) -> None:
         if self._departed:

@@ -132,7 +132,7 @@ class Supervisor:
         self.todos: list[str] = []
         self.notes: list[str] = []
         self.stopped_by = ""
-        self.elapsed = 0.0
+        self.elapsed = self._calm_since = 0.0
         self.histories: dict[tuple[int, int], list[bytes]] = {}
         self.crashes: list[tuple[int, int, int]] = []
         self.secret = secrets.token_bytes(16)
@@ -237,7 +237,7 @@ class Supervisor:
                 _, crash, recovers = self._plan.pop(0)
                 (self._restart if recovers else self._crash)(crash)
             if now >= self._next_ping:
-                if self._is_deadlocked():
+                if self._is_deadlocked():  # of more than servers, or the run would be over
                     return self._report_deadlock()
                 self._ping(now)
             due = min(self._deadline, self._next_ping, self._plan[0][0] if self._plan else now + 1)
@@ -248,6 +248,8 @@ class Supervisor:
         living = [child for child in self.children.values() if not child.gone]
         if all(child.ended for child in living) and not any(step[2] for step in self._plan):
             return True
+        if self._servers_are_done(living):
+            return True
         if not self.stopped_by:
             sent = sum(child.counted.get("messages", 0) for child in self.children.values())
             if self.now() >= self._deadline:
@@ -255,6 +257,15 @@ class Supervisor:
             elif self._most_messages is not None and sent >= self._most_messages:
                 self.stopped_by = "messages"
         return bool(self.stopped_by)
+
+    def _servers_are_done(self, living: list[ChildProcess]) -> bool:
+        """Return whether only servers are left, and they all wait or have lingered long enough."""
+        running = [child for child in living if not child.ended]
+        times = [child.lingers for child in running if child.lingers is not None]
+        if self._plan or len(self._indices) < 2 or not times or len(times) < len(running):
+            self._calm_since = self.now()
+            return False
+        return self.now() - self._calm_since >= max(times) or self._is_deadlocked()
 
     def _ping(self, now: float) -> None:
         """Ask every process for a sign of life, and report those that do not answer."""

@@ -19,6 +19,7 @@ from typing import Any, BinaryIO
 
 from emulators.blame import fault
 from emulators.course.given_code import GivenCode
+from emulators.Device import lingers, serves
 from emulators.errors import (
     Failure,
     SourceLocation,
@@ -90,7 +91,8 @@ class DeviceProcess:
         go = self._wait_for_order(pipes.Go)
         self._wire.connect(go.addresses if go is not None else {})
         self._timing = timing = self._built(job, network, apart, self._wire)
-        self._reports.write(pipes.Built())
+        device = timing.simulation.device_at(job.index)
+        self._reports.write(pipes.Built(float(lingers(device)) if serves(device) else None))
         begin = self._wait_for_order(pipes.Begin)
         if begin is not None:
             if job.began is None:

@@ -171,9 +171,9 @@ class RealRun:
 
     @property
     def all_terminated(self) -> bool:
-        """Whether `run` of every device has returned, and none has failed."""
-        children = self.supervisor.children.values()
-        return all(child.ended for child in children) and not self.failures
+        """Whether `run` of every device but the servers has returned, and none has failed."""
+        clients = (child for child in self.supervisor.children.values() if child.lingers is None)
+        return all(child.ended for child in clients) and not self.failures
 
     # -- running
 

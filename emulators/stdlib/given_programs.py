@@ -36,7 +36,8 @@ def give_stand_ins(value: object) -> None:
 
 def _stand_in(value: object) -> object:
     if isinstance(value, ModuleType):
-        return _stand_ins[value.__name__] if value.__name__ in _stand_ins else value
+        is_replaced = value.__name__ in _stand_ins
+        return _stand_ins[value.__name__] if is_replaced else value
     with suppress(KeyError, TypeError):
         module, name = replaced_objects()[value]
         return getattr(_stand_ins[module], name)
