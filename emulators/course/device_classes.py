@@ -22,6 +22,7 @@ if TYPE_CHECKING:
 
 _ROOTS = frozenset({"Device", "WorkerDevice"})
 _SYSTEM = "System"
+_LECTURES = "lectures."
 _IMPORT = re.compile(rb"(from|import)\b")
 _OPENS_BODY = re.compile(rb":[ \t]*(#.*)?$")
 
@@ -31,12 +32,15 @@ def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[s
 
     These are the classes that extend Device, directly or not, and those whose ``__new__`` makes
     devices. `importers` are the files, with their whole paths, that wait for what this one has.
+    What is imported from a lecture's folder is there to be extended, and is not among them.
     Raises SyntaxError and OSError.
     """
     symbols, tree = _read_file(path)
     makers = _makers(symbols)
-    imported = list(_imported_devices(tree, symbols, (*importers, os.path.abspath(path))))
-    devices = {*_ROOTS, *imported}
+    files = (*importers, os.path.abspath(path))
+    given = [node for node in tree.body if _imports_from_lecture(node)]
+    imported = [*_imported_devices([n for n in tree.body if n not in given], symbols, files)]
+    devices = {*_ROOTS, *imported, *_imported_devices(given, symbols, files)}
     found = []
     for node in tree.body:
         if not isinstance(node, ast.ClassDef):
@@ -138,12 +142,16 @@ def _makes_devices(made: symtable.SymbolTable) -> bool:
     )
 
 
+def _imports_from_lecture(node: ast.stmt) -> bool:
+    return isinstance(node, ast.ImportFrom) and (node.module or "").startswith(_LECTURES)
+
+
 def _imported_devices(
-    tree: ast.Module, symbols: symtable.SymbolTable, files: tuple[str, ...]
+    statements: list[ast.stmt], symbols: symtable.SymbolTable, files: tuple[str, ...]
 ) -> Iterator[str]:
     """Return the names of device classes that a file imports."""
     bound = {symbol.get_name() for symbol in symbols.get_symbols() if symbol.is_imported()}
-    for node in tree.body:
+    for node in statements:
         if isinstance(node, ast.Import):
             for name in node.names:
                 yield from _of_module(name.asname or name.name, name.name, files)
@@ -168,13 +176,13 @@ def _of_module(own: str, module: str, files: tuple[str, ...]) -> Iterator[str]:
 def _devices_of(module: str, files: tuple[str, ...]) -> Iterable[str]:
     """Return the names of the device classes in a module that an exercise file imports.
 
-    It is one of the framework, an exercise, or a file beside; none for one that does not parse.
+    It is of the framework or a lecture, an exercise, or a file beside; none if it does not parse.
     """
     if module == "emulators.Device":
         return _ROOTS
     if module in ("emulators.System", "emulators"):
         return (_SYSTEM,)
-    for path in files_of_module(module, files[0]):
+    for path in (*files_of_module(module, files[0]), *_files_of_lecture(module)):
         if os.path.abspath(path) not in files:
             try:
                 return find_algorithms(path, files)
@@ -192,6 +200,13 @@ def files_of_module(module: str, importer: str) -> Iterator[str]:
             os.path.join(folder, f"{name}.py") for folder in (os.path.dirname(importer), *others)
         )
         yield from filter(os.path.isfile, paths)
+
+
+def _files_of_lecture(module: str) -> Iterator[str]:
+    """Return the files in the folder of a lecture that an import can mean."""
+    for home in homes() if module.startswith(_LECTURES) else ():
+        if os.path.isfile(path := f"{os.path.join(home, *module.split('.'))}.py"):
+            yield path
 
 
 def _is_device(base: ast.expr, devices: set[str]) -> bool:
