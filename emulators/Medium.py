@@ -29,7 +29,8 @@ class Timer:
         self.cancel()
         medium = self._medium
         # The run tells a student what is wrong with a function that is none.
-        ring = self._ring if callable(self._function) else self._function
+        function: Any = self._function
+        ring = self._ring if callable(function) else function
         medium._emulator.set_timer(medium._id, medium._of_network(delay), ring)
         self.is_running = True
 

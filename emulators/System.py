@@ -44,7 +44,7 @@ class System:
     @classmethod
     def misfit(cls, number_of_devices: int) -> str:
         """Return in words why the roles do not fit a number of devices, or an empty text."""
-        roles = cls.roles
+        roles: Any = cls.roles
         if not roles or not isinstance(roles, Mapping) or not all(map(_is_role, roles.items())):
             return f"needs classes of devices and their numbers, as in {_EXAMPLE}"
         open_roles = sum(count is ... for count in roles.values())

@@ -36,7 +36,7 @@ def request(
     arrives meanwhile is given to the function `others`.
     """
     _check_message("request", message)
-    if not isinstance(timeout, (int, float)) or timeout <= 0:
+    if type(timeout) not in (int, float) or timeout <= 0:
         raise StudentError(f"the timeout of a request is {timeout!r}", "give a number above 0")
     servers = [message.destination] if to is None else [*to]
     if not servers:

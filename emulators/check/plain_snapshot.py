@@ -103,7 +103,7 @@ class _Attribute:
         return self._of_object(value, seen, depth)
 
     def _of_object(self, value: Any, seen: set[int], depth: int) -> list[Any]:
-        kind = type(value)
+        kind: Any = type(value)
         if kind is Timer:  # a copy only says whether it runs
             return [_object, (kind, [dict, {"is_running": self._keep(vars(value))["is_running"]}])]
         is_simple = plain_slots(kind) == () and kind.__dictoffset__ and not callable(value)

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 from emulators.course.declaration import Lecture
 from emulators.course.device_classes import find_bases, source_of_file
 from emulators.System import System
+from emulators.usage_error import UsageError
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -69,8 +70,14 @@ def is_system(kind: object) -> bool:
 
 
 def devices_with_roles(kind: object, devices: int, names: Iterable[str]) -> list[int]:
-    """Return the devices of an algorithm whose class has one of these names, or extends one."""
+    """Return the devices of an algorithm whose class has one of these names, or extends one.
+
+    Raises `UsageError` if there is none.
+    """
     classes = kind.classes(devices) if is_system(kind) else [kind] * devices  # type: ignore[attr-defined]
     wanted = set(names)
     lineages = ({base.__name__ for base in getattr(role, "__mro__", ())} for role in classes)
-    return [index for index, lineage in enumerate(lineages) if lineage & wanted]
+    found = [index for index, lineage in enumerate(lineages) if lineage & wanted]
+    if wanted and not found:
+        raise UsageError(f"the victims are to be {', '.join(sorted(wanted))}, and no device is")
+    return found

@@ -68,8 +68,9 @@ class Servers(Observer):
     def _expects_fault(self) -> bool:
         """Return whether a fault is still to begin or to end."""
         run = self._run
-        injectors = filter(None, (run.fault_injector, run.attack_injector))
-        return run.lifecycle.returning > 0 or any(injector.has_plans for injector in injectors)
+        injectors = (run.fault_injector, run.attack_injector)
+        is_planned = any(injector is not None and injector.has_plans for injector in injectors)
+        return is_planned or run.lifecycle.returning > 0
 
     def _all_wait(self) -> bool:
         """Return whether nothing can happen any more. Nobody knows that of an adversary."""

@@ -5,6 +5,7 @@ import pytest
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
 from emulators.network.scenario import Network
+from tests.framework.commands import command, write_exercise
 from tests.framework.making import both, run
 
 
@@ -70,3 +71,26 @@ def test_a_function_with_arguments_is_the_mistake_of_the_program():
 def test_a_device_that_counts_seconds_waits_equally_long_in_both_networks(emulator):
     ran = run(emulator, sleeper(lambda self: None), 1)
     assert ran.times("end") == [3_000_000]
+
+
+CANCELS = """
+from emulators.Device import Device
+from emulators.MessageStub import MessageStub
+
+class Program(Device):
+    def run(self):
+        self.medium.set_timer(1, lambda: 1 / 0).cancel()
+        note = MessageStub(self.index, self.index)
+        late = self.medium.set_timer(2, lambda: self.medium.send(note))
+        late.start(3)
+        self.medium.wait_for_message()
+        assert {verdict}, "it rang"
+"""
+
+
+@pytest.mark.parametrize(("verdict", "told"), [(True, "Searched everything"), (False, "it rang")])
+def test_a_search_and_its_replay_know_only_the_timers_that_still_run(tmp_path, verdict, told):
+    options = write_exercise(tmp_path, CANCELS.format(verdict=verdict))
+    answer = command("explore", *options, "--algorithm", "Program", "--devices", 2)
+    assert told in answer.out
+    assert "ZeroDivisionError" not in answer.out
