@@ -113,7 +113,7 @@ def _read_values(value: Any) -> Values:
     except (TypeError, ValueError):
         values = (("", (None,)),)
     if not all(type(item) in (bool, int, float, str) for _, known in values for item in known):
-        allowed = 'lists of numbers, texts, true and false, as { "Propose._value" = [0, 1] }'
+        allowed = 'lists of numbers, texts, true and false, as { "Vote.value" = [0, 1] }'
         raise InvalidValue(allowed)
     return values
 

@@ -53,7 +53,7 @@ class OwnVote(consensus.Consensus):
                     f"device {device} proposes {proposal}, and its first vote carries "
                     f"{listed(map(str, numbers))}",
                     event,
-                    hint="a device begins with its own value, as in Propose(value)",
+                    hint="a device begins with its own value, the initial_value of its application",
                 )
 
     def looked_at(self) -> str:

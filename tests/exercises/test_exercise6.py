@@ -1,5 +1,7 @@
 """Lecture 6: how many crashes and liars the algorithms stand, and what the given parts do."""
 
+from types import SimpleNamespace
+
 import pytest
 
 from tests.running import run
@@ -61,6 +63,14 @@ def functions():
 )
 def test_a_majority_is_more_than_half_of_the_pairs(functions, raw, majority):
     assert functions.find_majority(raw) == majority
+
+
+def test_a_traitor_lies_in_both_forms_of_a_vote(functions):
+    told = []
+    medium = SimpleNamespace(ids=range(3), send=lambda vote: told.append(functions.value_in(vote)))
+    for vote in (functions.VoteMessage(0, None, 7), functions.Propose(7)):
+        functions.lie_to_all(SimpleNamespace(index=0, medium=medium), vote)
+    assert told == [0, 1, 0] * 2
 
 
 # ---------------------------------------------------------------- given: f-resilient
@@ -184,6 +194,7 @@ def test_messages_can_be_read(functions):
     texts = [
         str(message)
         for message in (
+            functions.VoteMessage(0, 1, 3),
             functions.Propose(3, 0, 1),
             functions.PrepareMessage(0, 1, 5),
             functions.PromiseMessage(1, 0, 5, -1, None),
@@ -193,6 +204,7 @@ def test_messages_can_be_read(functions):
         )
     ]
     assert texts == [
+        "Vote 0 -> 1: 3",
         "Propose 0 -> 1: 3",
         "Prepare 0 -> 1: number 5",
         "Promise 1 -> 0: number 5, accepted so far: nothing",

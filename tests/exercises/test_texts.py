@@ -12,6 +12,9 @@ FOLDER = PROJECT / "docs" / "lectures"
 TEXTS = {path.stem: path.read_text(encoding="utf-8") for path in FOLDER.glob("[0-9][0-9].md")}
 COMMAND = re.compile(r" *\$ python3 exercise_runner\.py .*")
 CONSOLE = re.compile(r"^( *)```console\n(.*?)^\1```$", re.MULTILINE | re.DOTALL)
+WITH_FILE = [lecture for lecture in LECTURES.values() if lecture.file]
+LONG = 200
+"""Lines of an exercise file from which on a reader needs to be told where to begin."""
 
 
 @pytest.mark.parametrize("number", sorted(TEXTS))
@@ -29,6 +32,15 @@ def test_every_lecture_has_a_text_and_the_index_names_it():
             rf"^\| \[{lecture.number}\]\({lecture.number:02}\.md\) .*$", index, re.MULTILINE
         )
         assert (f"`exercises/{lecture.file}.py`" in row) == bool(lecture.file)
+
+
+@pytest.mark.parametrize("lecture", WITH_FILE, ids=lambda lecture: lecture.file)
+def test_the_text_of_a_long_file_says_at_which_of_its_classes_to_begin(lecture):
+    source = (PROJECT / "exercises" / f"{lecture.file}.py").read_text(encoding="utf-8")
+    opening = TEXTS[f"{lecture.number:02}"].partition("\n## ")[0]
+    named = re.findall(r"[Bb]egin at `([A-Z]\w*)`", " ".join(opening.split()))
+    assert named or source.count("\n") <= LONG, "say: In the file, begin at `Class`. You write …"
+    assert set(named) <= set(re.findall(r"^class (\w+)", source, re.MULTILINE))
 
 
 @pytest.mark.parametrize("number", sorted(RUNS))

@@ -15,8 +15,8 @@ from exercises.exercise6 import (
     PAXOSNetwork,
     PrepareMessage,
     PromiseMessage,
-    Propose,
     RequestAcceptMessage,
+    VoteMessage,
     lie_to_all,
     most_common,
 )
@@ -91,20 +91,20 @@ class King(given.King):
 
     def exchange_values(self):
         """Round 1: all say their value. Return the majority value and its votes."""
-        self.b_multicast(Propose(self._value))
+        self.b_multicast(VoteMessage(self.index, None, self._value))
         return most_common(self.one_round().values())
 
     def hear_the_king(self, majority):
         """Round 2: the king says its majority value. Return its word."""
         king = self.medium.ids[self._phase]
         if self.index == king:
-            self.b_multicast(Propose(majority))
+            self.b_multicast(VoteMessage(self.index, None, majority))
         return self.one_round().get(king, DEFAULT_VALUE)
 
     def one_round(self):
         """Wait for a round. Return what was heard: device -> value, one value for each."""
         self.medium.wait_for_next_round()
-        heard = {message.source: message.value() for message in self.medium.receive_all()}
+        heard = {message.source: message.value for message in self.medium.receive_all()}
         heard.setdefault(self.index, self._value)  # one's own value needs no message
         return heard
 
@@ -152,11 +152,11 @@ class SlowKing(Slow, King):
     """King, the first king is slow: nobody waits for it, so it counts as one of the f liars."""
 
 
-class PhasePropose(Propose):
+class PhaseVote(VoteMessage):
     """A value that says where it belongs: in async, messages of several rounds arrive together."""
 
-    def __init__(self, value, phase: int, is_king: bool):
-        super().__init__(value)
+    def __init__(self, sender: int, destination: int | None, value, phase: int, is_king: bool):
+        super().__init__(sender, destination, value)
         self.phase = phase
         self.is_king = is_king
 
@@ -183,7 +183,7 @@ class AsyncKing(King):
         self._words = {}  # phase -> word of the king
 
     def exchange_values(self):
-        self.b_multicast(PhasePropose(self._value, self._phase, is_king=False))
+        self.b_multicast(PhaseVote(self.index, None, self._value, self._phase, is_king=False))
         values = self._values[self._phase]
         while len(values) < self.number_of_devices:
             self.listen()
@@ -191,7 +191,7 @@ class AsyncKing(King):
 
     def hear_the_king(self, majority):
         if self.index == self.medium.ids[self._phase]:
-            self.b_multicast(PhasePropose(majority, self._phase, is_king=True))
+            self.b_multicast(PhaseVote(self.index, None, majority, self._phase, is_king=True))
         while self._phase not in self._words:
             self.listen()
         return self._words[self._phase]
@@ -201,9 +201,9 @@ class AsyncKing(King):
         self.medium.wait_for_next_round()
         for message in self.medium.receive_all():
             if not message.is_king:
-                self._values[message.phase].setdefault(message.source, message.value())
+                self._values[message.phase].setdefault(message.source, message.value)
             elif message.source == self.medium.ids[message.phase]:
-                self._words.setdefault(message.phase, message.value())
+                self._words.setdefault(message.phase, message.value)
 
 
 class ByzantineAsyncKing(Liar, AsyncKing):

@@ -38,6 +38,11 @@ RUNS = {
     "04": (GIVEN, "RicartAgrawala --type sync --devices 3 --seed 1 --max-rounds 5", ""),
     "05": (GIVEN, "BasicMulticast --type async --devices 3 --seed 1 --set CONTENTS=2", "^0#"),
     "06": (GIVEN, "SingleByzantine --type async --devices 4 --seed 1", ""),
+    "06-paxos": (
+        SOLVED,
+        "PAXOS --type async --devices 3 --seed 1354 --latency=0.02:0.4",
+        r"^(Prepare|Promise) number [23]\b|^RequestAccept",
+    ),
     "07": (SOLVED, "Bully --type sync --devices 4 --seed 1 --set STARTER=0", ""),
     "08": (SOLVED, "GfsNetwork --type sync --devices 6 --seed 1", r"5\.1|number 0"),
     "09": (
@@ -64,7 +69,7 @@ def picture(lecture: str) -> str:
     exercises, options, shown = RUNS[lecture]
     with TemporaryDirectory() as folder, redirect_stdout(StringIO()), redirect_stderr(StringIO()):
         recording = Path(folder, "run.jsonl")
-        run = ["--lecture", str(int(lecture)), "--algorithm", *options.split()]
+        run = ["--lecture", str(int(lecture.partition("-")[0])), "--algorithm", *options.split()]
         main([*run, "--exercises", str(exercises), "--quiet", "--record", str(recording)])
         data, _ = recorded_data(recording, exercises)
     story = story_in(data)

@@ -30,9 +30,7 @@ class LyingKing(King):
             super().b_multicast(message)
             return
         for other in self.medium.ids:
-            lie = Propose(random.randrange(2))
-            lie.source, lie.destination = self.index, other
-            self.medium.send(lie)
+            self.medium.send(VoteMessage(self.index, other, random.randrange(2)))
 
     def decide(self):
         if self.index != TRAITOR:
