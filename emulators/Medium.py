@@ -7,6 +7,7 @@ from typing import Any
 
 from emulators.EmulatorStub import EmulatorStub
 from emulators.errors import StudentError, kind_of
+from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import ROUND, TICKS_PER_SECOND
 from emulators.legacy_syntax import CallableList
 from emulators.MessageStub import MessageStub
@@ -67,6 +68,7 @@ class Medium:
     """
 
     _in_seconds = False
+    _clock: DriftingClock | None = None
     _roles: tuple[type, ...] = ()
 
     def __init__(self, index: int, emulator: EmulatorStub) -> None:
@@ -123,13 +125,15 @@ class Medium:
         """Number of the round (sync), or virtual time in seconds (async)."""
         now = self._emulator.now()
         if self._in_seconds and self._emulator.in_rounds:
-            return max(0, now - 1) / _ROUNDS_PER_SECOND
+            now = max(0, now - 1) / _ROUNDS_PER_SECOND
+            return now if self._clock is None else self._clock.at(now)
         return now
 
     def _of_network(self, duration: float) -> float:
         """Return a duration of the device in the unit of the network: rounds or seconds."""
         if self._in_seconds and self._emulator.in_rounds:
-            return round(duration * _ROUNDS_PER_SECOND, 5)
+            rate = 1 if self._clock is None else 1 + self._clock.drift
+            return round(duration / rate * _ROUNDS_PER_SECOND, 5)
         return duration
 
     @property

@@ -204,7 +204,8 @@ class Simulation(EmulatorStub):
             kind = ControlledPort if is_controlled else Port
             ports[index] = kind(index, style(index, self), self)
             ports[index].ended = not self.timing.is_local(index)
-        self.scheduler.clocks = {ports[index]: clock for index, clock in self.clocks.items()}
+        for index, clock in self.clocks.items():
+            self.scheduler.clocks[ports[index]] = ports[index].medium._clock = clock
         if self.graph is not None:
             for index, port in ports.items():
                 port.reachable = {near: ports[near] for near in (index, *self.neighbors(index))}

@@ -55,13 +55,15 @@ def test_the_standard_library_follows_the_clock_of_the_device(emulator, tmp_path
     assert ran.devices[0].read == pytest.approx([11] * 3, abs=0.01)
 
 
-def test_timers_and_timeouts_follow_the_clock():
+@both
+def test_timers_and_timeouts_in_seconds_follow_the_clock(emulator):
     def waiter(self):
         self.medium.set_timer(1, lambda: self.medium.log(self.medium.now))
         self.medium.wait_for_message(timeout=2)
         self.medium.log(self.medium.now)
 
-    logs = run_with(FAST, AsyncEmulator, device(waiter)).trace.of("log")
+    kind = type("Waiter", (device(waiter),), {"time_unit": "seconds"})
+    logs = run_with(FAST, emulator, kind).trace.of("log")
     assert [(event.seconds, event.subject) for event in logs] == [(0.8, "11.0"), (1.6, "12.0")]
 
 
