@@ -17,6 +17,7 @@ from emulators.check.sequential_objects import (
     Queue,
     Register,
     Stack,
+    Store,
 )
 from emulators.Device import Device
 from emulators.operations import invoke, respond
@@ -84,10 +85,14 @@ ASKED = {
     Queue: st.one_of(
         st.tuples(st.just("dequeue"), st.none()), st.tuples(st.just("enqueue"), VALUES)
     ),
+    Store: st.one_of(
+        st.tuples(st.just("get"), st.none()),
+        st.tuples(st.sampled_from(["put", "append"]), st.sampled_from("ab")),
+    ),
     Stack: st.one_of(st.tuples(st.just("pop"), st.none()), st.tuples(st.just("push"), VALUES)),
     Lock: st.tuples(st.sampled_from(["acquire", "release"]), st.integers(0, 1)),
 }
-CHANGES = {"write", "add", "enqueue", "push"}
+CHANGES = {"write", "add", "enqueue", "push", "put"}
 
 
 @st.composite
@@ -302,3 +307,14 @@ def test_answer_by_answer_the_verdict_is_that_of_the_whole_history(kind, data):
     for event in sorted(events, key=lambda event: event[1]):
         getattr(judge, f"on_{event[0]}")(event)
     assert (judge.violation is None) == brute_force(operations, (kind or Register)())
+
+
+def test_a_store_that_appends_twice_is_not_linearizable():
+    def answered(text):
+        made = History()
+        for name, argument, result in (("append", "a", "a"), ("get", None, text)):
+            made.invoke(0, name, argument)
+            made.respond(0, result)
+        return linearize(made.operations, Store()).linearizable
+
+    assert (answered("a"), answered("aa")) == (True, False)

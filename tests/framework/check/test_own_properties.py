@@ -371,7 +371,7 @@ def test_an_observer_gets_named_fields_and_can_still_count():
         ("queue", "a Queue has no operation 'push'"),
         ("safety.py:Forgetful", "pop -> 2 of client 0 does not fit"),
         ("safety.py:led", "your property, safety.py: led does not extend"),
-        ("heap", "there are register, counter, queue, stack, lock, and FILE.py:NAME"),
+        ("heap", "there are register, store, counter, queue, stack, lock, and FILE.py:NAME"),
     ],
 )
 def test_linearizable_takes_a_specification(ask, way, specification, words):
