@@ -19,7 +19,7 @@ FILES = {
     for lecture in LECTURES.values()
     if lecture.file and f"{lecture.file}.py" not in changed()
 }
-LEAST = {8: 6, 9: 6, 11: 4, 13: 4, 15: 5}  # devices; all others need 2
+LEAST = {8: 6, 9: 6, 11: 4, 13: 4, 15: 5, 17: 5}  # devices; all others need 2
 LEFT_OUT = {"LayeredMulticast", "NoLock"}  # what others are made of; wrong on purpose
 RUNNABLE = [
     (number, name)
@@ -46,6 +46,10 @@ TASKS = {  # how many places each of them says are not implemented yet; all othe
     (14, "BoundedBuffer"): 2,
     (15, "ReplicationNetwork"): 2,
     (16, "ReliableSanders"): 2,
+    (17, "Retrying"): 1,
+    (17, "ExactlyOnce"): 1,
+    (17, "Forgetful"): 2,
+    (17, "PrimaryBackup"): 2,
 }
 SHORT = {"max_rounds": 20, "max_time": 2, "max_messages": 2000}
 

@@ -1,0 +1,205 @@
+"""Properties of what a server remembers, in whichever attributes: little, and not for ever."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterator, Mapping
+from types import ModuleType
+from typing import TYPE_CHECKING, Any
+
+from emulators.check.property import Property
+from emulators.Device import Device
+from emulators.Medium import Medium
+from emulators.trace.events import RawEvent
+from lectures.lecture17_rpc.given import KEYS, SERVER, StoreServer
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+SLACK = 25
+"""Values for each client by which the memory of a server may differ between two moments."""
+CHARACTERS = 20
+"""So many characters of a text count as one more value."""
+
+
+def remembered(server: StoreServer) -> dict[str, list[Any]]:
+    """Return the values in each attribute of a server and its classes, but for the stored texts."""
+    classes = [kind for kind in reversed(type(server).__mro__) if kind not in StoreServer.__mro__]
+    attributes = {name: held for owner in (*classes, server) for name, held in vars(owner).items()}
+    attributes["store"] = {key: held for key, held in server.store.items() if key not in KEYS}
+    return {name: [*_values(held)] for name, held in attributes.items() if name[:2] != "__"}
+
+
+def _values(root: object) -> Iterator[Any]:
+    """Return the numbers and texts in an object, at any depth, and the class of all else in it."""
+    todo, seen = [root], set()
+    while todo:
+        value = todo.pop()
+        if value is None or isinstance(value, (str, bytes, bytearray, int, float)):
+            yield value
+        elif id(value) not in seen:
+            seen.add(id(value))
+            yield type(value)
+            todo += _parts(value)
+
+
+def _parts(value: Any) -> list[Any]:
+    if isinstance(value, Mapping):
+        return [*value.keys(), *value.values()]
+    if isinstance(value, (list, tuple, set, frozenset, deque)):
+        return [*value]
+    if callable(value) or isinstance(value, (Device, Medium, ModuleType)):
+        return []
+    slots = (name for kind in type(value).__mro__ for name in vars(kind).get("__slots__", ()))
+    own = getattr(value, "__dict__", {}).values()
+    return [*own, *(getattr(value, name, None) for name in slots if name[:2] != "__")]
+
+
+def _size(values: list[Any]) -> int:
+    texts = (value for value in values if isinstance(value, (str, bytes, bytearray)))
+    return len(values) + sum(len(text) // CHARACTERS for text in texts)
+
+
+class BoundedMemory(Property):
+    """Property that the server keeps hardly more after 2n answers than after n, a power of two."""
+
+    name = "bounded_memory"
+    sentence = "What the server keeps beside its store does not grow with the number of requests."
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._clients: set[int] = set()
+        self._answered = 0
+        self._looks: list[tuple[int, RawEvent, dict[str, list[Any]]]] = []
+
+    def on_invoke(self, event: RawEvent) -> None:
+        """Note a client."""
+        self._clients.add(event[2])
+
+    def on_respond(self, event: RawEvent) -> None:
+        """Look at the server whenever the number of answers has doubled."""
+        answered = self._answered = self._answered + 1
+        if answered > self._slack and answered.bit_count() == 1 and SERVER in self.device:
+            self._looks.append((answered, event, remembered(self.device[SERVER])))
+
+    @property
+    def _slack(self) -> int:
+        return SLACK * len(self._clients)
+
+    def end(self, run: Simulation) -> None:
+        """Report the attribute that has grown most between the last two looks."""
+        if len(self._looks) < 2:
+            return
+        (few, first, before), (many, last, after) = self._looks[-2:]
+        sizes = {name: (_size(before.get(name, [])), _size(after[name])) for name in after}
+        if sum(new - old for old, new in sizes.values()) > self._slack:
+            name = max(sizes, key=lambda name: sizes[name][1] - sizes[name][0])
+            old, new = sizes[name]
+            self.violated(
+                f"self.{name} of device {SERVER} grows with the number of requests\n"
+                f"  it has {old:,} values after {few} answers, and {new:,} after {many}",
+                first,
+                last,
+                hint="a client has one call at a time: what does its latest number say of all "
+                "earlier ones?",
+                notes=[f"{old:,} values", f"{new:,} values"],
+            )
+
+    def not_judged(self) -> str:
+        """Return that the run is too short, or that the memory of the server cannot be seen."""
+        if len(self._looks) < 2:
+            return f"that takes {2 << self._slack.bit_length()} answers; see --set OPERATIONS"
+        if self._looks[-2][2] == self._looks[-1][2]:
+            return "no attribute of the server changes; keep what it remembers in attributes"
+        return ""
+
+    def looked_at(self) -> str:
+        """Return the two sizes."""
+        return ", ".join(
+            f"{sum(map(_size, kept.values()))} values after {answered} answers"
+            for answered, _, kept in self._looks[-2:]
+        )
+
+
+class AnswersForgotten(Property):
+    """Property that in the end the server has no answer of which it could know that it has arrived.
+
+    It knows that when a later request of the client has come. Of the last answer, the client has
+    to tell it before it ends. A single word is no large answer, and may be part of a request.
+    """
+
+    name = "answers_forgotten"
+    sentence = "The server keeps no answer that is known to have arrived."
+    vacuous = ("_answers", "no answer had more than one word")
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._words: set[str | None] = {None, ""}
+        self._answers: dict[str, RawEvent] = {}
+        self._last: dict[int, RawEvent] = {}
+        self._unheard: dict[int, RawEvent] = {}  # what was sent and has not arrived, by serial
+        self._working: set[int] = set()
+        self._is_over = False
+
+    def on_invoke(self, event: RawEvent) -> None:
+        """Note a client and its word."""
+        self._working.add(event[2])
+        self._words.add(event[3].argument)
+
+    def on_respond(self, event: RawEvent) -> None:
+        """Note an answer that has arrived."""
+        self._last[event[2]] = event
+        if isinstance(event[3], str) and event[3] not in self._words:
+            self._answers[event[3]] = event
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note a message on its way."""
+        self._unheard[event[3][1]] = event
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Note that a message has arrived."""
+        self._unheard.pop(event[3][1], None)
+
+    def on_end(self, event: RawEvent) -> None:
+        """Note that a client has ended."""
+        self._working.discard(event[2])
+
+    def end(self, run: Simulation) -> None:
+        """Report an attribute that has such an answer."""
+        self._is_over = not self._working and SERVER in self.device
+        if not self._is_over:
+            return
+        server = self.device[SERVER]
+        needed = [*server.store.values(), *(last[3] for last in self._untold())]
+        for name, values in remembered(server).items():
+            for text in values:
+                if isinstance(text, str) and text in self._answers and text not in needed:
+                    self._report(name, self._answers[text])
+
+    def _untold(self) -> Iterator[RawEvent]:
+        """Return the last answers after which a message of their client has not arrived."""
+        for client, last in self._last.items():
+            if any(sent[2] == client and sent[1] >= last[1] for sent in self._unheard.values()):
+                yield last
+
+    def _report(self, name: str, answer: RawEvent) -> None:
+        client = answer[2]
+        self.violated(
+            f"self.{name} of device {SERVER} still has the answer {answer[3]!r:.30}\n"
+            f"  device {client} has received it, and has ended",
+            answer,
+            hint="no request follows the last answer: what tells the server that it has arrived?"
+            if answer is self._last[client]
+            else "what does the next request of a client say of the answer before?",
+            notes=["has arrived"],
+        )
+
+    def not_judged(self) -> str:
+        """Return why the end of this run shows nothing."""
+        if not self._is_over:
+            return "a client has not ended, or the server has crashed"
+        return super().not_judged()
+
+    def looked_at(self) -> str:
+        """Return how many answers were looked for."""
+        return f"{len(self._answers):,} of more than one word"

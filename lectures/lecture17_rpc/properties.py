@@ -1,0 +1,211 @@
+"""Properties of remote calls: each is executed once, and returns its result, without a flood.
+
+They look at `invoke` and `respond`, at each `Request`, and at the lines that `execute` logs.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from emulators.check.property import Property, is_a
+from emulators.kernel.time_units import seconds
+from emulators.trace.events import RawEvent
+from lectures.lecture17_rpc.given import Operation, execution
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+SHORTEST_TIMEOUT = 0.2
+
+
+class Calls(Property):
+    """Base class of properties that follow the calls: `open` has the one of each client."""
+
+    raw_events = True
+    vacuous = ("_answered", "no operation was answered")
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.open: dict[int, Operation] = {}
+        self._invoked: dict[int, RawEvent] = {}
+        self._answered = 0
+
+    def on_invoke(self, event: RawEvent) -> None:
+        """Note that a call begins."""
+        name, word, key = event[3]
+        self.open[event[2]] = Operation(name, key, word)
+        self._invoked[event[2]] = event
+
+    def on_respond(self, event: RawEvent) -> None:
+        """Note that a call has returned."""
+        if self.open.pop(event[2], None):
+            self._answered += 1
+
+    def looked_at(self) -> str:
+        """Return how many calls were judged."""
+        return f"{self._answered:,} answered"
+
+
+class OwnAnswers(Calls):
+    """Property that a result is that of an execution between the call and its return."""
+
+    name = "own_answers"
+    sentence = "A call returns what a server has computed for it."
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.lines: dict[int, set[str]] = {}  # client -> what was logged during its call
+        self._received: dict[int, RawEvent] = {}
+
+    def on_invoke(self, event: RawEvent) -> None:
+        """Begin to collect executions."""
+        super().on_invoke(event)
+        self.lines[event[2]] = set()
+        self._received.pop(event[2], None)
+
+    def on_log(self, event: RawEvent) -> None:
+        """Note an execution."""
+        for client in self.open:
+            self.lines[client].add(event[3])
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Note the last message of a device, for the report."""
+        self._received[event[2]] = event
+
+    def on_respond(self, event: RawEvent) -> None:
+        """Report a result that no execution has had."""
+        _, _, client, result = event
+        operation = self.open.get(client)
+        if operation and execution(operation, result) not in self.lines[client]:
+            received = [self._received[client]] if client in self._received else []
+            self.violated(
+                f"device {client} returns {result!r:.40} for {operation}, which is not its result\n"
+                "  no server has executed it with this result since the call began",
+                self._invoked[client],
+                *received,
+                event,
+                hint="to which request does that result belong? Can the client tell, and is the "
+                "server right to take this request for a copy?"
+                if received
+                else "a call returns only when its reply has come, however long that takes",
+                notes=["", *["takes this"] * len(received), "not its result"],
+            )
+        super().on_respond(event)
+
+
+class AtMostOnce(Property):
+    """Property that no put and no append is executed twice. Each has a word of its own."""
+
+    name = "at_most_once"
+    sentence = "No put and no append is executed twice."
+    raw_events = True
+    vacuous = ("executed", "no put or append was executed")
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.executed: set[str] = set()
+        self.writes: dict[str, str] = {}  # how the line of its execution begins -> an operation
+        self._first: dict[str, RawEvent] = {}
+
+    def on_invoke(self, event: RawEvent) -> None:
+        """Note a put or an append."""
+        name, word, key = event[3]
+        if word is not None:
+            operation = Operation(name, key, word)
+            self.writes[execution(operation, None).partition(":")[0]] = str(operation)
+
+    def on_log(self, event: RawEvent) -> None:
+        """Report a second execution."""
+        operation = self.writes.get(event[3].partition(":")[0])
+        if operation in self.executed:
+            self.violated(
+                f"device {event[2]} executes {operation} twice",
+                self._first[operation],
+                event,
+                hint="how can the server tell a copy from a new request, however late it comes?",
+                notes=["once", "twice"],
+            )
+        elif operation is not None:
+            self.executed.add(operation)
+            self._first[operation] = event
+
+    def looked_at(self) -> str:
+        """Return how many operations were judged."""
+        return f"{len(self.executed):,} executed"
+
+
+class AllAnswered(Calls):
+    """Property that no call is open in the end."""
+
+    name = "all_answered"
+    sentence = "Every call returns, once messages arrive again."
+    vacuous = ("_invoked", "no client has called anything")
+    _hint = "the client must ask again and again, and a copy of its request needs an answer, too"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._sent: dict[int, list[RawEvent]] = {}
+
+    def on_invoke(self, event: RawEvent) -> None:
+        """Begin to collect what the client sends."""
+        super().on_invoke(event)
+        self._sent[event[2]] = []
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note a message of a call."""
+        if event[2] in self.open:
+            self._sent[event[2]].append(event)
+
+    def on_crash(self, event: RawEvent) -> None:
+        """Forget the call of a client that has crashed."""
+        self.open.pop(event[2], None)
+
+    def end(self, run: Simulation) -> None:
+        """Report the call that has been open for longest."""
+        for client, operation in self.open.items():
+            sent = self._sent[client]
+            self.violated(
+                f"device {client} gets no answer to {operation}\n"
+                f"  it has sent {len(sent):,} message{'s' * (len(sent) != 1)} since the call began",
+                self._invoked[client],
+                *sent[:2],
+                hint=self._hint,
+                notes=["never returns"],
+            )
+
+
+class NoFlood(Calls):
+    """Property that a call has two requests, and one more for each `SHORTEST_TIMEOUT`, at most."""
+
+    name = "no_flood"
+    sentence = "A client sends a request again only after a timeout."
+    vacuous = ("_requests", "no Request was sent")
+    needs_clock = True
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._requests: dict[int, list[RawEvent]] = {}
+
+    def on_invoke(self, event: RawEvent) -> None:
+        """Begin to count anew."""
+        super().on_invoke(event)
+        self._requests.get(event[2], []).clear()
+
+    def on_send(self, event: RawEvent) -> None:
+        """Report a request too many."""
+        client = event[2]
+        if client in self._invoked and is_a(event[3], "Request"):
+            requests = self._requests.setdefault(client, [])
+            requests.append(event)
+            waited = seconds(event[1] - self._invoked[client][1])
+            if len(requests) > 2 + waited / SHORTEST_TIMEOUT:
+                self.violated(
+                    f"device {client} sends {len(requests)} requests within {waited:.2f} s",
+                    *requests[-3:],
+                    hint="only a timeout of at least 0.25 s is a reason to send again; "
+                    "an old reply is none",
+                )
+
+    def looked_at(self) -> str:
+        """Return how many clients were judged."""
+        return f"the requests of {len(self._requests)} of {len(self._invoked)} clients"

@@ -1,0 +1,184 @@
+"""Properties of primary and backup. They read the messages `ViewIs`, `Ping` and `Reply`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from emulators.check.property import Property, field, is_a
+from emulators.trace.events import RawEnvelope, RawEvent
+from lectures.lecture17_rpc.given import FIRST_VIEW, SERVER, View
+from lectures.lecture17_rpc.properties import AllAnswered, Calls
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+
+def _view_in(envelope: RawEnvelope) -> View | None:
+    """Return the view that a message of the view server announces."""
+    view = field(envelope, "view") if envelope[2] == SERVER and is_a(envelope, "ViewIs") else None
+    return view if isinstance(view, View) else None
+
+
+class Views(Property):
+    """Base class of properties that know the latest `view`, and whether it `is_confirmed`."""
+
+    raw_events = True
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.view, self.is_confirmed = FIRST_VIEW, True
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note a new view."""
+        if (view := _view_in(event[3])) and view != self.view:
+            self.announced(view, event)
+            self.view, self.is_confirmed = view, False
+
+    def announced(self, view: View, event: RawEvent) -> None:
+        """Called with each new view, while `self.view` is still the one before."""
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Note that the primary confirms its view."""
+        envelope = event[3]
+        if envelope[2] == self.view.primary and is_a(envelope, "Ping"):
+            self.is_confirmed |= field(envelope, "confirmed") == self.view.number
+
+
+class SafeViews(Views):
+    """Property that a new view has a larger number, and a primary that has the whole state."""
+
+    name = "safe_views"
+    sentence = "Only the backup of a confirmed view becomes primary."
+    vacuous = ("_announced", "the view has never changed")
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._announced: list[RawEvent] = []
+
+    def announced(self, view: View, event: RawEvent) -> None:
+        """Report a view that must not follow the one before."""
+        old = self.view
+        self._announced.append(event)
+        is_promoted = view.number == old.number + 1 and view.primary != old.primary
+        if view.number <= old.number:
+            wrong = f"another view gets the number {view.number}", "each change is a new view"
+        elif view.primary == view.backup:
+            wrong = f"device {view.primary} becomes its own backup", "who is a spare, and who not?"
+        elif is_promoted and view.primary != old.backup:
+            wrong = f"device {view.primary} becomes primary, but was not the backup", _HAS_STATE
+        elif is_promoted and not self.is_confirmed:
+            wrong = (
+                f"device {view.primary} becomes primary before view {old.number} is confirmed",
+                _HAS_STATE,
+            )
+        else:
+            return
+        self.violated(f"{wrong[0]}\n  {view} follows {old}", *self._announced[-2:], hint=wrong[1])
+
+    def looked_at(self) -> str:
+        """Return how many views were judged."""
+        return f"{len(self._announced) + 1} views"
+
+
+_HAS_STATE = "of which replica does the view server know that it has the whole state?"
+
+
+class OnePrimary(Views, Calls):
+    """Property that a call which begins after a primary has answered gets no older one's answer."""
+
+    name = "one_primary"
+    sentence = "Once a new primary has answered, the old one answers no new call."
+    raw_events = True
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.led = {FIRST_VIEW.primary: FIRST_VIEW.number}  # replica -> its last view as primary
+        self.knows: dict[int, int] = {}  # replica -> the latest view that it has received
+        self.newest = 0  # the latest view in which a primary has answered
+        self.floors: dict[int, int] = {}  # client -> `newest` when its call began
+        self.replies: dict[int, set[tuple[int, str]]] = {}  # client -> sources and results
+        self._first: dict[int, RawEvent] = {}  # view -> its first Reply
+
+    def announced(self, view: View, event: RawEvent) -> None:
+        """Note the primary."""
+        self.led[view.primary] = view.number
+
+    def on_invoke(self, event: RawEvent) -> None:
+        """Note which primary has answered before this call."""
+        super().on_invoke(event)
+        self.floors[event[2]], self.replies[event[2]] = self.newest, set()
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note the first answer of a primary in a view."""
+        super().on_send(event)
+        number = self.knows.get(event[2], 0)
+        if is_a(event[3], "Reply") and self.newest < number == self.led.get(event[2]):
+            self.newest, self._first[number] = number, event
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Note what a replica knows, and who answers a client."""
+        _, _, device, envelope = event
+        if view := _view_in(envelope):
+            self.knows[device] = max(view.number, self.knows.get(device, 0))
+        elif device in self.open and is_a(envelope, "Reply"):
+            self.replies[device].add((envelope[2], repr(field(envelope, "result"))))
+
+    def on_respond(self, event: RawEvent) -> None:
+        """Report a result that only former primaries have sent."""
+        _, _, client, result = event
+        sources = [source for source, text in self.replies.get(client, ()) if text == repr(result)]
+        floor = self.floors.get(client, 0)
+        if sources and client in self.open and all(self.led.get(at, 0) < floor for at in sources):
+            first = self._first[floor]
+            self.violated(
+                f"device {min(sources)} answers {self.open[client]}, but device {first[2]} is "
+                f"primary\n  device {first[2]} had answered in view {floor} before this call began",
+                first,
+                self._invoked[client],
+                event,
+                hint="a primary that is cut off does not know that it is replaced. Who does know, "
+                "and is that device asked before every answer?",
+                notes=["the new primary answers", "", "from the old primary"],
+            )
+        super().on_respond(event)
+
+
+class AnsweredUnlessStuck(Views, AllAnswered):
+    """Property that no call is open in the end, unless the rules allow no further primary."""
+
+    name = "answered_unless_stuck"
+    sentence = "Every call returns, unless the primary crashes without a backup to take over."
+    raw_events = True
+    _hint = (
+        "follow the request: does the client learn of the view, is what the backup has not "
+        "acknowledged sent again, and is a silent replica replaced?"
+    )
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.crashed: set[int | None] = set()
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note a view, or a message of a call."""
+        Views.on_send(self, event)
+        AllAnswered.on_send(self, event)
+
+    def on_crash(self, event: RawEvent) -> None:
+        """Note a crash."""
+        super().on_crash(event)
+        self.crashed.add(event[2])
+
+    @property
+    def _is_stuck(self) -> bool:
+        has_heir = self.is_confirmed and self.view.backup not in {None, *self.crashed}
+        return bool(self.open) and self.view.primary in self.crashed and not has_heir
+
+    def end(self, run: Simulation) -> None:
+        """Report the call that has been open for longest."""
+        if not self._is_stuck:
+            super().end(run)
+
+    def not_judged(self) -> str:
+        """Return that nobody can take over, where that is so."""
+        stuck = f"the primary of view {self.view.number} has crashed, and nobody can take over"
+        return stuck if self._is_stuck else super().not_judged()

@@ -1,0 +1,353 @@
+"""Lecture 17: remote procedure calls.
+
+A client that retries, a server that executes once, one that forgets; a bonus: primary and backup.
+"""
+
+from collections import Counter
+from itertools import pairwise
+
+from emulators.grading import case
+from emulators.kernel.time_units import seconds
+from lectures.lecture17_rpc.given import FIRST_VIEW, SERVER, Reply, Request, StoreClient, ViewIs
+
+LONGEST_TIMEOUT = 2
+PATIENCE = 2 * LONGEST_TIMEOUT + 1  # seconds for one call, where all messages arrive
+OPERATIONS = 5
+BUSY = {"OPERATIONS": OPERATIONS, "PAUSE": 0.0}
+SLOW = {"OPERATIONS": OPERATIONS, "PAUSE": 3.0}
+ON_CUE = {"OPERATIONS": 1, "PAUSE": 2000.0}  # after one append, a client does as the story says
+SHORT = {"max_rounds": 300, "max_time": 30, "max_messages": 5_000}
+LONG = {"max_rounds": 3000, "max_time": 300, "max_messages": 5_000}
+ECHO = {"duplicate": 0.5, "latency": "0.05s:0.6s"}
+
+
+def all_calls_are_made(run):
+    """Each client performs the operations of its workload."""
+    answered = Counter(event.device for event in run.trace.of("respond"))
+    for client in clients_of(run.devices):
+        if answered[client.index] != OPERATIONS:
+            return f"device {client.index} performs {answered[client.index]}, not {OPERATIONS}"
+    return None
+
+
+def nothing_is_sent_twice(run):
+    """Where no message is lost or late, each request is sent once."""
+    first = {}
+    for event, request in run.messages(of="Request"):
+        if first.setdefault((event.device, request.number), event) is not event:
+            return run.wrong(
+                f"device {event.device} sends a Request with the number {request.number} twice",
+                first[event.device, request.number],
+                event,
+                hint="each call needs a new number. A reply may take 0.2 s, and once it has come, "
+                "nothing is sent again",
+            )
+    return None
+
+
+def few_messages(run):
+    """Where no message is lost or late, an operation costs at most 4 messages, and a client 2."""
+    clients = len(clients_of(run.devices))
+    if run.statistics.sent > clients * (4 * OPERATIONS + 2):
+        return f"{clients * OPERATIONS} operations cost {run.statistics.sent} messages"
+    return None
+
+
+def clients_of(devices):
+    return [device for device in devices if isinstance(device, StoreClient)]
+
+
+def is_request(message):
+    return isinstance(message, Request)
+
+
+def is_reply(message):
+    return isinstance(message, Reply)
+
+
+def all_have(story, answers, hint="", within=PATIENCE):
+    story.until(
+        lambda devices: all(client.calls_answered >= answers for client in clients_of(devices)),
+        within=within * answers,
+        expected="each client has its answer" + "s" * (answers > 1),
+        otherwise="a client still waits",
+        hint=hint,
+    )
+
+
+# -- task 1: retry
+
+
+@case("Retrying", task="1", hint="send a Request, wait for its Reply, and return the result")
+def test_a_call_returns_its_result(submission):
+    """Without faults, a call sends one request and returns its result."""
+    for settings in (BUSY, SLOW):
+        runs = submission.runs(devices=(2, 3), seeds=1, settings=settings, **SHORT)
+        runs.satisfy("all", all_calls_are_made, nothing_is_sent_twice, few_messages)
+
+
+def the_server_is_cut_off(story):
+    story.cut([SERVER])
+    story.wait(30)
+    times = [*(seconds(event.time) for event in story.sent(is_request)), story.now]
+    pause = max(later - earlier for earlier, later in pairwise([0, *times]))
+    story.expect(
+        pause <= LONGEST_TIMEOUT + 0.25,
+        f"the client asks again at least every {LONGEST_TIMEOUT} s",
+        otherwise=f"it sends no Request for {pause:.1f} s",
+        hint="a request or its reply may be lost, any number of times",
+    )
+    story.heal()
+    all_have(story, 1)
+
+
+@case("Retrying", task="1", needs=[test_a_call_returns_its_result])
+def test_the_client_asks_until_it_is_answered(submission):
+    """A client asks again, not too often and not too seldom, until it is answered."""
+    runs = submission.runs(story=the_server_is_cut_off, devices=(2,), seeds=1, settings=BUSY)
+    runs.satisfy("own_answers", "no_flood")
+
+
+def old_replies_come_again(story):
+    all_have(story, 1)
+    old = story.sent(is_reply)
+    story.lose(is_request, "all requests")
+    story.cue(1, "perform", "append", "x", "z")
+    for _ in range(6):
+        story.repeat(old, "the first reply")
+        story.wait(0.05)
+    story.heal()
+    all_have(story, 2)
+
+
+@case("Retrying", points=2, task="1", needs=[test_the_client_asks_until_it_is_answered])
+def test_an_old_reply_changes_nothing(submission):
+    """A reply that is late or comes twice is not taken for another, and causes no request."""
+    runs = submission.runs(story=old_replies_come_again, devices=(2,), seeds=1, settings=ON_CUE)
+    runs.satisfy("own_answers", "no_flood")
+    submission.stress(runs=40).satisfy()
+
+
+# -- task 2: exactly once
+
+ONCE = ("at_most_once", "own_answers", "linearizable=store")
+
+
+def replies_are_lost(story):
+    story.lose(is_reply, "all replies")
+    story.wait(PATIENCE)
+    story.heal()
+    all_have(
+        story,
+        OPERATIONS,
+        hint="a copy of a request is not executed, but its client still needs the answer",
+    )
+
+
+def old_messages_come_again(story):
+    all_have(story, OPERATIONS)
+    story.wait(1)
+    old = story.sent(is_request)
+    for pause in (1, 100):
+        story.repeat(old, "all requests")
+        story.wait(pause)
+    story.repeat(old, "all requests")
+    story.wait(1)
+
+
+def executes_once(submission):
+    for story in (replies_are_lost, old_messages_come_again):
+        submission.runs(story=story, devices=(2, 4), seeds=1, settings=BUSY).satisfy(*ONCE)
+
+
+@case("ExactlyOnce", points=2, task="2", needs=[test_an_old_reply_changes_nothing])
+def test_a_copy_is_answered_but_not_executed(submission):
+    """A copy of a request, however late, is not executed, and gets the first result."""
+    runs = submission.runs(devices=(2, 4), seeds=1, settings=BUSY, **SHORT)
+    runs.satisfy("all", all_calls_are_made, few_messages)
+    executes_once(submission)
+
+
+@case("ExactlyOnce", points=2, task="2", needs=[test_a_copy_is_answered_but_not_executed])
+def test_the_store_is_linearizable(submission):
+    """Whatever is lost, late or comes twice, the store is linearizable, and all are answered."""
+    submission.stress(runs=60).satisfy()
+
+
+# -- task 3: forget
+
+
+@case("Forgetful", points=2, task="3", needs=[test_an_old_reply_changes_nothing])
+def test_the_memory_is_bounded(submission):
+    """What the server keeps does not grow with the number of requests."""
+    for devices, network in ((2, None), (3, ECHO)):
+        many = {"OPERATIONS": 256 // (devices - 1), "PAUSE": 0.0}
+        runs = submission.runs(
+            types=("async",), devices=(devices,), seeds=1, settings=many, network=network, **LONG
+        )
+        runs.satisfy(*ONCE, "all_answered", "bounded_memory", each=True)
+
+
+@case("Forgetful", task="3", needs=[test_the_memory_is_bounded])
+def test_answers_that_have_arrived_are_forgotten(submission):
+    """When all clients have ended, the server keeps none of their answers."""
+    runs = submission.runs(devices=(2, 5), seeds=3, settings=BUSY, **SHORT)
+    runs.satisfy("all", all_calls_are_made, few_messages)
+
+
+@case("Forgetful", points=2, task="3", needs=[test_the_memory_is_bounded])
+def test_what_is_forgotten_is_not_executed_again(submission):
+    """A copy that comes after its answer has been forgotten is not executed; all are answered."""
+    executes_once(submission)
+    submission.stress(runs=60, constants={"OPERATIONS": (3, 8)}).satisfy()
+
+
+# -- task 4: primary and backup
+
+REPLICATED = ("safe_views", "one_primary", "own_answers", "linearizable=store")
+PRIMARY, BACKUP, SPARE, ADA, BOB = 1, 2, 3, 4, 5
+TAKEOVER = 10  # seconds within which a replica is replaced, and a call is answered
+
+
+def begins(story):
+    story.call("replica", (PRIMARY, BACKUP, SPARE))
+    story.call("client", (ADA, BOB))
+    all_have(story, 1, within=TAKEOVER)
+
+
+def answer_for(story, client, *operation):
+    """Let a client call an operation; return a function that waits for the answer."""
+    before = story.device(client).calls_answered
+    story.cue(client, "perform", *operation)
+    return lambda: story.until(
+        lambda devices: story.device(client).calls_answered > before,
+        within=TAKEOVER,
+        expected=f"{story.name(client)} has its answer",
+        otherwise=f"{story.name(client)} still waits",
+    )
+
+
+def latest_view(story):
+    sent = story.sent(lambda message: isinstance(message, ViewIs))
+    return sent[-1].message.view if sent else FIRST_VIEW
+
+
+def two_crash(first):
+    def one_after_the_other(story):
+        begins(story)
+        for word in "pq":
+            story.lose(is_reply, "all replies")
+            is_answered = answer_for(story, ADA, "append", "x", word)
+            story.wait(1)
+            story.crash(first if word == "p" else latest_view(story).primary)
+            story.wait(TAKEOVER / 2 if word == "p" else 0.1)
+            story.heal()
+            is_answered()
+            story.wait(1)
+        answer_for(story, BOB, "get", "x")()
+
+    return one_after_the_other
+
+
+def the_primary_is_cut_off(story):
+    begins(story)
+    story.cut([PRIMARY, ADA])
+    answer_for(story, BOB, "append", "x", "p")()
+    is_answered = answer_for(story, ADA, "get", "x")
+    story.wait(3)
+    story.heal()
+    is_answered()
+
+
+def the_primary_hears_of_no_view(story):
+    begins(story)
+    story.cut([PRIMARY], [SERVER, BOB])
+    answer_for(story, BOB, "append", "x", "p")()
+    is_answered = answer_for(story, ADA, "append", "x", "q")
+    story.wait(3)
+    story.heal()
+    is_answered()
+    answer_for(story, BOB, "get", "x")()
+
+
+def the_state_does_not_arrive(story):
+    begins(story)
+    story.cut([PRIMARY], [SPARE])
+    story.crash(BACKUP)
+    story.wait(4)
+    story.cut([PRIMARY])
+    is_answered = answer_for(story, BOB, "get", "x")
+    story.wait(6)
+    story.heal()
+    is_answered()
+
+
+def the_new_backup_crashes_too(story):
+    begins(story)
+    story.cut([PRIMARY], [SPARE])
+    story.crash(BACKUP)
+    story.wait(4)
+    story.crash(SPARE)
+    answer_for(story, BOB, "get", "x")()
+
+
+def the_past_comes_again(story):
+    begins(story)
+    story.crash(BACKUP)
+    story.wait(TAKEOVER / 2)
+    old = story.sent(lambda message: message.destination != SERVER)
+    answer_for(story, ADA, "append", "x", "p")()
+    story.repeat(old, "all messages before that append")
+    story.wait(1)
+    answer_for(story, ADA, "append", "x", "q")()
+    story.crash(PRIMARY)
+    answer_for(story, BOB, "get", "x")()
+
+
+def replicated(submission, *stories):
+    for story in stories:
+        runs = submission.runs(story=story, devices=(6,), seeds=1, settings=ON_CUE)
+        runs.satisfy(*REPLICATED)
+
+
+@case(
+    "PrimaryBackup",
+    bonus=True,
+    points=2,
+    task="4",
+    hint="a new backup needs the store and the table of answers, and then the view is confirmed",
+)
+def test_the_store_survives_crashes(submission):
+    """When two replicas crash, one after the other, no operation is lost or executed twice."""
+    runs = submission.runs(devices=(6,), seeds=1, settings=BUSY, **SHORT)
+    runs.satisfy("all", "termination", all_calls_are_made)
+    replicated(submission, two_crash(PRIMARY), two_crash(BACKUP), the_new_backup_crashes_too)
+
+
+@case(
+    "PrimaryBackup",
+    bonus=True,
+    points=2,
+    task="4",
+    needs=[test_the_store_survives_crashes],
+    hint="a replica that is cut off is still alive, and believes in its old view",
+)
+def test_no_two_primaries_answer(submission):
+    """A replaced primary answers nothing, and a backup without the state does not take over."""
+    replicated(
+        submission, the_primary_is_cut_off, the_primary_hears_of_no_view, the_state_does_not_arrive
+    )
+
+
+@case(
+    "PrimaryBackup",
+    bonus=True,
+    points=2,
+    task="4",
+    needs=[test_no_two_primaries_answer],
+    hint="every message may come late and twice: also a view, the state, and an acknowledgement",
+)
+def test_the_replicated_store_is_linearizable(submission):
+    """Whatever is lost, late, cut off or crashes, the replicated store is linearizable."""
+    replicated(submission, the_past_comes_again)
+    submission.stress(runs=30).satisfy()
