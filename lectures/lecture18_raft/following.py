@@ -1,0 +1,99 @@
+"""Base class of the properties of lecture 18: it follows the servers, and shows their logs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import lru_cache
+
+from emulators.check.property import Property
+from emulators.trace.events import RawEvent
+from lectures.lecture18_raft.given import BaseServer
+from lectures.lecture18_raft.logs import ServerState, side_by_side, state_of
+from lectures.lecture18_raft.messages import AppendEntries, AppendReply, RequestVote, Vote
+
+Evidence = tuple[RawEvent | None, str]
+"""A guilty event, if there is one, with a few words for the picture."""
+_KINDS = {
+    RequestVote: "request_vote",
+    Vote: "vote",
+    AppendEntries: "append_entries",
+    AppendReply: "append_reply",
+}
+
+
+@lru_cache(maxsize=256)
+def _listener(judge: type, verb: str, message: type) -> Callable[..., None] | None:
+    kind = next((_KINDS[base] for base in message.__mro__ if base in _KINDS), None)
+    return getattr(judge, f"{verb}_{kind}", None)
+
+
+class ServerProperty(Property):
+    """A property that knows the last state of each server, also of one that has crashed.
+
+    A subclass has `changed`, or methods like `sent_vote` and `got_append_reply`. These get the
+    state of the server that sends or receives, the event, and the message.
+    """
+
+    raw_events = True
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.servers: dict[int, ServerState] = {}
+        self.crashed: set[int] = set()
+        self._received: dict[int, RawEvent] = {}
+        self._now = 0
+
+    @property
+    def majority(self) -> int:
+        """The smallest number of servers that is more than half of all."""
+        return len(self.servers) // 2 + 1
+
+    def changed(self, before: ServerState, now: ServerState) -> None:
+        """Judge a change of a server within one life. At the start of a life both are the same."""
+
+    def on_change(self, event: RawEvent) -> None:
+        """Note the new state of a server."""
+        device = self.device[event[2]]
+        if isinstance(device, BaseServer):
+            now = state_of(device)
+            before = now if now.device in self.crashed else self.servers.get(now.device, now)
+            self.servers[now.device], self._now = now, event[1]
+            self.crashed.discard(now.device)
+            self.changed(before, now)
+
+    def on_crash(self, event: RawEvent) -> None:
+        """Note that a server is down."""
+        if event[2] in self.servers:
+            self.crashed.add(event[2])
+
+    def on_send(self, event: RawEvent) -> None:
+        """Pass a message that a server sends to the method for its kind."""
+        self._pass_on("sent", event)
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Pass a message that a server receives to the method for its kind."""
+        self._received[event[2]] = event
+        self._pass_on("got", event)
+
+    def _pass_on(self, verb: str, event: RawEvent) -> None:
+        listener = _listener(type(self), verb, event[3][4])
+        if listener is not None and event[2] in self.servers:
+            message = object.__new__(event[3][4])
+            message.__dict__ = event[3][5]  # only to be read, so a copy would be a waste
+            listener(self, self.servers[event[2]], event, message)
+
+    def cause(self, server: ServerState) -> RawEvent | None:
+        """Return the message that a server has received at the moment of its change, if any."""
+        event = self._received.get(server.device)
+        return event if event is not None and event[1] == self._now else None
+
+    def accuse(self, reason: str, *evidence: Evidence, hint: str, at: int | None = None) -> None:
+        """Report a violation with the logs, of long ones the part around the index `at`."""
+        shown = {id(event): (event, note) for event, note in evidence if event is not None}
+        events = sorted(shown.values(), key=lambda pair: pair[0][1])
+        self.violated(
+            f"{reason}\n{side_by_side(self.servers.values(), self.crashed, at)}",
+            *(event for event, _ in events),
+            hint=hint,
+            notes=[note for _, note in events],
+        )
