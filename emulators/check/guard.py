@@ -211,7 +211,9 @@ class SafeProperty(Observer):
             setattr(self, f"on_{kind}", hear)
 
     def _ear(self, kind: str, method: Listener) -> _Ear:
-        return _Ear(self, method if self._is_raw else self._asking(kind, method), method)
+        sees_devices = self._is_outside and kind in (CHANGE, QUIET)
+        is_direct = self._is_raw and not sees_devices
+        return _Ear(self, method if is_direct else self._asking(kind, method), method)
 
     def _asking(self, kind: str, method: Listener) -> Listener:
         """Return a function that calls a method with a named event, the devices, and no run."""

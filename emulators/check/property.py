@@ -111,7 +111,8 @@ class Property(Observer):
 
     raw_events = False
     """Whether its methods for events take plain tuples, and neither look at devices nor run code of
-    the program. That is much faster. Only subclasses in the same file inherit this."""
+    the program; `on_change` and `on_quiet` may. That is much faster.
+    Only subclasses in the same file inherit this."""
 
     awaits_quiet = False
     """Whether it has `on_quiet`, and the network of its run has not been quiet so far."""

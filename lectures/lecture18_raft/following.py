@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import lru_cache
+from textwrap import indent
 
 from emulators.check.property import Property
 from emulators.trace.events import RawEvent
@@ -91,8 +92,9 @@ class ServerProperty(Property):
         """Report a violation with the logs, of long ones the part around the index `at`."""
         shown = {id(event): (event, note) for event, note in evidence if event is not None}
         events = sorted(shown.values(), key=lambda pair: pair[0][1])
+        logs = side_by_side(self.servers.values(), self.crashed, at)
         self.violated(
-            f"{reason}\n{side_by_side(self.servers.values(), self.crashed, at)}",
+            f"{reason}\n{indent(logs, '    ')}",
             *(event for event, _ in events),
             hint=hint,
             notes=[note for _, note in events],

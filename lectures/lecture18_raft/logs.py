@@ -60,7 +60,7 @@ class ServerState(NamedTuple):
         return index < self.start or (index <= self.last and self.term_at(index) == term)
 
     def first_lost(self, before: ServerState) -> int | None:
-        """Return the first index whose entry has been removed or replaced since an earlier state."""
+        """Return the first index whose entry was removed or replaced since an earlier state."""
         if self.start == before.start and self.log[: len(before.log)] == before.log:
             return None
         indices = range(max(self.start, before.start) + 1, before.last + 1)
@@ -84,17 +84,23 @@ def state_of(server: Any) -> ServerState:
     if not is_readable:
         for name in ("role", "term", "voted_for", "log", "commit_index"):
             required(server, name)
-        raise Missing(type(server).__name__, "log", "list `log` with whole numbers as indices and term")
+        raise Missing(
+            type(server).__name__, "log", "list `log` with whole numbers as indices and term"
+        )
     if {*map(type, log)} - {Entry}:
         log = tuple(Entry(required(entry, "term"), required(entry, "command")) for entry in log)
     if log and log[0].term == 0:  # no leader has made it: it only lets the list count from 1
         log = log[1:]
     role = str(getattr(role, "name", role)).lower()
     marks = commit, applied, getattr(server, "match_index", None)
-    return ServerState(server.index, role, term, voted_for, start, server.snapshot_term, log, *marks)
+    return ServerState(
+        server.index, role, term, voted_for, start, server.snapshot_term, log, *marks
+    )
 
 
-def logs_of(devices: Iterable[Any], crashed: Collection[int] = (), around: int | None = None) -> str:
+def logs_of(
+    devices: Iterable[Any], crashed: Collection[int] = (), around: int | None = None
+) -> str:
     """Return the logs of the servers among some devices as a table."""
     servers = (device for device in devices if isinstance(device, BaseServer))
     return side_by_side(map(state_of, servers), crashed, around)

@@ -92,7 +92,10 @@ class LeaderElected(ProgressProperty):
     """In a calm network the servers find a leader, and keep it while they hear it."""
 
     raw_events = safety = True
-    vacuous = ("has_leader", f"there is no leader, but the faults have not been over for {bounds.ELECT_WITHIN:g} s")
+    vacuous = (
+        "has_leader",
+        f"there is no leader, but it has not been calm for {bounds.ELECT_WITHIN:g} s",
+    )
     has_leader = False
 
     def __init__(self) -> None:
@@ -113,7 +116,7 @@ class LeaderElected(ProgressProperty):
                     "heard its leader",
                     (heard, "hears the leader"),
                     (event, "stands"),
-                    hint="every AppendEntries of the present term starts the election timeout anew, "
+                    hint="every AppendEntries of this term starts the election timeout anew, "
                     f"which is at least {bounds.ELECTION_TIMEOUT_RANGE[0]} s",
                 )
 

@@ -25,7 +25,9 @@ class ElectionSafety(ServerProperty):
         if now.leads and not before.leads:
             self._note(now.device, now.term, self.cause(now))
 
-    def sent_append_entries(self, server: ServerState, event: RawEvent, sent: AppendEntries) -> None:
+    def sent_append_entries(
+        self, server: ServerState, event: RawEvent, sent: AppendEntries
+    ) -> None:
         """Note a server that acts as a leader."""
         self._note(server.device, sent.term, event)
 
@@ -57,7 +59,7 @@ class LeaderAppendOnly(ServerProperty):
             self.has_judged = True
             if index := now.first_lost(before):
                 self.accuse(
-                    f"device {now.device} leads, and removes {before.entry(index)} at index {index}",
+                    f"device {now.device} leads, and removes its entry at index {index}",
                     (self.cause(now), f"removes {before.entry(index)}"),
                     hint="which messages may change a log, and what is a server that obeys them?",
                     at=index,
@@ -86,7 +88,7 @@ class LogMatching(ServerProperty):
                     f"device {now.device} has {entry} at index {index}, where device {other} "
                     f"has had {known} of the same term",
                     (self.cause(now), f"stores {entry}"),
-                    hint="at which index does each entry of a message belong? Who may make entries?",
+                    hint="where does each entry of a message belong? Who may make entries?",
                     at=index,
                 )
             elif previous != its_previous:
@@ -94,7 +96,7 @@ class LogMatching(ServerProperty):
                     f"device {now.device} has {entry} at index {index} as device {other} has had, "
                     "but after another entry",
                     (self.cause(now), f"stores {entry}"),
-                    hint="what must a follower check before it appends, and what goes on a conflict?",
+                    hint="what must a follower check before it appends? What goes on a conflict?",
                     at=index,
                 )
 
@@ -165,7 +167,7 @@ class LeaderCompleteness(CommitProperty):
                     f"which device {commit.device} has committed at index {index}",
                     commit.evidence,
                     (self.cause(leader), f"leads without {commit.entry}"),
-                    hint="was it committed by the rule? Did its voters still have it, and compare logs?",
+                    hint="was it committed by the rule? Did the voters keep it, and compare logs?",
                     at=index,
                 )
                 return
@@ -201,7 +203,7 @@ class StateMachineSafety(CommitProperty):
                     f"{_told_apart(commit.entry, entry)}",
                     commit.evidence,
                     (self.cause(now), f"commits {entry}"),
-                    hint="did a majority have it? How far does a follower know that its log agrees?",
+                    hint="did a majority have it? How far is a follower's log known to agree?",
                     at=index,
                 )
         previous = before.applied[-1][0] if before.applied else 0
@@ -210,7 +212,7 @@ class StateMachineSafety(CommitProperty):
                 self.accuse(
                     f"device {now.device} applies {problem}",
                     (self.cause(now), f"applies {command}"),
-                    hint="call apply(index, command) once for each committed entry, from index 1 on",
+                    hint="call apply(index, command) once for each committed entry, in order",
                     at=index,
                 )
             previous = index

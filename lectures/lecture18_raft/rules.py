@@ -55,7 +55,7 @@ class VoteRules(ServerProperty):
                 "for which it was not asked",
                 (self._received.get(voter), "is asked"),
                 (event, "votes"),
-                hint="compare the term of the request with your own: what if it is earlier, or later?",
+                hint="what if the term of the request is earlier than your own, or later?",
             )
             return
         end, request = self.asked[voter, candidate, vote.term]
@@ -98,7 +98,9 @@ class VoteRules(ServerProperty):
         if now.leads and not before.leads:
             self._judge_leader(now.device, now.term, None)
 
-    def sent_append_entries(self, server: ServerState, event: RawEvent, sent: AppendEntries) -> None:
+    def sent_append_entries(
+        self, server: ServerState, event: RawEvent, sent: AppendEntries
+    ) -> None:
         """Judge a server that acts as a leader."""
         self._judge_leader(server.device, sent.term, event)
 
@@ -161,7 +163,9 @@ class AppendRules(AckProperty):
         super().__init__()
         self.leaders: set[tuple[int, int]] = set()
 
-    def sent_append_entries(self, server: ServerState, event: RawEvent, sent: AppendEntries) -> None:
+    def sent_append_entries(
+        self, server: ServerState, event: RawEvent, sent: AppendEntries
+    ) -> None:
         """Note who leads a term."""
         self.leaders.add((server.device, sent.term))
 
@@ -178,7 +182,9 @@ class AppendRules(AckProperty):
             hint = "store first, and answer afterwards. Does the entry at prev_log_index exist?"
         elif leader.leads and leader.term == sent.term and not _agree(server, leader, index):
             problem = f"but its entry there is not that of device {leader.device}"
-            hint = "check prev_log_term, of a heartbeat too. How far does this message prove a match?"
+            hint = (
+                "check prev_log_term, of a heartbeat too. How far does this message prove a match?"
+            )
         else:
             return
         self.accuse(
@@ -198,7 +204,7 @@ class AppendRules(AckProperty):
                 "which it has confirmed to its leader",
                 (ack.event, f"confirms index {ack.at}"),
                 (self.cause(now), f"removes {before.entry(index)}"),
-                hint="a message may come late, or twice. What is the only reason to remove an entry?",
+                hint="a message may come late, or twice. When alone may an entry be removed?",
                 at=index,
             )
 
@@ -238,7 +244,9 @@ class CommitRule(ServerProperty):
         if len(indices) == len(self.servers):  # what all have is safe in any term
             self.safe = max(self.safe, indices[-1])
 
-    def sent_append_entries(self, server: ServerState, event: RawEvent, sent: AppendEntries) -> None:
+    def sent_append_entries(
+        self, server: ServerState, event: RawEvent, sent: AppendEntries
+    ) -> None:
         """Compare what a leader believes of a follower with what it has heard."""
         follower = event[3][3]
         try:
@@ -272,7 +280,9 @@ class CommitRule(ServerProperty):
             problem = f"{entry or 'a snapshot'} at index {index}, which no leader may commit yet"
             hint = "a follower commits what the leader says, as far as their logs agree"
         elif entry and copies >= self.majority:
-            problem = f"{entry} on {copies} copies in term {now.term}, but it is from term {entry.term}"
+            problem = (
+                f"{entry} on {copies} copies in term {now.term}, but it is from term {entry.term}"
+            )
             hint = "a later leader may still replace it: entries of which term may a leader count?"
         else:
             problem = f"index {index}, which {copies} of {len(self.servers)} servers have confirmed"
@@ -332,7 +342,9 @@ class Persistence(AckProperty):
         self._judge_word(server, event, sent.term, None)
         self.note_ack(server, event, sent)
 
-    def _judge_word(self, server: ServerState, event: RawEvent, term: int, vote: int | None) -> None:
+    def _judge_word(
+        self, server: ServerState, event: RawEvent, term: int, vote: int | None
+    ) -> None:
         if term > self.terms.get(server.device, (0,))[0]:
             self.terms[server.device] = term, event
         if vote is not None:
