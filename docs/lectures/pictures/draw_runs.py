@@ -61,6 +61,7 @@ RUNS = {
     "14": (SOLVED, "MonitorDevice --type sync --devices 3 --seed 1 --set ENTRIES=1", ""),
     "16": (GIVEN, "Sanders --type sync --devices 4 --seed 1 --max-rounds 5", ""),
     "17": (GIVEN, "AtLeastOnce --devices 2 --seed 37 --loss 0.3 --set OPERATIONS=1", ""),
+    "19": (SOLVED, "TwoPhaseCommit --type async --devices 4 --seed 1", ""),
 }
 """The run of each picture: folder of the program, options, and which messages are shown."""
 
