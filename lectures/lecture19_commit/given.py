@@ -112,6 +112,18 @@ class Bank(Server):
         """The account, with `prepare`, `commit` and `abort`."""
         return Account(self)
 
+    def appearance(self) -> dict[str, Any]:
+        """Return the marks of the account."""
+        is_locked = self._entry == PREPARED
+        role = "uncertain" if is_locked else self._entry
+        return {
+            "name": f"bank {self.index}",
+            "role": role,
+            "bold": is_locked,
+            "text": role,
+            "values": {"balance": self._balance},
+        }
+
     def print_result(self) -> None:
         """Print the balance, and what the account has done last."""
         state = {"": "has done nothing", PREPARED: "still locked"}.get(self._entry, self._entry)

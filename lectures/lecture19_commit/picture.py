@@ -1,4 +1,4 @@
-"""Picture of lecture 19: the votes and the decision of the coordinator, and the accounts."""
+"""Picture of lecture 19: the votes and the decision of the coordinator, and the headlines."""
 
 from __future__ import annotations
 
@@ -16,20 +16,14 @@ def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
 
 
 def _marks(device: object) -> dict[str, Any]:
-    from lectures.lecture19_commit import given
-
-    if isinstance(device, given.Bank):
-        entry = kept(device, "entry", str)
-        return {
-            "name": f"bank {index_of(device)}",
-            "role": "uncertain" if entry == given.PREPARED else entry,
-            "bold": entry == given.PREPARED,
-            "values": {"balance": kept(device, "balance")},
-        }
-    marks: dict[str, Any] = {"name": "the coordinator"}
+    """Return the marks of the coordinator. A bank has an `appearance` of its own."""
+    marks: dict[str, Any] = {}
+    if index_of(device) != 0:
+        return marks
     if decision := kept(device, "decision", str):
         marks["values"] = {"decision": decision}
-    if (votes := kept(device, "yes_votes", SEVERAL)) is not None:
+    votes = kept(device, "yes_votes", SEVERAL)
+    if votes or (votes is not None and not decision):  # a restart may keep only the decision
         marks["pips"] = {"yes": (len(votes), size_of(device) - 1)}
     return marks
 

@@ -50,6 +50,8 @@ TASKS = {  # how many places each of them says are not implemented yet; all othe
     (17, "ExactlyOnce"): 1,
     (17, "Forgetful"): 2,
     (17, "PrimaryBackup"): 2,
+    (19, "TwoPhaseCommit"): 2,
+    (19, "CooperativeCommit"): 2,
 }
 SHORT = {"max_rounds": 20, "max_time": 2, "max_messages": 2000}
 

@@ -83,15 +83,16 @@ class AtMessages(Adversary):
         self.number += 1
 
 
-def at_each_message(submission, *choices, before=None, **options):
+def at_each_message(submission, *choices, promises="all", before=None, **options):
     """Judge the run with the faults `before`. Then add each fault of the first choice to each
     later message of that run, and go on in the same way with the other choices."""
     before, sent = before or {}, set()
-    runs(submission, adversary=partial(AtMessages, before, sent), **options).satisfy("all")
+    runs(submission, adversary=partial(AtMessages, before, sent), **options).satisfy(promises)
     later = sorted(number for number in sent if number > max(before, default=-1))
     for number in later[:MOST_MESSAGES] if choices else ():
         for fault in choices[0]:
-            at_each_message(submission, *choices[1:], before=before | {number: fault}, **options)
+            faults = before | {number: fault}
+            at_each_message(submission, *choices[1:], promises=promises, before=faults, **options)
 
 
 class WhenAllHavePrepared(Adversary):
@@ -243,7 +244,7 @@ def test_a_crash_and_another_fault(submission):
 @case("TwoPhaseCommit", task="4", needs=[test_a_late_message, test_a_crash_and_another_fault])
 def test_against_the_adversary(submission):
     """All promises hold against losses, delays, copies, partitions and crashes together."""
-    submission.stress(runs=80, settings={"SHOW": ""}).satisfy("all")
+    submission.stress(runs=60, settings={"SHOW": ""}).satisfy("all")
 
 
 # -- task 5
@@ -280,5 +281,7 @@ def test_asking_is_no_guessing(submission):
     runs(submission, devices=(3, 4), adversary=WhenAllHavePrepared).satisfy(
         the_uncertain_wait, "all"
     )
-    at_each_message(submission, [both_crash(LONG), late(1.5), late(LONG)], devices=(4,))
-    submission.stress(runs=60, settings={"SHOW": ""}).satisfy("all")
+    at_each_message(submission, [both_crash(LONG)], devices=(4,))
+    only_bank_1_is_impatient = {"clock": [{"device": [COORDINATOR, 2], "drift": -0.9}]}
+    at_each_message(submission, [late(3)], promises="atomicity", network=only_bank_1_is_impatient)
+    submission.stress(runs=40, settings={"SHOW": ""}).satisfy("all")

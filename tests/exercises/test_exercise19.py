@@ -1,0 +1,49 @@
+"""Lecture 19: the accounts, the scenarios of a student, and whom the properties excuse."""
+
+import pytest
+
+from emulators.errors import UsageError
+from emulators.network.scenario import Network
+from tests.running import run
+
+DOWN = {"crash": [{"device": 0, "at": 3}]}
+
+
+def solved(algorithm="TwoPhaseCommit", scenario=None, **options):
+    network = scenario and Network.parse(scenario)
+    return run(19, algorithm, solution=True, checks=("all",), network=network, **options)
+
+
+def test_one_phase_commit_loses_money_at_a_closed_account():
+    result = run(19, "OnePhaseCommit", settings={"CLOSED": 2}, checks=("all",))
+    assert "Bank 1: balance 90, committed\nBank 2: balance 100, refused" in result.output
+    assert [violation.property for violation in result.violations] == ["atomicity"]
+
+
+def test_an_account_survives_a_crash_although_the_bank_does_not_name_it():
+    result = solved(scenario={"crash": [{"device": 1, "at": 6, "recovery": 2}]}, devices=4)
+    assert "Bank 1: balance 80, committed" in result.output
+
+
+@pytest.mark.parametrize("algorithm", ["TwoPhaseCommit", "CooperativeCommit"])
+def test_banks_that_are_all_uncertain_are_shown_so_and_break_no_promise(algorithm):
+    result = solved(algorithm, DOWN)
+    assert [bank.appearance()["role"] for bank in result.devices[1:]] == ["uncertain"] * 2
+    assert not result.violations
+
+
+def test_asking_the_others_ends_the_wait_of_a_scenario_that_blocks():
+    assert "still locked" in solved(settings={"SHOW": "commit"}).output
+    assert "still locked" not in solved("CooperativeCommit", settings={"SHOW": "commit"}).output
+
+
+@pytest.mark.parametrize("options", [{"max_rounds": 2}, {"scenario": {"loss": 0.9}, "seed": 3}])
+def test_a_bank_is_not_blamed_while_it_has_had_no_time_without_faults(options):
+    result = solved(**options)
+    assert "still locked" in result.output
+    assert not result.violations
+
+
+def test_a_scenario_that_the_file_lacks_is_refused():
+    with pytest.raises(UsageError, match="BLOCKING has no scenario"):
+        solved(settings={"SHOW": "comit"})
