@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Any
 
 from emulators.Device import Device
@@ -24,21 +23,23 @@ class Prepare(MessageStub):
     """Question of the coordinator: can you commit?"""
 
 
-@dataclass
 class Vote(MessageStub):
     """Answer to Prepare. A yes is a promise to commit if that is the decision."""
 
-    yes: bool
+    def __init__(self, sender: int, destination: int, yes: bool) -> None:
+        super().__init__(sender, destination)
+        self.yes = yes
 
     def __str__(self) -> str:
         return f"Vote {self.source} -> {self.destination}: {'Yes' if self.yes else 'No'}"
 
 
-@dataclass
 class Decision(MessageStub):
     """The outcome of the transaction: COMMIT or ABORT."""
 
-    outcome: str
+    def __init__(self, sender: int, destination: int, outcome: str) -> None:
+        super().__init__(sender, destination)
+        self.outcome = outcome
 
     def __str__(self) -> str:
         return f"Decision {self.source} -> {self.destination}: {str(self.outcome).capitalize()}"

@@ -7,6 +7,10 @@ from emulators.network.scenario import Network
 from tests.running import run
 
 DOWN = {"crash": [{"device": 0, "at": 3}]}
+UNHEARD = {
+    "link": [{"from": 1, "to": 0, "loss": 1}],
+    "crash": [{"device": 1, "at": 3, "recovery": 20}],
+}
 
 
 def solved(algorithm="TwoPhaseCommit", scenario=None, **options):
@@ -37,7 +41,7 @@ def test_asking_the_others_ends_the_wait_of_a_scenario_that_blocks():
     assert "still locked" not in solved("CooperativeCommit", settings={"SHOW": "commit"}).output
 
 
-@pytest.mark.parametrize("options", [{"max_rounds": 2}, {"scenario": {"loss": 0.9}, "seed": 3}])
+@pytest.mark.parametrize("options", [{"max_rounds": 2}, {"scenario": UNHEARD}])
 def test_a_bank_is_not_blamed_while_it_has_had_no_time_without_faults(options):
     result = solved(**options)
     assert "still locked" in result.output

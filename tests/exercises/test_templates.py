@@ -8,6 +8,7 @@ import pytest
 
 from emulators.course.catalog import LECTURES
 from emulators.course.device_classes import find_algorithms
+from emulators.course.roles import roles_in
 from tests.exercises.pasting import pasted
 from tests.framework.commands import ROOT, refusal
 from tests.running import EXERCISES, run
@@ -25,7 +26,7 @@ RUNNABLE = [
     (number, name)
     for file, number in FILES.items()
     for name in LECTURES[number].networks or find_algorithms(EXERCISES / f"{file}.py")
-    if name not in LEFT_OUT
+    if name not in {*LEFT_OUT, *roles_in(LECTURES[number], EXERCISES / f"{file}.py")}
 ]
 TASKS = {  # how many places each of them says are not implemented yet; all others are complete
     (1, "Gossip"): 1,

@@ -85,7 +85,8 @@ class AtMessages(Adversary):
 
 def at_each_message(submission, *choices, promises="all", before=None, **options):
     """Judge the run with the faults `before`. Then add each fault of the first choice to each
-    later message of that run, and go on in the same way with the other choices."""
+    later message of that run, and go on in the same way with the other choices.
+    """
     before, sent = before or {}, set()
     runs(submission, adversary=partial(AtMessages, before, sent), **options).satisfy(promises)
     later = sorted(number for number in sent if number > max(before, default=-1))
@@ -140,9 +141,10 @@ def shows_blocking(outcomes, run):
     fates = {event.device: event.kind for event in run.trace.of("crash", "restart")}
     states = {bank: last.get(bank, "done nothing") for bank in (1, 2)}
     told = " and ".join(f"device {bank} has {state}" for bank, state in states.items())
-    if fates.get(COORDINATOR) != "crash":
+    down = {device for device, fate in fates.items() if fate == "crash"}
+    if COORDINATOR not in down:
         problem = "the coordinator is not down in the end"
-    elif not any(state == PREPARED and fates.get(bank) != "crash" for bank, state in states.items()):
+    elif not any(states[bank] == PREPARED for bank in states.keys() - down):
         problem = f"no bank that is up is blocked: in the end {told}"
     elif not {*outcomes} & {*states.values()}:
         problem = f"no bank has {outcomes[0]}: in the end {told}"

@@ -11,7 +11,7 @@ from typing import Any
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.System import System
-from exercises.exercise19 import OnePhaseCommit as OnePhaseCommit
+from exercises.exercise19 import OnePhaseCommit  # noqa: F401  (given)
 from lectures.lecture19_commit.given import (
     ABORT,
     COMMIT,
