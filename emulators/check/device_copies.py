@@ -44,6 +44,15 @@ class DeviceCopies(Mapping[int, Any]):
             copied = self.copies[index] = self._snapshot(index).copy(self._translate)
         return copied
 
+    def summary(self, index: int, function: Callable[[Any], Any]) -> Any:
+        """Return what a function makes of a device. A snapshot keeps the last such result."""
+        if index not in self._indices():
+            raise KeyError(f"device {index!r} has crashed, or does not exist")
+        snapshot = self._snapshot(index)
+        if snapshot.summary is None or snapshot.summary[0] is not function:
+            snapshot.summary = function, function(snapshot.copy(self._translate))
+        return snapshot.summary[1]
+
 
 def shown_devices() -> Mapping[int, Any]:
     """Return the devices for the property that is at work."""

@@ -205,8 +205,11 @@ class SafeProperty(Observer):
         self._listeners = {kind: _all_of(ears) for kind, ears in self._ears.items()}
         if QUIET in self._listeners:
             judge.awaits_quiet = True
-        following = _Ear(self, self._follow).hear
-        heard = dict.fromkeys(_HANDLERS, following) if follows else self._listeners
+        # The work of a watcher is charged to one allowance, and quiet is told after an event.
+        self._shares_watcher = follows and patience is None and QUIET not in self._listeners
+        heard = self._listeners
+        if follows and not self._shares_watcher:
+            heard = dict.fromkeys(_HANDLERS, _Ear(self, self._follow).hear)
         for kind, hear in heard.items():
             setattr(self, f"on_{kind}", hear)
 
@@ -250,7 +253,13 @@ class SafeProperty(Observer):
         self._run = run
         self.judge.note_clocks(run)
         Setbacks.of(run)
-        if follows_devices(self.judge):
+        if self._shares_watcher:
+            from emulators.check.run_watcher import SharedWatcher
+
+            shared = SharedWatcher.of(run)
+            shared.join(self._listeners[CHANGE], self._keep_while_listening)
+            self._watcher = shared.watcher
+        elif follows_devices(self.judge):
             run.scheduler.after_step.append(_Ear(self, self._watcher.after_step).hear)
         return self
 
@@ -277,6 +286,10 @@ class SafeProperty(Observer):
 
     def _follow(self, event: RawEvent) -> None:
         self._watcher.around(event, self._listeners.get(event[0]))
+
+    def _keep_while_listening(self, error: BaseException) -> None:
+        if self._is_listening:
+            self.keep(error, None)
 
     def keep(self, error: BaseException, method: object) -> None:
         """Keep what a method of the property has raised as its `fault`; None is the watcher."""

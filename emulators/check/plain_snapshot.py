@@ -123,7 +123,7 @@ class _Attribute:
 class PlainSnapshot:
     """A device as it was at one moment; snapshots of equal devices have the same `key`."""
 
-    __slots__ = ("_copies", "_kind", "_originals", "attributes", "key", "medium")
+    __slots__ = ("_copies", "_kind", "_originals", "attributes", "key", "medium", "summary")
 
     def __init__(self, device: Any, before: PlainSnapshot | None) -> None:
         self._kind, own = type(device), vars(device)
@@ -141,6 +141,7 @@ class PlainSnapshot:
                 originals += known.originals
                 copies += known.copies
         self._originals, self._copies = originals, copies
+        self.summary: tuple[object, Any] | None = None
         self.key = recipes, device._finished, device._id, device._number_of_devices
 
     def shows(self, device: Any) -> bool:

@@ -11,7 +11,7 @@ from collections import deque
 from collections.abc import Callable, Hashable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
-from emulators.check.device_copies import shown_devices
+from emulators.check.device_copies import DeviceCopies, shown_devices
 from emulators.check.guard import SafeProperty
 from emulators.check.mistakes import PropertyMistake, given_code, is_outside
 from emulators.check.readers import (
@@ -130,6 +130,16 @@ class Property(Observer):
     def __init__(self) -> None:
         self.violation = None
         self._round = 0
+
+    def summary(self, index: int, function: Callable[[Any], _Value]) -> _Value:
+        """Return ``function(self.device[index])``, which nobody may change.
+
+        It is computed once for each state of the device, however many properties ask for it.
+        """
+        devices = shown_devices()
+        if isinstance(devices, DeviceCopies):
+            return devices.summary(index, function)  # type: ignore[no-any-return]
+        return function(devices[index])
 
     def hears(self, kind: str) -> bool:
         """Return whether events of a kind can matter to the property.

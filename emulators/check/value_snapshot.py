@@ -33,13 +33,14 @@ class Snapshot:
     A function with a closure could reach the original, so copies have it only `with_closures`.
     """
 
-    __slots__ = ("_shared", "key")
+    __slots__ = ("_shared", "key", "summary")
 
     def __init__(self, value: object, with_closures: bool = False) -> None:
         file = io.BytesIO()
         writer = _Writer(file, with_closures)
         writer.dump(value)
         self._shared = writer.shared
+        self.summary: tuple[object, Any] | None = None
         self.key = (file.getvalue(), *map(_identity, writer.shared))
 
     def copy(self, translate: Translation | None = None) -> Any:

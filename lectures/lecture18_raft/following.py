@@ -28,6 +28,10 @@ def _listener(judge: type, verb: str, message: type) -> Callable[..., None] | No
     return getattr(judge, f"{verb}_{kind}", None)
 
 
+def _state_if_server(device: object) -> ServerState | None:
+    return state_of(device) if isinstance(device, BaseServer) else None
+
+
 class ServerProperty(Property):
     """A property that knows the last state of each server, also of one that has crashed.
 
@@ -52,11 +56,15 @@ class ServerProperty(Property):
     def changed(self, before: ServerState, now: ServerState) -> None:
         """Judge a change of a server within one life. At the start of a life both are the same."""
 
+    def ignores(self, kind: str) -> bool:
+        """Return whether no method is there for any message that is sent."""
+        if kind != "send" or type(self).on_send is not ServerProperty.on_send:
+            return False
+        return not any(_listener(type(self), "sent", message) for message in _KINDS)
+
     def on_change(self, event: RawEvent) -> None:
         """Note the new state of a server."""
-        device = self.device[event[2]]
-        if isinstance(device, BaseServer):
-            now = state_of(device)
+        if now := self.summary(event[2], _state_if_server):
             before = now if now.device in self.crashed else self.servers.get(now.device, now)
             self.servers[now.device], self._now = now, event[1]
             self.crashed.discard(now.device)

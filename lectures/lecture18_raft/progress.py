@@ -116,7 +116,7 @@ class LeaderElected(ProgressProperty):
                     "heard its leader",
                     (heard, "hears the leader"),
                     (event, "stands"),
-                    hint="every AppendEntries of this term starts the election timeout anew, "
+                    hint="each AppendEntries of this term starts the election timeout anew, "
                     f"which is at least {bounds.ELECTION_TIMEOUT_RANGE[0]} s",
                 )
 

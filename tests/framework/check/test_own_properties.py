@@ -397,3 +397,21 @@ def test_so_it_does_in_a_script(tmp_path):
     assert (violation("stack"), bool(violation(Misnamed))) == (None, True)
     with pytest.raises(PropertyMistake, match="a state must be a tuple"):
         violation(Listed())
+
+
+def test_properties_with_raw_events_see_changes_and_share_a_summary():
+    summed_up, seen = [], []
+
+    def has_ended(device):
+        summed_up.append(device.index)
+        return device._finished
+
+    class Ending(Property):
+        raw_events = True
+
+        def on_change(self, event):
+            seen.append(self.summary(event[2], has_ended))
+
+    SyncEmulator(3, PingPong, seed=1, quiet=True, properties=[Ending(), Ending()]).run()
+    assert set(seen) == {False, True}
+    assert len(seen) == 2 * len(summed_up)
