@@ -1,0 +1,127 @@
+"""Lecture 3: clocks. The rules are in docs/lectures/03.md.
+
+Logical clocks put events into an order. The given `Chatter` sends and receives a few messages, and
+asks your methods for the stamp of each of these events.
+
+    WallClock     given, and wrong: stamps events with the device's own clock
+    LamportClock  task 4: begin here
+    VectorClock   tasks 5 and 6
+
+Physical clocks tell the time. Device 0 is a given server with the true time. All others are
+clients whose clocks, `self.medium.now`, are wrong and drift. A client's corrected clock is
+`self.medium.now + self.correction`; the grader reads it once a second. All times are seconds.
+
+    Cristian      task 7: complete CristianClient
+    Ntp           task 8: complete NtpClient
+
+    Request(sender, SERVER, number)   asks for the time; you choose the number
+    Answer                            has that `number`, and the server's times `received` and `sent`
+
+To do: look for `todo(`. The given code is in lectures/lecture03_time.
+
+    python3 exercise_runner.py --lecture 3 --algorithm LamportClock --type async --devices 3
+"""
+
+from emulators.Medium import Medium
+from emulators.System import System
+from emulators.todo import todo
+from lectures.lecture03_time.chat import Chatter, ComparingChatter
+from lectures.lecture03_time.time_service import (
+    SERVER,
+    Answer,
+    BusyTimeServer,
+    Request,
+    TimeClient,
+    TimeServer,
+)
+
+__all__ = ["SERVER", "Answer", "Request"]  # the grader reads these
+
+INTERVAL = 5.0  # seconds from setting the clock to asking again
+SAMPLES = 4  # Ntp: answers of which the best is used
+TIMEOUT = 0.6  # Ntp: seconds after which a request is given up
+
+
+# --- logical clocks -----------------------------------------------------------------------------
+
+
+class WallClock(Chatter):
+    """Each event is stamped with what the clock of its device shows."""
+
+    def stamp_send(self) -> float:
+        return round(self.medium.now, 3)
+
+    def stamp_receive(self, stamp: float) -> float:
+        return round(self.medium.now, 3)
+
+
+class LamportClock(Chatter):
+    """Each event is stamped with a number that is larger than those of its causes."""
+
+    def __init__(self, index: int, number_of_devices: int, medium: Medium):
+        super().__init__(index, number_of_devices, medium)
+        self.time = 0
+
+    def stamp_send(self) -> int:
+        """Return the stamp for sending a message. The message will carry it."""
+        todo("LamportClock.stamp_send: move the clock on")
+        return self.time
+
+    def stamp_receive(self, stamp: int) -> int:
+        """Return the stamp for receiving a message that carries `stamp`."""
+        todo("LamportClock.stamp_receive: move the clock past both causes")
+        return self.time
+
+
+class VectorClock(ComparingChatter):
+    """Each event is stamped with how many events of each device it knows of."""
+
+    def __init__(self, index: int, number_of_devices: int, medium: Medium):
+        super().__init__(index, number_of_devices, medium)
+        self.vector = [0] * number_of_devices
+
+    def stamp_send(self) -> list[int]:
+        """Return the stamp for sending a message. The message will carry a copy of it."""
+        todo("VectorClock.stamp_send: count this event")
+        return self.vector
+
+    def stamp_receive(self, stamp: list[int]) -> list[int]:
+        """Return the stamp for receiving a message that carries `stamp`."""
+        todo("VectorClock.stamp_receive: learn what the sender knew, and count this event")
+        return self.vector
+
+    def happened_before(self, first: list[int], second: list[int]) -> bool:
+        """Return whether the event with the stamp `first` happened before that with `second`."""
+        todo("VectorClock.happened_before: compare two stamps")
+        return False
+
+
+# --- physical clocks ----------------------------------------------------------------------------
+
+
+class CristianClient(TimeClient):
+    """A client that sets its clock by the server's answer and the round trip."""
+
+    def keep_time(self) -> None:
+        """Ask the server, set `self.correction`, pause, and so on for ever."""
+        todo("CristianClient.keep_time: ask the server, and correct the clock")
+
+
+class Cristian(System):
+    """Cristian's method, with a server that answers at once."""
+
+    roles = {TimeServer: 1, CristianClient: ...}
+
+
+class NtpClient(TimeClient):
+    """A client that sets its clock by the best of several samples of four time stamps."""
+
+    def keep_time(self) -> None:
+        """Take SAMPLES samples, set `self.correction` by the best, pause, and so on for ever."""
+        todo("NtpClient.keep_time: take samples, and correct the clock by the best")
+
+
+class Ntp(System):
+    """The method of NTP, with a busy server, and messages that may be late or lost."""
+
+    roles = {BusyTimeServer: 1, NtpClient: ...}

@@ -1,0 +1,63 @@
+"""Declaration of lecture 3, logical and physical clocks."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
+
+from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from emulators.course.declaration import Constant
+from lectures.lecture03_time.picture import PICTURE
+
+if TYPE_CHECKING:
+    from emulators.check.factories import Declared
+
+DRIFT = 0.002
+"""Seconds that a clock gains or loses in a second, at most."""
+
+
+def _properties() -> Sequence[Declared]:
+    from lectures.lecture03_time.causality import ClockCondition, Comparison, StrongClockCondition
+    from lectures.lecture03_time.clock_error import BoundedError
+
+    return ClockCondition, StrongClockCondition, Comparison, BoundedError
+
+
+def _of_ntp() -> Sequence[Declared]:
+    from lectures.lecture03_time.clock_error import BoundedErrorOfBestSample
+
+    return (BoundedErrorOfBestSample,)
+
+
+def _wrong_clocks(constant: Constant) -> dict[str, Any]:
+    """Return a network in which only device 0 has the true time, and device 1 is always behind."""
+    clocks = [
+        {"offset": [-3, 3], "drift": [-DRIFT, DRIFT]},
+        {"device": 0},
+        {"device": 1, "offset": [-3, -1], "drift": -DRIFT},
+    ]
+    return {"latency": "0.06s:0.1s", "clock": clocks}
+
+
+_ON_TIME = Assumptions(
+    longest_delay=1.0, devices=(2, 3), limits=Limits(rounds=300, time=30.0, messages=5_000)
+)
+
+LECTURE = Lecture(
+    "Time and network types",
+    algorithms={
+        "WallClock": Algorithm(assumes=_ON_TIME),
+        "VectorClock": Algorithm(("strong_clock_condition", "comparison")),
+        "Cristian": Algorithm(("bounded_error",), assumes=_ON_TIME),
+        "Ntp": Algorithm(("bounded_error",), survives=("delay", "loss"), assumes=_ON_TIME, properties=_of_ntp),
+    },
+    promises=("clock_condition",),
+    survives=("delay",),
+    assumes=Assumptions(devices=(2, 4)),
+    devices=(2, 9),
+    limits=Limits(rounds=700, time=70.0, messages=20_000),
+    properties=_properties,
+    reads=("stamps", "earlier", "Request", "Answer"),
+    picture=PICTURE,
+    network=_wrong_clocks,
+)

@@ -1,0 +1,179 @@
+"""Property of physical clocks: how far a corrected clock may be from the true time.
+
+Cristian, "Probabilistic clock synchronization", Distributed Computing 3, 1989: a clock that is set
+by an answer is wrong by at most half of the round trip, less the least time that a message takes.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Hashable, Iterator
+from typing import NamedTuple
+
+from emulators.check.property import Property, frozen, is_a, required_field
+from emulators.trace.events import Event
+from lectures.lecture03_time import DRIFT
+
+FIRST_READING = 4.5
+"""Seconds that a client has to set its clock for the first time."""
+OLDEST_SAMPLE = 15.0
+"""Seconds for which a clock may drift."""
+PATIENCE = 0.6
+"""Seconds after which a request without an answer has failed."""
+EXTENSION = 1.0
+"""Seconds by which each failed request extends `FIRST_READING` and `OLDEST_SAMPLE`."""
+_RECENT = 8
+"""Exchanges among which a hint looks for the cause."""
+
+
+class Exchange(NamedTuple):
+    """The four events of a request and its answer."""
+
+    request: Event
+    arrival: Event
+    answer: Event
+    receipt: Event
+
+    @property
+    def ways(self) -> tuple[float, float]:
+        """The true seconds that the request and the answer were on their way."""
+        there = self.arrival.seconds - self.request.seconds
+        return there, self.receipt.seconds - self.answer.seconds
+
+
+def _serial(event: Event) -> int:
+    """Return the number of the message in an event; a duplicate has that of its original."""
+    assert event.envelope is not None
+    return getattr(event.subject, "original", event.envelope.serial)
+
+
+class BoundedError(Property):
+    """A corrected clock is wrong by no more than round trip and drift explain."""
+
+    needs_clock = True
+    vacuous = ("_errors", "no clock was read after the first seconds")
+    samples = 1
+    """Of so many exchanges a client has to use the fastest."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._begun: dict[int, tuple[Event, ...]] = {}  # by the message that is on its way
+        self._at_server: dict[Hashable, list[tuple[Event, ...]]] = defaultdict(list)
+        self._requests: dict[int | None, list[Event]] = defaultdict(list)
+        self._exchanges: dict[int | None, list[Exchange]] = defaultdict(list)
+        self._errors: list[float] = []
+
+    def on_send(self, event: Event) -> None:
+        """Note a request, or the answer to one."""
+        assert event.envelope is not None
+        if is_a(event.subject, "Request"):
+            self._requests[event.device].append(event)
+            self._begun[_serial(event)] = (event,)
+        elif is_a(event.subject, "Answer"):
+            waiting = self._waiting(event.envelope.destination, event)
+            if waiting:
+                self._begun[_serial(event)] = (*waiting.pop(0), event)
+
+    def on_receive(self, event: Event) -> None:
+        """Note that a request has reached the server, or an answer its client."""
+        events = (*self._begun.get(_serial(event), ()), event)
+        if len(events) == 2:
+            self._waiting(events[0].device, event).append(events)
+        elif len(events) == 4:
+            self._exchanges[event.device].append(Exchange(*events))
+
+    def _waiting(self, client: int | None, event: Event) -> list[tuple[Event, ...]]:
+        """Return the unanswered requests of a client that have the number of a message."""
+        return self._at_server[client, frozen(required_field(event.subject, "number"))]
+
+    def on_respond(self, reading: Event) -> None:
+        """Compare what a corrected clock shows with the true time."""
+        extension = EXTENSION * self._failures(reading)
+        if reading.seconds < FIRST_READING + extension:
+            return
+        error = reading.subject - reading.seconds
+        self._errors.append(abs(error))
+        of_trip, of_drift = self._of_round_trip(reading), DRIFT * (OLDEST_SAMPLE + extension)
+        if abs(error) <= of_trip + of_drift:
+            return
+        hint, exchange = next(self._suspects(reading, error, of_drift))
+        lines = [
+            f"the clock of device {reading.device} is {abs(error):.3f} s "
+            f"{'ahead' if error > 0 else 'behind'}, and {of_trip + of_drift:.3f} s are allowed",
+            f"it shows {reading.subject:.3f} at the true time {reading.seconds:.3f}; allowed are "
+            f"{of_trip:.3f} s for the round trip and {of_drift:.3f} s for drift",
+        ]
+        notes = []
+        if exchange:
+            there, back = exchange.ways
+            busy = exchange.answer.seconds - exchange.arrival.seconds
+            notes = ["asks", f"{there:.2f} s there", f"{busy:.2f} s busy", f"{back:.2f} s back"]
+            lines.append(f"the exchange below: {', '.join(notes[1:])}")
+        notes.append(f"{error:+.3f} s wrong")
+        self.violated("\n".join(lines), *(exchange or ()), reading, hint=hint, notes=notes)
+
+    def _failures(self, reading: Event) -> int:
+        """Return how many requests of a client had no answer in time."""
+        answered = {
+            _serial(exchange.request)
+            for exchange in self._exchanges[reading.device]
+            if exchange.receipt.seconds - exchange.request.seconds < PATIENCE
+        }
+        return sum(
+            _serial(request) not in answered and reading.seconds - request.seconds >= PATIENCE
+            for request in self._requests[reading.device]
+        )
+
+    def _of_round_trip(self, reading: Event) -> float:
+        """Return the largest error that an exchange can have caused which the client may use.
+
+        The fastest of n is not among the n - 1 slowest of all. Those without an answer are slowest.
+        """
+        ways = [exchange.ways for exchange in self._exchanges[reading.device]]
+        if not ways:
+            return 0.0
+        trips = sorted(map(sum, ways), reverse=True)
+        unanswered = max(0, len(self._requests[reading.device]) - len(trips))
+        spared = max(0, self.samples - 1 - unanswered) if len(trips) >= self.samples else 0
+        return trips[spared] / 2 - min(map(min, ways))
+
+    def _suspects(
+        self, reading: Event, error: float, of_drift: float
+    ) -> Iterator[tuple[str, Exchange | None]]:
+        """Return hints that fit an error, the most telling first, each with an exchange to show."""
+        assert reading.device is not None
+        recent = self._exchanges[reading.device][: -_RECENT - 1 : -1]
+        if not recent:
+            yield "it has received no answer so far: does it ask at once, and again if none comes?", None
+        last = recent[0]
+        own = self.clock_of(reading.device).at(reading.seconds) - reading.seconds
+        if abs(error - own) < 0.001:
+            yield "that is the error of its own clock: when is self.correction set?", last
+        if (age := reading.seconds - last.receipt.seconds) > OLDEST_SAMPLE / 2:
+            yield f"its last answer is {age:.0f} s old, and clocks drift: when does it ask?", last
+        if abs(own) > 0.5 and abs(error - 2 * own) < 0.3:
+            yield "the correction doubles the error of its own clock: look at the sign", last
+        for exchange in recent if self.samples > 1 else ():
+            there, back = exchange.ways
+            if abs(error - (there - back) / 2) <= of_drift / 2:
+                yield "this slow exchange explains the error: which sample is the best?", exchange
+        for exchange in recent:
+            begin, end = exchange.request.time, exchange.receipt.time
+            if any(begin < newer.time <= end for newer in self._requests[reading.device]):
+                yield "this answer came after a newer request: to which does it belong?", exchange
+        yield (
+            "work one exchange out on paper: how much time passes between the server's look at its "
+            "clock and the receipt, and how can the client estimate it? Are all samples fresh?",
+            last,
+        )
+
+    def looked_at(self) -> str:
+        """Return the number of readings and the largest error."""
+        return f"{len(self._errors)} readings, at most {max(self._errors, default=0):.3f} s wrong"
+
+
+class BoundedErrorOfBestSample(BoundedError):
+    """A corrected clock is wrong by no more than the best of 4 round trips and drift explain."""
+
+    name = "bounded_error"
+    samples = 4
