@@ -1,7 +1,8 @@
 """Lecture 3: clocks. The rules are in docs/lectures/03.md.
 
 Logical clocks put events into an order. The given `Chatter` sends and receives a few messages, and
-asks your methods for the stamp of each of these events.
+asks your methods for the stamp of each of these events. It keeps the results in `stamps` and
+`earlier`: the grader reads these, so give other names to attributes of your own.
 
     WallClock     given, and wrong: stamps events with the device's own clock
     LamportClock  task 4: begin here
@@ -14,8 +15,9 @@ clients whose clocks, `self.medium.now`, are wrong and drift. A client's correct
     Cristian      task 7: complete CristianClient
     Ntp           task 8: complete NtpClient
 
-    Request(sender, SERVER, number)   asks for the time; you choose the number
-    Answer                            has that `number`, and the server's times `received` and `sent`
+    Request(sender, SERVER, number)  asks for the time; you choose the number
+    Answer                           has that `number`, and the server's times `received` and `sent`
+    self.pause(seconds)              waits, and drops what comes meanwhile
 
 To do: look for `todo(`. The given code is in lectures/lecture03_time.
 
@@ -35,7 +37,7 @@ from lectures.lecture03_time.time_service import (
     TimeServer,
 )
 
-__all__ = ["SERVER", "Answer", "Request"]  # the grader reads these
+__all__ = ["SERVER", "Answer", "Request"]
 
 INTERVAL = 5.0  # seconds from setting the clock to asking again
 SAMPLES = 4  # Ntp: answers of which the best is used

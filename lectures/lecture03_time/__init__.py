@@ -57,7 +57,7 @@ LECTURE = Lecture(
     devices=(2, 9),
     limits=Limits(rounds=700, time=70.0, messages=20_000),
     properties=_properties,
-    reads=("stamps", "earlier", "Request", "Answer"),
+    reads=("stamps", "earlier"),
     picture=PICTURE,
     network=_wrong_clocks,
 )

@@ -87,9 +87,9 @@ class _OfStamps(Property):
         names = chain or [name for name in self._events if name in (first, second)]
         told = [f"{_called(name)} ({self._note(name)})" for name in names]
         if chain:
-            reason += f"\nthe chain: {' → '.join(told)}"
+            reason += f"\n  the chain: {' → '.join(told)}"
         elif first != second:
-            reason += f"\nno chain leads from {' to '.join(told)}, or back"
+            reason += f"\n  no chain leads from {' to '.join(told)}, or back"
         events = [self._events[name] for name in names]
         self.violated(reason, *events, hint=hint, notes=[*map(self._note, names)])
 
@@ -104,7 +104,7 @@ class _OfStamps(Property):
             what = "a sending"
             hint = "does the clock move on at each event, and keep what it has returned last?"
         stamp, other = written(self.stamps[effect]), written(self.stamps[cause])
-        reason = f"device {effect[0]} stamps {what} with {stamp}, but a cause of it has {other}"
+        reason = f"device {effect[0]} stamps {what} with {stamp}, although a cause has {other}"
         self.blame(reason, cause, effect, hint)
 
     def blame_form(self, name: Name, wanted: str) -> None:
@@ -165,7 +165,7 @@ class StrongClockCondition(_OfStamps):
     def _blame_concurrent(self, smaller: Name, larger: Name) -> None:
         low, high = written(self.stamps[smaller]), written(self.stamps[larger])
         self.blame(
-            f"two events are concurrent, but their stamps say {low} ≤ {high}",
+            f"two events are concurrent, although their stamps say {low} ≤ {high}",
             smaller,
             larger,
             f"device {larger[0]} has not heard of {_called(smaller)}: why is its entry for "
@@ -206,7 +206,7 @@ class Comparison(_OfStamps):
             truth = "the events are concurrent"
             hint = "does every entry count? < on lists stops at the first difference"
         call = f"happened_before({written(self.stamps[first])}, {written(self.stamps[second])})"
-        self.blame(f"{call} is {answer}, but {truth}", first, second, hint)
+        self.blame(f"{call} is {answer}, although {truth}", first, second, hint)
 
     def looked_at(self) -> str:
         """Return how many pairs were compared."""

@@ -10,7 +10,8 @@ from collections import defaultdict
 from collections.abc import Hashable, Iterator
 from typing import NamedTuple
 
-from emulators.check.property import Property, frozen, is_a, required_field
+from emulators.check.property import CannotTell, Property, frozen, is_a, required_field
+from emulators.kernel.time_units import ROUND
 from emulators.trace.events import Event
 from lectures.lecture03_time import DRIFT
 
@@ -88,6 +89,11 @@ class BoundedError(Property):
 
     def on_respond(self, reading: Event) -> None:
         """Compare what a corrected clock shows with the true time."""
+        if self._round and reading.time - (self._round - 1) * ROUND > ROUND // 10:
+            raise CannotTell(
+                "a device has held up the rounds, and with them all clocks",
+                "wait with self.pause, not with time.sleep; or take --type async",
+            )
         extension = EXTENSION * self._failures(reading)
         if reading.seconds < FIRST_READING + extension:
             return
@@ -110,7 +116,7 @@ class BoundedError(Property):
             notes = ["asks", f"{there:.2f} s there", f"{busy:.2f} s busy", f"{back:.2f} s back"]
             lines.append(f"the exchange below: {', '.join(notes[1:])}")
         notes.append(f"{error:+.3f} s wrong")
-        self.violated("\n".join(lines), *(exchange or ()), reading, hint=hint, notes=notes)
+        self.violated("\n  ".join(lines), *(exchange or ()), reading, hint=hint, notes=notes)
 
     def _failures(self, reading: Event) -> int:
         """Return how many requests of a client had no answer in time."""
@@ -144,7 +150,7 @@ class BoundedError(Property):
         assert reading.device is not None
         recent = self._exchanges[reading.device][: -_RECENT - 1 : -1]
         if not recent:
-            yield "it has received no answer so far: does it ask at once, and again if none comes?", None
+            yield "it has no answer so far: does it ask at once, and again if none comes?", None
         last = recent[0]
         own = self.clock_of(reading.device).at(reading.seconds) - reading.seconds
         if abs(error - own) < 0.001:

@@ -14,6 +14,7 @@ SERVER = 0
 """The index of the time server."""
 DURATION = 60
 """Seconds for which the server works. Then the run ends."""
+_MOMENT = 0.001
 
 
 class Request(MessageStub):
@@ -48,7 +49,7 @@ class TimeServer(Device):
 
     def run(self) -> None:
         """Answer the requests that come in `DURATION` seconds."""
-        while (left := DURATION - self.medium.now) > 0.001:
+        while (left := DURATION - self.medium.now) > _MOMENT:
             if (request := self.medium.wait_for_message(left)) is not None:
                 self.handle(request)
 
@@ -89,6 +90,12 @@ class TimeClient(Device):
     def keep_time(self) -> None:
         """Ask the server again and again, and keep `correction` up to date."""
         raise NotImplementedError(f"{type(self).__name__} has no method keep_time")
+
+    def pause(self, seconds: float) -> None:
+        """Do nothing for some seconds. Messages that come meanwhile are dropped."""
+        end = self.medium.now + seconds
+        while (left := end - self.medium.now) > _MOMENT:
+            self.medium.wait_for_message(left)
 
     def corrected_time(self) -> float:
         """Return what the corrected clock shows."""

@@ -1,6 +1,5 @@
 """Lecture 3, reference solution: Lamport and vector clocks, Cristian's method and that of NTP."""
 
-import time
 from typing import NamedTuple
 
 import exercises.exercise3 as given
@@ -8,14 +7,13 @@ from emulators.System import System
 from exercises.exercise3 import INTERVAL, SAMPLES, TIMEOUT, WallClock
 from lectures.lecture03_time.time_service import (
     SERVER,
-    Answer,
     BusyTimeServer,
     Request,
     TimeClient,
     TimeServer,
 )
 
-__all__ = ["Answer", "WallClock"]
+__all__ = ["WallClock"]
 
 
 class LamportClock(given.LamportClock):
@@ -60,7 +58,7 @@ class CristianClient(TimeClient):
             answer = self.medium.wait_for_message()
             round_trip = self.medium.now - asked
             self.correction = answer.sent + round_trip / 2 - self.medium.now
-            time.sleep(INTERVAL)
+            self.pause(INTERVAL)
 
 
 class Cristian(System):
@@ -88,7 +86,7 @@ class NtpClient(TimeClient):
                 if (sample := self.take_sample()) is not None:
                     samples.append(sample)
             self.correction = min(samples, key=lambda sample: sample.round_trip).offset
-            time.sleep(INTERVAL)
+            self.pause(INTERVAL)
 
     def take_sample(self) -> Sample | None:
         """Ask the server once. Return None if no answer to this request comes in time."""

@@ -1,0 +1,214 @@
+"""Lecture 3: logical clocks against the real causality, physical ones against the true time."""
+
+from statistics import mean
+
+from emulators.grading import case
+from lectures.lecture03_time import DRIFT
+from lectures.lecture03_time.chat import written
+from lectures.lecture03_time.clock_error import FIRST_READING
+
+ASYNC = {"types": ("async",), "max_messages": 3_000}
+ANY_ORDER = {"latency": "0s:0.5s"}
+STAMPING = ("stamp_send", "stamp_receive")
+LARGEST_ERROR = 0.15
+MOST_REQUESTS = 300
+FAST, SLOW = 0.02, 0.18
+
+
+# -- logical clocks
+
+
+def judge_stamps(submission, promise):
+    """Judge the stamps in rounds, and where messages overtake each other."""
+    submission.runs(devices=(2, 3, 5), seeds=1).satisfy(promise)
+    runs = submission.runs(devices=(2, 3, 4), seeds=6, network=ANY_ORDER, **ASYNC)
+    runs.satisfy(promise, same_past_same_stamp())
+
+
+def same_past_same_stamp():
+    """Return a judgement that remembers the runs before."""
+    known = {}
+
+    def stamps_follow_from_own_events(run):
+        """A stamp follows from the events of its device and the stamps that it has received."""
+        events = list(run.trace.of("send", "receive"))
+        for index, device in enumerate(run.devices):
+            past = (len(run.devices), index)
+            own = (event for event in events if event.device == index)
+            for event, stamp in zip(own, map(written, device.stamps), strict=False):
+                past += (written(event.message.stamp) if event.kind == "receive" else None,)
+                other, seed = known.setdefault(past, (stamp, run.config.seed))
+                if other != stamp:
+                    return run.wrong(
+                        f"device {index} stamps an event with {stamp}; with seed {seed} it had "
+                        f"sent and received just the same, and its stamp was {other}",
+                        event,
+                        hint="a logical clock reads no time, and no variable that devices share",
+                    )
+        return None
+
+    return stamps_follow_from_own_events
+
+
+@case("LamportClock", points=2, task="4")
+def test_a_cause_has_the_smaller_stamp(submission):
+    """LamportClock: a cause has the smaller stamp, in any order of messages."""
+    judge_stamps(submission, "clock_condition")
+    submission.stress(runs=20).satisfy()
+
+
+@case("VectorClock", points=2, task="5", parts=STAMPING)
+def test_vectors_tell_causes_from_concurrent_events(submission):
+    """VectorClock: an event has the smaller vector if and only if it is a cause."""
+    judge_stamps(submission, "strong_clock_condition")
+
+
+@case("VectorClock", task="6", needs=[test_vectors_tell_causes_from_concurrent_events])
+def test_two_stamps_are_compared(submission):
+    """VectorClock: happened_before is true of causes, and of nothing else."""
+    submission.runs(devices=(2, 3, 5), seeds=2, network=ANY_ORDER, **ASYNC).satisfy("comparison")
+    submission.stress(runs=20).satisfy()
+
+
+# -- physical clocks
+
+
+def errors(run):
+    """The readings of corrected clocks after the first seconds, each with its error."""
+    readings = (event for event in run.trace.of("respond") if event.seconds >= FIRST_READING)
+    return [(reading, reading.subject - reading.seconds) for reading in readings]
+
+
+def close_to_the_true_time(run):
+    """In the lecture's own network no corrected clock is more than 0.15 s wrong."""
+    for reading, error in errors(run):
+        if abs(error) > LARGEST_ERROR:
+            reason = f"the clock of device {reading.device} is {abs(error):.3f} s wrong"
+            return run.wrong(reason, reading, hint="does an answer lie in the inbox for long?")
+    return None
+
+
+def few_requests(run):
+    """A client sends at most 300 requests in the minute of a run."""
+    for client in range(1, run.config.devices):
+        sends = [event for event in run.trace.of("send") if event.device == client]
+        if len(sends) > MOST_REQUESTS:
+            reason = f"device {client} sends {len(sends)} requests"
+            return run.wrong(reason, hint="does it pause when it has set its clock?")
+    return None
+
+
+def unequal_ways(there, back):
+    """A scenario: clocks do not drift, and requests and answers take different times."""
+    return {
+        "latency": f"{there}s",
+        "link": [{"from": 0, "to": "all", "latency": f"{back}s"}],
+        "clock": [{"offset": [-3, 3]}, {"device": 0}],
+    }
+
+
+def drifting(devices, seed):
+    """A scenario: all messages take the same time, and clocks drift as much as they may."""
+    fast, slow = ({"offset": [-3, 3], "drift": drift} for drift in (DRIFT, -DRIFT))
+    return {"latency": "0.05s", "clock": [fast, {"device": 0}, {"device": 1, **slow}]}
+
+
+def judge_first_setting(submission):
+    """Judge the first seconds, and that the client has the time from its messages alone.
+
+    No client can tell a slow request from a slow answer. So its error is another one in each case.
+    """
+    brief = {"max_time": 8, **ASYNC}
+    submission.runs(devices=(2, 4), seeds=3, **brief).satisfy(
+        "bounded_error", close_to_the_true_time, each=True
+    )
+    found = []
+    for ways in ((FAST, SLOW), (SLOW, FAST)):
+        runs = submission.runs(devices=(2,), seeds=1, network=unequal_ways(*ways), **brief)
+        runs.satisfy("bounded_error")
+        run = next(iter(runs))
+        found.append(mean(error for _, error in errors(run)))
+    if found[1] - found[0] < (SLOW - FAST) / 2:
+        knows_too_much = run.wrong(
+            f"device 1 is {found[1]:+.3f} s wrong when requests are slow, and {found[0]:+.3f} s "
+            "when answers are: it knows more than its messages can tell",
+            hint="use only the own clock and the answers: not the start of the run, and nothing "
+            "that devices share",
+        )
+        raise runs.blame(run, violation=knows_too_much)
+
+
+def judge_whole_minute(submission):
+    submission.runs(devices=(3,), seeds=1, network=drifting, **ASYNC).satisfy(
+        "bounded_error", few_requests
+    )
+    submission.runs(devices=(3,), seeds=2, **ASYNC).satisfy(
+        "bounded_error", close_to_the_true_time, few_requests
+    )
+
+
+@case("Cristian", points=2, task="7")
+def test_cristian_sets_the_clock(submission):
+    """Cristian: the corrected clock is wrong by at most half of the round trip."""
+    judge_first_setting(submission)
+
+
+@case("Cristian", task="7", needs=[test_cristian_sets_the_clock])
+def test_cristian_keeps_up_with_drift(submission):
+    """Cristian: the clock stays right for a minute although it drifts, also with slow messages."""
+    judge_whole_minute(submission)
+    submission.stress(runs=12).satisfy()
+
+
+def sometimes(delay, probability):
+    return {
+        "model": "sometimes",
+        "delay": f"{delay}s",
+        "probability": probability,
+        "otherwise": f"{FAST}s",
+    }
+
+
+def some_are_slow(devices, seed):
+    """A scenario: some requests, or some answers, are slow, but none comes after the timeout."""
+    way = {"from": 0, "to": "all"} if seed % 2 else {"from": "all", "to": 0}
+    return {"latency": f"{FAST}s", "link": [{**way, "latency": sometimes(0.2, 0.35)}]}
+
+
+def some_are_late(devices, seed):
+    """A scenario: some answers come just after a timeout of 0.6 s, or one of 1 s."""
+    late = sometimes((0.6, 1.0)[seed % 2], 0.25)
+    return {"latency": f"{FAST}s", "link": [{"from": 0, "to": "all", "latency": late}]}
+
+
+@case("Ntp", points=2, task="8")
+def test_the_time_of_the_server_does_not_count(submission):
+    """Ntp: the time that the server needs to answer does not make the clock wrong."""
+    steady = {"latency": "0.08s"}
+    runs = submission.runs(devices=(2, 4), seeds=1, network=steady, max_time=15, **ASYNC)
+    runs.satisfy("bounded_error")
+    judge_first_setting(submission)
+
+
+@case("Ntp", task="8", needs=[test_the_time_of_the_server_does_not_count])
+def test_the_best_sample_is_used(submission):
+    """Ntp: a slow message among the samples does not make the clock wrong."""
+    runs = submission.runs(devices=(2, 5), seeds=12, network=some_are_slow, max_time=6, **ASYNC)
+    runs.satisfy("bounded_error")
+
+
+@case("Ntp", task="8", needs=[test_the_time_of_the_server_does_not_count])
+def test_ntp_keeps_up_with_drift(submission):
+    """Ntp: the clock stays right for a minute although it drifts."""
+    judge_whole_minute(submission)
+
+
+@case("Ntp", task="8", needs=[test_the_best_sample_is_used, test_ntp_keeps_up_with_drift])
+def test_late_and_lost_answers_do_no_harm(submission):
+    """Ntp: an answer that comes late, or never, does not make the clock wrong."""
+    runs = submission.runs(devices=(2, 4), seeds=6, network=some_are_late, max_time=20, **ASYNC)
+    runs.satisfy("bounded_error")
+    submission.runs(devices=(2, 4), seeds=2, network={"loss": 0.1}, **ASYNC).satisfy(
+        "bounded_error"
+    )
+    submission.stress(runs=20).satisfy()
