@@ -31,6 +31,10 @@ RUNNABLE = [
 TASKS = {  # how many places each of them says are not implemented yet; all others are complete
     (1, "Gossip"): 1,
     (2, "RipCommunication"): 3,
+    (3, "LamportClock"): 2,
+    (3, "VectorClock"): 3,
+    (3, "Cristian"): 1,
+    (3, "Ntp"): 1,
     (5, "FifoTOSEQMulticast"): 1,
     (5, "FifoOverlapMulticast"): 1,
     (5, "ISISMulticast"): 1,
