@@ -49,7 +49,9 @@ LECTURE = Lecture(
         "WallClock": Algorithm(assumes=_ON_TIME),
         "VectorClock": Algorithm(("strong_clock_condition", "comparison")),
         "Cristian": Algorithm(("bounded_error",), assumes=_ON_TIME),
-        "Ntp": Algorithm(("bounded_error",), survives=("delay", "loss"), assumes=_ON_TIME, properties=_of_ntp),
+        "Ntp": Algorithm(
+            ("bounded_error",), survives=("delay", "loss"), assumes=_ON_TIME, properties=_of_ntp
+        ),
     },
     promises=("clock_condition",),
     survives=("delay",),

@@ -120,7 +120,7 @@ class ClockCondition(_OfStamps):
         """Compare a new stamp with those of its causes."""
         stamp = self.stamps[name]
         try:
-            stamp < stamp  # noqa: B015, PLR0124  (whether it can be compared at all)
+            stamp < stamp  # noqa: B015  (whether it can be compared at all)
             for other in self.others(name):
                 if other in self.past[name] and not self.stamps[other] < stamp:
                     self.blame_order(other, name)

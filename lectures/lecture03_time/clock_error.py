@@ -23,8 +23,8 @@ PATIENCE = 0.6
 """Seconds after which a request without an answer has failed."""
 EXTENSION = 1.0
 """Seconds by which each failed request extends `FIRST_READING` and `OLDEST_SAMPLE`."""
-_RECENT = 8
-"""Exchanges among which a hint looks for the cause."""
+_CLOSE = 0.002
+"""Seconds within which a mistake has to explain an error to be named in a hint."""
 
 
 class Exchange(NamedTuple):
@@ -40,6 +40,30 @@ class Exchange(NamedTuple):
         """The true seconds that the request and the answer were on their way."""
         there = self.arrival.seconds - self.request.seconds
         return there, self.receipt.seconds - self.answer.seconds
+
+    @property
+    def busy(self) -> float:
+        """The seconds that the server needed to answer."""
+        return self.answer.seconds - self.arrival.seconds
+
+
+def _mistakes(exchange: Exchange, age: float) -> Iterator[tuple[float, str]]:
+    """Return the errors that the usual mistakes make of an exchange, each with a hint."""
+    there, back = exchange.ways
+    unavoidable = (there - back) / 2
+    if age > OLDEST_SAMPLE:
+        yield (
+            unavoidable,
+            f"this sample explains the error, and is {age:.0f} s old: why is it used?",
+        )
+    elif abs(unavoidable) > DRIFT * OLDEST_SAMPLE / 2:
+        yield unavoidable, "this slow exchange explains the error: which sample is the best?"
+    if age <= OLDEST_SAMPLE:
+        yield -back, "the error is the time of the way back: how old is an answer when it arrives?"
+        yield there, "the error is the time of the way there: how old is an answer when it arrives?"
+        for part in (1 / 2, -1 / 2, 1, -1) if exchange.busy else ():
+            hint = "the time that the server was busy explains the error: where does it count?"
+            yield unavoidable + part * exchange.busy, hint
 
 
 def _serial(event: Event) -> int:
@@ -100,9 +124,9 @@ class BoundedError(Property):
         error = reading.subject - reading.seconds
         self._errors.append(abs(error))
         of_trip, of_drift = self._of_round_trip(reading), DRIFT * (OLDEST_SAMPLE + extension)
-        if abs(error) <= of_trip + of_drift:
+        if abs(error) <= of_trip + of_drift + 0.001:  # readings are rounded
             return
-        hint, exchange = next(self._suspects(reading, error, of_drift))
+        hint, exchange = self._suspect(reading, error)
         lines = [
             f"the clock of device {reading.device} is {abs(error):.3f} s "
             f"{'ahead' if error > 0 else 'behind'}, and {of_trip + of_drift:.3f} s are allowed",
@@ -112,7 +136,7 @@ class BoundedError(Property):
         notes = []
         if exchange:
             there, back = exchange.ways
-            busy = exchange.answer.seconds - exchange.arrival.seconds
+            busy = exchange.busy
             notes = ["asks", f"{there:.2f} s there", f"{busy:.2f} s busy", f"{back:.2f} s back"]
             lines.append(f"the exchange below: {', '.join(notes[1:])}")
         notes.append(f"{error:+.3f} s wrong")
@@ -143,35 +167,31 @@ class BoundedError(Property):
         spared = max(0, self.samples - 1 - unanswered) if len(trips) >= self.samples else 0
         return trips[spared] / 2 - min(map(min, ways))
 
-    def _suspects(
-        self, reading: Event, error: float, of_drift: float
-    ) -> Iterator[tuple[str, Exchange | None]]:
-        """Return hints that fit an error, the most telling first, each with an exchange to show."""
+    def _suspect(self, reading: Event, error: float) -> tuple[str, Exchange | None]:
+        """Return a hint that fits an error, and the exchange to show with it."""
         assert reading.device is not None
-        recent = self._exchanges[reading.device][: -_RECENT - 1 : -1]
-        if not recent:
-            yield "it has no answer so far: does it ask at once, and again if none comes?", None
-        last = recent[0]
-        own = self.clock_of(reading.device).at(reading.seconds) - reading.seconds
-        if abs(error - own) < 0.001:
-            yield "that is the error of its own clock: when is self.correction set?", last
+        exchanges, clock = self._exchanges[reading.device], self.clock_of(reading.device)
+        if not exchanges:
+            return "it has no answer so far: does it ask at once, and again if none comes?", None
+        last, own = exchanges[-1], clock.at(reading.seconds) - reading.seconds
+        if abs(error - own) < _CLOSE:
+            return "that is the error of its own clock: when is self.correction set?", last
         if (age := reading.seconds - last.receipt.seconds) > OLDEST_SAMPLE / 2:
-            yield f"its last answer is {age:.0f} s old, and clocks drift: when does it ask?", last
+            return f"its last answer is {age:.0f} s old, and clocks drift: when does it ask?", last
         if abs(own) > 0.5 and abs(error - 2 * own) < 0.3:
-            yield "the correction doubles the error of its own clock: look at the sign", last
-        for exchange in recent if self.samples > 1 else ():
-            there, back = exchange.ways
-            if abs(error - (there - back) / 2) <= of_drift / 2:
-                yield "this slow exchange explains the error: which sample is the best?", exchange
-        for exchange in recent:
+            return "the correction doubles the error of its own clock: look at the sign", last
+        for exchange in reversed(exchanges):
+            age = reading.seconds - exchange.receipt.seconds
+            for expected, hint in _mistakes(exchange, age):
+                if abs(error - expected - clock.drift * age) < _CLOSE:
+                    return hint, exchange
+        recent = exchanges[-2 * self.samples :]
+        for exchange in reversed(recent):
             begin, end = exchange.request.time, exchange.receipt.time
-            if any(begin < newer.time <= end for newer in self._requests[reading.device]):
-                yield "this answer came after a newer request: to which does it belong?", exchange
-        yield (
-            "work one exchange out on paper: how much time passes between the server's look at its "
-            "clock and the receipt, and how can the client estimate it? Are all samples fresh?",
-            last,
-        )
+            if any(begin < newer.time < end for newer in self._requests[reading.device]):
+                return "this answer came after a newer request: to which does it belong?", exchange
+        hint = "work this exchange out on paper, and compare with what your client makes of it"
+        return hint, max(recent, key=lambda exchange: sum(exchange.ways))
 
     def looked_at(self) -> str:
         """Return the number of readings and the largest error."""

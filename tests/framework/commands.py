@@ -87,3 +87,12 @@ def write_exercise(folder: Path, source: str, name: str = "demo.py") -> Sequence
     """Write an exercise file of lecture 0; return the options that name it."""
     (folder / name).write_text(source, encoding="utf-8")
     return ("--exercises", str(folder), "--lecture", "0")
+
+
+def course_on_paper(folder: Path) -> Path:
+    """Make a course in a folder whose last lecture, 42, has no exercise; return the folder."""
+    for part in ("exercises", "lectures"):
+        (folder / part).mkdir()
+    source = 'from emulators.course import Lecture\n\nLECTURE = Lecture("On paper", file="")\n'
+    (folder / "lectures" / "lecture42.py").write_text(source, encoding="utf-8")
+    return folder

@@ -20,9 +20,11 @@ FAST, SLOW = 0.02, 0.18
 
 def judge_stamps(submission, promise):
     """Judge the stamps in rounds, and where messages overtake each other."""
-    submission.runs(devices=(2, 3, 5), seeds=1).satisfy(promise)
-    runs = submission.runs(devices=(2, 3, 4), seeds=6, network=ANY_ORDER, **ASYNC)
-    runs.satisfy(promise, same_past_same_stamp())
+    submission.runs(devices=(2, 3, 5), seeds=1, types=("sync",)).satisfy(promise)
+    judgements = promise, same_past_same_stamp()
+    for network, seeds in ((None, 1), (ANY_ORDER, 6)):
+        runs = submission.runs(devices=(2, 3, 4), seeds=seeds, network=network, **ASYNC)
+        runs.satisfy(*judgements)
 
 
 def same_past_same_stamp():
@@ -37,10 +39,9 @@ def same_past_same_stamp():
             own = (event for event in events if event.device == index)
             for event, stamp in zip(own, map(written, device.stamps), strict=False):
                 past += (written(event.message.stamp) if event.kind == "receive" else None,)
-                other, seed = known.setdefault(past, (stamp, run.config.seed))
-                if other != stamp:
+                if (other := known.setdefault(past, stamp)) != stamp:
                     return run.wrong(
-                        f"device {index} stamps an event with {stamp}; with seed {seed} it had "
+                        f"device {index} stamps an event with {stamp}; in another run it had "
                         f"sent and received just the same, and its stamp was {other}",
                         event,
                         hint="a logical clock reads no time, and no variable that devices share",

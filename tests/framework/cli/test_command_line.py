@@ -8,10 +8,17 @@ from pathlib import Path
 
 import pytest
 
-from tests.framework.commands import PING, ROOT, command, process, refusal, write_exercise
+from tests.framework.commands import (
+    PING,
+    ROOT,
+    command,
+    course_on_paper,
+    process,
+    refusal,
+    write_exercise,
+)
 
 REFUSED = """
---lecture 3 --algorithm Anything -> lecture 3 has no exercise in this framework
 --lecture 11 --algorithm Nothing -> 'Nothing'; there are ChordNetwork
 --lecture 0 --algorithm PinPong -> (did you mean PingPong?); there are PingPong
 --lecture 0 --algorithm pingpong -> (did you mean PingPong?); there are PingPong
@@ -39,7 +46,6 @@ PING --check fifo, deadlock -> no spaces, as in --check fifo,deadlock
 grade --lecture 1 --seed=3 -> exercise_runner.py --lecture 1 --algorithm NAME --seed 3
 sweep PING --devices 3, 10, 50 -> no spaces, as in --devices 3,10,50; python3
 sweep PING --devices 3 10 -> exercise_runner.py sweep --help
---lecture 3 -> lecture 3 has no exercise
 --lecture 99 -> there is no lecture 99
 explore -> as in: python3 exercise_runner.py explore --lecture
 PING --max-rounds 0 -> --max-rounds: 0 is not positive
@@ -100,7 +106,6 @@ SWEEP --record file -> --record is for one run
 SWEEP --seed y -> not a whole number
 SWEEP --sets P=1 -> unknown argument --sets
 grade -> --lecture is missing; there are suites for
-grade --lecture 3 -> there is no suite for lecture 3
 grade --lecture 4 --exercises nowhere --classroom x -> there is no folder nowhere
 grade --lecture 4 --algorithm Buly -> did you mean Bully?
 grade --lecture 4 --algorithm Buly=Mine -> did you mean Bully?
@@ -124,6 +129,18 @@ WORKING = {
 def test_what_is_wrong_is_one_line(row):
     typed, words = row.split(" -> ")
     assert words in refusal(*shlex.split(re.sub("[A-Z]{4,}(?= )", lambda w: WORKING[w[0]], typed)))
+
+
+@pytest.mark.parametrize(
+    ("typed", "words"),
+    [
+        ((), "lecture 42 has no exercise"),
+        (("--algorithm", "Anything"), "lecture 42 has no exercise in this framework"),
+        (("grade",), "there is no suite for lecture 42"),
+    ],
+)
+def test_a_lecture_on_paper_cannot_be_run(tmp_path, typed, words):
+    assert words in refusal(*typed, "--lecture", 42, "--course", course_on_paper(tmp_path))
 
 
 @pytest.mark.parametrize("option", ["--lecture", "--devices", "--seed", "--max-rounds"])

@@ -4,7 +4,7 @@ import subprocess
 import sys
 
 from emulators.course.catalog import LECTURES
-from tests.framework.commands import ROOT, command
+from tests.framework.commands import ROOT, command, course_on_paper
 
 
 def test_every_lecture_is_listed_with_its_title_and_classes():
@@ -13,7 +13,11 @@ def test_every_lecture_is_listed_with_its_title_and_classes():
     for lecture in LECTURES.values():
         assert f"Lecture {lecture.number}: {lecture.title}\n" in out
     assert "py: ChordNetwork\n        roles in ChordNetwork: ChordNode, ChordClient\n" in out
-    assert "Lecture 3: Time and network types\n    no exercise" in out
+
+
+def test_a_lecture_on_paper_is_listed_without_an_exercise(tmp_path):
+    listed = command("--list", "--course", course_on_paper(tmp_path))
+    assert "Lecture 42: On paper\n    no exercise" in listed.out
 
 
 def test_a_students_own_classes_are_listed_and_a_broken_file_hides_no_other(tmp_path):

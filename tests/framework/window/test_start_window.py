@@ -14,6 +14,7 @@ from emulators.window.app import play_story, run_start_window, run_stepping
 from emulators.window.main_window import MainWindow
 from emulators.window.start_window import StartWindow
 from emulators.window.theme import settings
+from tests.framework.commands import course_on_paper
 from tests.framework.window.walking import TALK, config, settled, wait
 
 
@@ -34,21 +35,27 @@ def own(start, tmp_path):
     return start
 
 
-def test_lectures_have_titles_and_their_algorithms_or_say_that_there_are_none(start):
+def test_lectures_have_titles_and_their_algorithms(start):
     titles = [start.lectures.item(row).text() for row in range(start.lectures.count())]
     assert "Mutual exclusion and election" in titles[4]
     start.lectures.setCurrentRow(4)
     names = [start.algorithm.itemText(row) for row in range(start.algorithm.count())]
     assert {"TokenRing", "SuzukiKasami", "Maekawa"} <= set(names)
-    start.lectures.setCurrentRow(3)
-    assert "Lecture 3 has no exercise here" in start.banner.text
-    assert not start.start_button.isEnabled()
+
+
+def test_a_lecture_on_paper_can_be_neither_started_nor_watched(app, tmp_path):
+    with using_course(course_on_paper(tmp_path)):
+        start = StartWindow()
+        start.show()
+        start.lectures.setCurrentRow(start.lectures.count() - 1)
+        assert "Lecture 42 has no exercise here" in start.banner.text
+        assert not start.start_button.isEnabled()
+        assert not start.watch_button.isVisible()
+        start.close()
 
 
 def test_a_lecture_with_a_captioned_run_offers_to_watch_it(start, monkeypatch):
     monkeypatch.setattr("emulators.window.start_window.RunView.start", lambda view: None)
-    start.lectures.setCurrentRow(3)
-    assert not start.watch_button.isVisible()
     start.lectures.setCurrentRow(1)
     start.watch_button.click()
     assert start.tabs.currentWidget().arguments == ["watch", "--lecture", "1"]

@@ -1,0 +1,60 @@
+"""Lecture 3: what the properties of clocks say, and the given code."""
+
+import pytest
+
+from emulators.network.scenario import Network
+from tests.framework.commands import command
+from tests.running import SOLUTIONS, run
+
+
+def report(tmp_path, algorithm, old, new, kind="async"):
+    """What a run prints of the reference with one mistake."""
+    source = (SOLUTIONS / "exercise3.py").read_text(encoding="utf-8")
+    assert old in source
+    (tmp_path / "exercise3.py").write_text(source.replace(old, new), encoding="utf-8")
+    asked = ("--lecture", 3, "--algorithm", algorithm, "--type", kind, "--seed", 1)
+    return command(*asked, "--exercises", tmp_path, "--quiet", "--check", "all").out
+
+
+def test_wall_clocks_let_a_message_arrive_before_it_is_sent():
+    (violation,) = run(3, "WallClock", "async", checks=("all",)).violations
+    assert [event[0] for event in violation.events] == ["send", "receive"]
+
+
+def test_a_report_names_the_chain_between_two_events(tmp_path):
+    said = report(
+        tmp_path, "VectorClock", "first != second and", "sum(second) - sum(first) < 5 and"
+    )
+    assert "the chain: event 1 of device 0 (stamp [1,0,0]) → event 2 of device 0" in said
+
+
+def test_a_report_says_that_no_chain_leads_between_concurrent_events(tmp_path):
+    said = report(tmp_path, "VectorClock", "max(mine, theirs)", "max(mine, theirs) + 1")
+    assert "no chain leads from event" in said
+
+
+@pytest.mark.parametrize(
+    ("algorithm", "old"),
+    [("LamportClock", "return self.time"), ("VectorClock", "return list(self.vector)")],
+)
+def test_a_method_that_returns_no_stamp_is_told_so(tmp_path, algorithm, old):
+    assert "makes the stamp None" in report(tmp_path, algorithm, old, "pass")
+
+
+@pytest.mark.parametrize("algorithm", ["Cristian", "Ntp"])
+def test_clocks_are_set_in_rounds_too(algorithm):
+    result = run(3, algorithm, "sync", 2, solution=True, checks=("all",), max_rounds=80)
+    assert result.violations == []
+    assert result.devices[1].correction > 0.9
+
+
+def test_a_client_that_holds_up_the_rounds_is_not_blamed_for_its_clock(tmp_path):
+    said = report(tmp_path, "Cristian", "self.pause(", "__import__('time').sleep(", "sync")
+    assert "cannot tell" in said
+    assert "self.pause" in said
+
+
+def test_a_client_without_answers_is_not_blamed_for_its_clock():
+    silent = Network.parse({"loss": 1.0})
+    result = run(3, "Ntp", "async", 2, solution=True, checks=("all",), network=silent, max_time=20)
+    assert result.violations == []
