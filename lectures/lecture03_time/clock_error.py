@@ -61,7 +61,7 @@ def _mistakes(exchange: Exchange, age: float) -> Iterator[tuple[float, str]]:
     if age <= OLDEST_SAMPLE:
         yield -back, "the error is the time of the way back: how old is an answer when it arrives?"
         yield there, "the error is the time of the way there: how old is an answer when it arrives?"
-        for part in (1 / 2, -1 / 2, 1, -1) if exchange.busy else ():
+        for part in (1 / 2, -1 / 2, 1, -1) if exchange.busy > DRIFT * OLDEST_SAMPLE else ():
             hint = "the time that the server was busy explains the error: where does it count?"
             yield unavoidable + part * exchange.busy, hint
 
@@ -127,11 +127,11 @@ class BoundedError(Property):
         if abs(error) <= of_trip + of_drift + 0.001:  # readings are rounded
             return
         hint, exchange = self._suspect(reading, error)
+        side = "ahead" if error > 0 else "behind"
         lines = [
-            f"the clock of device {reading.device} is {abs(error):.3f} s "
-            f"{'ahead' if error > 0 else 'behind'}, and {of_trip + of_drift:.3f} s are allowed",
-            f"it shows {reading.subject:.3f} at the true time {reading.seconds:.3f}; allowed are "
-            f"{of_trip:.3f} s for the round trip and {of_drift:.3f} s for drift",
+            f"the clock of device {reading.device} is {abs(error):.3f} s {side}",
+            f"it shows {reading.subject:.3f} at the true time {reading.seconds:.3f}",
+            f"allowed are {of_trip:.3f} s for the round trip and {of_drift:.3f} s for drift",
         ]
         notes = []
         if exchange:
@@ -190,7 +190,7 @@ class BoundedError(Property):
             begin, end = exchange.request.time, exchange.receipt.time
             if any(begin < newer.time < end for newer in self._requests[reading.device]):
                 return "this answer came after a newer request: to which does it belong?", exchange
-        hint = "work this exchange out on paper, and compare with what your client makes of it"
+        hint = "work this exchange out on paper: what should your client make of it, if anything?"
         return hint, max(recent, key=lambda exchange: sum(exchange.ways))
 
     def looked_at(self) -> str:
