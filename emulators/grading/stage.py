@@ -165,7 +165,7 @@ class Stage:
         self._do(sides[0], f"is cut off{rest}", f"are cut off{rest}")
 
     def heal(self) -> None:
-        """End all partitions, and all rules that lose or hold messages."""
+        """End all partitions, and all rules about messages."""
         self._director.heal()
         for rule in self._rules:
             rule.lift()
@@ -192,6 +192,18 @@ class Stage:
         self._rules.append(Rule(self._director, which, hit, f"{what} are no longer {fate}"))
         self.tell(f"from now on, {_clause(what)} are {fate}")
         return self._rules[-1]
+
+    def crash_after(self, which: Which, what: str) -> Rule:
+        """Crash the next device that sends such a message, before its next statement."""
+
+        def hit(event: Event) -> None:
+            self._director.crash(sender := event.subject[2])
+            self.tell(f"{self.name(sender)} sends {what}, and crashes right after that")
+
+        ending = f"nobody crashes after {_clause(what)} any more"
+        rule: Rule = Rule(self._director, lambda sent: not rule.events and which(sent), hit, ending)
+        self._rules.append(rule)
+        return rule
 
     def repeat(self, events: Iterable[Event], what: str) -> None:
         """Send copies of messages, each given as one of the events of `sent`."""
@@ -227,7 +239,7 @@ class Stage:
 
 
 class Rule:
-    """A rule by which a story loses or holds messages; `events` are those that it has hit."""
+    """A rule of a story about messages; `events` are the sends that it has hit."""
 
     def __init__(
         self, director: Director, which: Which, hit: Callable[[Event], None], ending: str

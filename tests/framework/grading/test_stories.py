@@ -126,6 +126,16 @@ def test_messages_are_lost_held_repeated_and_counted(file):
     assert verdict(file, story).outcome is Outcome.PASSED
 
 
+def test_a_device_crashes_between_two_sends(file):
+    def story(story):
+        story.crash_after(lambda message: message.text == "A", "an A")
+        story.cue(0, "say", "A")
+        story.cue(1, "say", "A")
+        story.expect(len(story.sent()) == 3 and len(story.devices) == 2, "only the first crashes")
+
+    assert verdict(file, story).outcome is Outcome.PASSED
+
+
 def test_a_story_goes_on_while_all_devices_are_down(file):
     def story(story):
         story.crash(0, 1, 2)
