@@ -1,5 +1,6 @@
 """Lecture 19: two-phase commit, with a fault at every message of a run, and with pairs of them."""
 
+from dataclasses import replace
 from functools import partial
 
 from emulators.check.property import required
@@ -88,7 +89,8 @@ def at_each_message(submission, *choices, promises="all", before=None, **options
     later message of that run, and go on in the same way with the other choices.
     """
     before, sent = before or {}, set()
-    runs(submission, adversary=partial(AtMessages, before, sent), **options).satisfy(promises)
+    same_run = replace(submission, seeds=1)  # another seed numbers the messages differently
+    runs(same_run, adversary=partial(AtMessages, before, sent), **options).satisfy(promises)
     later = sorted(number for number in sent if number > max(before, default=-1))
     for number in later[:MOST_MESSAGES] if choices else ():
         for fault in choices[0]:
