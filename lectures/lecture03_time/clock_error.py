@@ -180,18 +180,20 @@ class BoundedError(Property):
             return f"its last answer is {age:.0f} s old, and clocks drift: when does it ask?", last
         if abs(own) > 0.5 and abs(error - 2 * own) < 0.3:
             return "the correction doubles the error of its own clock: look at the sign", last
+        if abs(own) > 0.5 and abs(error + own) < 0.3:
+            return "the correction is twice what it should be: what is counted twice?", last
         for exchange in reversed(exchanges):
             age = reading.seconds - exchange.receipt.seconds
             for expected, hint in _mistakes(exchange, age):
                 if abs(error - expected - clock.drift * age) < _CLOSE:
                     return hint, exchange
-        recent = exchanges[-2 * self.samples :]
-        for exchange in reversed(recent):
+        slowest = sorted(exchanges[-2 * self.samples :], key=lambda exchange: -sum(exchange.ways))
+        for exchange in slowest:
             begin, end = exchange.request.time, exchange.receipt.time
             if any(begin < newer.time < end for newer in self._requests[reading.device]):
                 return "this answer came after a newer request: to which does it belong?", exchange
         hint = "work this exchange out on paper: what should your client make of it, if anything?"
-        return hint, max(recent, key=lambda exchange: sum(exchange.ways))
+        return hint, slowest[0]
 
     def looked_at(self) -> str:
         """Return the number of readings and the largest error."""

@@ -10,13 +10,10 @@ from emulators.course.attributes import kept
 
 def _marks(device: object) -> dict[str, Any]:
     from lectures.lecture03_time.chat import Chatter, written
-    from lectures.lecture03_time.time_service import TimeServer
 
     if isinstance(device, Chatter):
         stamps = kept(device, "stamps", list)
         return {"values": {"stamp": written(stamps[-1]) if stamps else None}}
-    if isinstance(device, TimeServer):
-        return {"role": "time server", "name": "the server", "shape": "square"}
     correction = kept(device, "correction", (int, float))
     return {} if correction is None else {"values": {"correction": f"{correction:+.3f} s"}}
 

@@ -25,7 +25,7 @@ class Request(MessageStub):
         self.number = number
 
     def __str__(self) -> str:
-        return f"Request {self.source} -> {self.destination}: request {self.number}"
+        return f"Request {self.source} -> {self.destination}: #{self.number}"
 
 
 class Answer(MessageStub):
@@ -39,7 +39,7 @@ class Answer(MessageStub):
 
     def __str__(self) -> str:
         times = " to ".join(dict.fromkeys(f"{time:.2f}" for time in (self.received, self.sent)))
-        return f"Answer {self.source} -> {self.destination}: answer {self.number}: {times}"
+        return f"Answer {self.source} -> {self.destination}: #{self.number}, {times}"
 
 
 class TimeServer(Device):
@@ -60,6 +60,10 @@ class TimeServer(Device):
     def answer(self, client: int, number: Any, received: float) -> None:
         """Send the answer to a request that came at the time `received`."""
         self.medium.send(Answer(self.index, client, number, received, self.medium.now))
+
+    def appearance(self) -> dict[str, Any]:
+        """Return what the picture shows of the server."""
+        return {"name": "server", "shape": "square"}
 
 
 class BusyTimeServer(TimeServer):
@@ -108,9 +112,13 @@ class TimeClient(Device):
         self.medium.wait_for_message_from(())  # for ever: the user goes on
 
     def _read_clock(self) -> None:
-        invoke(self, "read the clock")
+        invoke(self, "clock")
         respond(self, round(self.corrected_time(), 3))
         self.medium.set_timer(1, self._read_clock)
+
+    def appearance(self) -> dict[str, Any]:
+        """Return what the picture calls this client."""
+        return {"name": f"client {self.index}"}
 
     def print_result(self) -> None:
         """Print the last correction."""

@@ -35,7 +35,7 @@ RUNS = {
         "TableRip --type sync --devices 6 --seed 1 --max-rounds 4",
         r"^0 via (0 \(1\), 2 via 2 \(1\)$|1 \(2\).*4 via 3 \(2\)$|2)",
     ),
-    "03": (SOLVED, "Ntp --type async --devices 2 --seed 1 --max-time 2", ""),
+    "03": (SOLVED, "Ntp --type async --devices 2 --seed 1 --max-time 2", "#[12]"),
     "04": (GIVEN, "RicartAgrawala --type sync --devices 3 --seed 1 --max-rounds 5", ""),
     "05": (GIVEN, "BasicMulticast --type async --devices 3 --seed 1 --set CONTENTS=2", "^0#"),
     "06": (GIVEN, "SingleByzantine --type async --devices 4 --seed 1", ""),
