@@ -25,6 +25,11 @@ EXTENSION = 1.0
 """Seconds by which each failed request extends `FIRST_READING` and `OLDEST_SAMPLE`."""
 _CLOSE = 0.002
 """Seconds within which a mistake has to explain an error to be named in a hint."""
+_MULTIPLES = {
+    2.0: "the correction doubles the error of its own clock: look at the sign",
+    -1.0: "the correction is twice what it should be: what is counted twice?",
+}
+"""Hints for an error that is so many times that of the device's own clock."""
 
 
 class Exchange(NamedTuple):
@@ -178,10 +183,8 @@ class BoundedError(Property):
             return "that is the error of its own clock: when is self.correction set?", last
         if (age := reading.seconds - last.receipt.seconds) > OLDEST_SAMPLE / 2:
             return f"its last answer is {age:.0f} s old, and clocks drift: when does it ask?", last
-        if abs(own) > 0.5 and abs(error - 2 * own) < 0.3:
-            return "the correction doubles the error of its own clock: look at the sign", last
-        if abs(own) > 0.5 and abs(error + own) < 0.3:
-            return "the correction is twice what it should be: what is counted twice?", last
+        if abs(own) > 0.5 and (hint := _MULTIPLES.get(round(2 * error / own) / 2)):
+            return hint, last
         for exchange in reversed(exchanges):
             age = reading.seconds - exchange.receipt.seconds
             for expected, hint in _mistakes(exchange, age):
