@@ -4,16 +4,16 @@ Logical clocks put events into an order. The given `Chatter` sends and receives 
 asks your methods for the stamp of each of these events. It keeps the results in `stamps` and
 `earlier`: the grader reads these, so give other names to attributes of your own.
 
-    WallClock     given, and wrong: stamps events with the device's own clock
-    LamportClock  task 4: begin here
-    VectorClock   tasks 5 and 6
+    WallClocks     given, and wrong: stamps events with the device's own clock
+    LamportClocks  task 4: begin here
+    VectorClocks   tasks 5 and 6
 
 Physical clocks tell the time. Device 0 is a given server with the true time. All others are
 clients whose clocks, `self.medium.now`, are wrong and drift. A client's corrected clock is
 `self.medium.now + self.correction`; the grader reads it once a second. All times are seconds.
 
-    Cristian      task 7: complete CristianClient
-    Ntp           task 8: complete NtpClient
+    Cristian       task 7: complete CristianClient
+    Ntp            task 8: complete NtpClient
 
     Request(sender, SERVER, number)  asks for the time; you choose the number
     Answer                           has that `number`, and the server's times `received` and `sent`
@@ -21,7 +21,7 @@ clients whose clocks, `self.medium.now`, are wrong and drift. A client's correct
 
 To do: look for `todo(`. The given code is in lectures/lecture03_time.
 
-    python3 exercise_runner.py --lecture 3 --algorithm LamportClock --type async --devices 3
+    python3 exercise_runner.py --lecture 3 --algorithm LamportClocks --type async --devices 3
 """
 
 from emulators.Medium import Medium
@@ -47,7 +47,7 @@ TIMEOUT = 0.6  # Ntp: seconds after which a request is given up
 # --- logical clocks -----------------------------------------------------------------------------
 
 
-class WallClock(Chatter):
+class WallClocks(Chatter):
     """Each event is stamped with what the clock of its device shows."""
 
     def stamp_send(self) -> float:
@@ -57,7 +57,7 @@ class WallClock(Chatter):
         return round(self.medium.now, 3)
 
 
-class LamportClock(Chatter):
+class LamportClocks(Chatter):
     """Each event is stamped with a number that is larger than those of its causes."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
@@ -66,16 +66,16 @@ class LamportClock(Chatter):
 
     def stamp_send(self) -> int:
         """Return the stamp for sending a message. The message will carry it."""
-        todo("LamportClock.stamp_send: move the clock on")
+        todo("LamportClocks.stamp_send: move the clock on")
         return self.time
 
     def stamp_receive(self, stamp: int) -> int:
         """Return the stamp for receiving a message that carries `stamp`."""
-        todo("LamportClock.stamp_receive: move the clock past both causes")
+        todo("LamportClocks.stamp_receive: move the clock past both causes")
         return self.time
 
 
-class VectorClock(ComparingChatter):
+class VectorClocks(ComparingChatter):
     """Each event is stamped with how many events of each device it knows of."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
@@ -84,17 +84,17 @@ class VectorClock(ComparingChatter):
 
     def stamp_send(self) -> list[int]:
         """Return the stamp for sending a message. The message will carry a copy of it."""
-        todo("VectorClock.stamp_send: count this event")
+        todo("VectorClocks.stamp_send: count this event")
         return self.vector
 
     def stamp_receive(self, stamp: list[int]) -> list[int]:
         """Return the stamp for receiving a message that carries `stamp`."""
-        todo("VectorClock.stamp_receive: learn what the sender knew, and count this event")
+        todo("VectorClocks.stamp_receive: learn what the sender knew, and count this event")
         return self.vector
 
     def happened_before(self, first: list[int], second: list[int]) -> bool:
         """Return whether the event with the stamp `first` happened before that with `second`."""
-        todo("VectorClock.happened_before: compare two stamps")
+        todo("VectorClocks.happened_before: compare two stamps")
         return False
 
 

@@ -46,8 +46,8 @@ _ON_TIME = Assumptions(
 LECTURE = Lecture(
     "Time and network types",
     algorithms={
-        "WallClock": Algorithm(assumes=_ON_TIME),
-        "VectorClock": Algorithm(("strong_clock_condition", "comparison")),
+        "WallClocks": Algorithm(assumes=_ON_TIME),
+        "VectorClocks": Algorithm(("strong_clock_condition", "comparison")),
         "Cristian": Algorithm(("bounded_error",), assumes=_ON_TIME),
         "Ntp": Algorithm(
             ("bounded_error",), survives=("delay", "loss"), assumes=_ON_TIME, properties=_of_ntp

@@ -17,25 +17,25 @@ def report(tmp_path, algorithm, old, new, kind="async"):
 
 
 def test_wall_clocks_let_a_message_arrive_before_it_is_sent():
-    (violation,) = run(3, "WallClock", "async", checks=("all",)).violations
+    (violation,) = run(3, "WallClocks", "async", checks=("all",)).violations
     assert [event[0] for event in violation.events] == ["send", "receive"]
 
 
 def test_a_report_names_the_chain_between_two_events(tmp_path):
     said = report(
-        tmp_path, "VectorClock", "first != second and", "sum(second) - sum(first) < 5 and"
+        tmp_path, "VectorClocks", "first != second and", "sum(second) - sum(first) < 5 and"
     )
     assert "the chain: event 1 of device 0 (stamp [1,0,0]) → event 2 of device 0" in said
 
 
 def test_a_report_says_that_no_chain_leads_between_concurrent_events(tmp_path):
-    said = report(tmp_path, "VectorClock", "max(mine, theirs)", "max(mine, theirs) + 1")
+    said = report(tmp_path, "VectorClocks", "max(mine, theirs)", "max(mine, theirs) + 1")
     assert "no chain leads from event" in said
 
 
 @pytest.mark.parametrize(
     ("algorithm", "old"),
-    [("LamportClock", "return self.time"), ("VectorClock", "return list(self.vector)")],
+    [("LamportClocks", "return self.time"), ("VectorClocks", "return list(self.vector)")],
 )
 def test_a_method_that_returns_no_stamp_is_told_so(tmp_path, algorithm, old):
     assert "makes the stamp None" in report(tmp_path, algorithm, old, "pass")

@@ -31,8 +31,8 @@ RUNNABLE = [
 TASKS = {  # how many places each of them says are not implemented yet; all others are complete
     (1, "Gossip"): 1,
     (2, "RipCommunication"): 3,
-    (3, "LamportClock"): 2,
-    (3, "VectorClock"): 3,
+    (3, "LamportClocks"): 2,
+    (3, "VectorClocks"): 3,
     (3, "Cristian"): 1,
     (3, "Ntp"): 1,
     (5, "FifoTOSEQMulticast"): 1,

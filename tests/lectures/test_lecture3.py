@@ -51,22 +51,22 @@ def same_past_same_stamp():
     return stamps_follow_from_own_events
 
 
-@case("LamportClock", points=2, task="4")
+@case("LamportClocks", points=2, task="4")
 def test_a_cause_has_the_smaller_stamp(submission):
-    """LamportClock: a cause has the smaller stamp, in any order of messages."""
+    """LamportClocks: a cause has the smaller stamp, in any order of messages."""
     judge_stamps(submission, "clock_condition")
     submission.stress(runs=20).satisfy()
 
 
-@case("VectorClock", points=2, task="5", parts=STAMPING)
+@case("VectorClocks", points=2, task="5", parts=STAMPING)
 def test_vectors_tell_causes_from_concurrent_events(submission):
-    """VectorClock: an event has the smaller vector if and only if it is a cause."""
+    """VectorClocks: an event has the smaller vector if and only if it is a cause."""
     judge_stamps(submission, "strong_clock_condition")
 
 
-@case("VectorClock", task="6", needs=[test_vectors_tell_causes_from_concurrent_events])
+@case("VectorClocks", task="6", needs=[test_vectors_tell_causes_from_concurrent_events])
 def test_two_stamps_are_compared(submission):
-    """VectorClock: happened_before is true of causes, and of nothing else."""
+    """VectorClocks: happened_before is true of causes, and of nothing else."""
     submission.runs(devices=(2, 3, 5), seeds=2, network=ANY_ORDER, **ASYNC).satisfy("comparison")
     submission.stress(runs=20).satisfy()
 

@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 import exercises.exercise3 as given
 from emulators.System import System
-from exercises.exercise3 import INTERVAL, SAMPLES, TIMEOUT, WallClock
+from exercises.exercise3 import INTERVAL, SAMPLES, TIMEOUT, WallClocks
 from lectures.lecture03_time.time_service import (
     SERVER,
     BusyTimeServer,
@@ -13,10 +13,10 @@ from lectures.lecture03_time.time_service import (
     TimeServer,
 )
 
-__all__ = ["WallClock"]
+__all__ = ["WallClocks"]
 
 
-class LamportClock(given.LamportClock):
+class LamportClocks(given.LamportClocks):
     """Each event is stamped with a number that is larger than those of its causes."""
 
     def stamp_send(self) -> int:
@@ -28,7 +28,7 @@ class LamportClock(given.LamportClock):
         return self.time
 
 
-class VectorClock(given.VectorClock):
+class VectorClocks(given.VectorClocks):
     """Each event is stamped with how many events of each device it knows of."""
 
     def stamp_send(self) -> list[int]:

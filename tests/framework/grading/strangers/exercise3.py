@@ -7,7 +7,7 @@ from lectures.lecture03_time import chat
 from lectures.lecture03_time import time_service as service
 
 
-class LamportClock(chat.Chatter):
+class LamportClocks(chat.Chatter):
     """Holds the stamp of the next event, begins at 0, and takes large steps."""
 
     upcoming = 0
@@ -22,7 +22,7 @@ class LamportClock(chat.Chatter):
         return self.stamp_send()
 
 
-class VectorClock(chat.ComparingChatter):
+class VectorClocks(chat.ComparingChatter):
     """Keeps only the entries that are not 0, and hands out its own dictionary."""
 
     def __init__(self, index, number_of_devices, medium):
