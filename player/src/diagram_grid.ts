@@ -123,5 +123,6 @@ export function answerOf(story: Story, { end }: Span, count: number): string | n
 }
 
 export function operationText(story: Story, span: Span, count: number): string {
-  return `${span.text} ${answerOf(story, span, count) ?? ""}`.trim();
+  const answer = answerOf(story, span, count);
+  return answer ? `${span.text}${span.text.includes(" ") ? " →" : ""} ${answer}` : span.text;
 }

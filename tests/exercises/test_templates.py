@@ -20,7 +20,7 @@ FILES = {
     for lecture in LECTURES.values()
     if lecture.file and f"{lecture.file}.py" not in changed()
 }
-LEAST = {8: 6, 9: 6, 11: 4, 13: 4, 15: 5, 17: 5}  # devices; all others need 2
+LEAST = {8: 6, 9: 6, 11: 4, 13: 4, 15: 5, 17: 5, 20: 6}  # devices; all others need 2
 LEFT_OUT = {"LayeredMulticast", "NoLock"}  # what others are made of; wrong on purpose
 RUNNABLE = [
     (number, name)
@@ -57,6 +57,14 @@ TASKS = {  # how many places each of them says are not implemented yet; all othe
     (17, "PrimaryBackup"): 2,
     (19, "TwoPhaseCommit"): 2,
     (19, "CooperativeCommit"): 2,
+    (20, "CounterOnce"): 3,
+    (20, "RegisterOnce"): 2,
+    (20, "SetOnce"): 3,
+    (20, "AntiEntropy"): 1,
+    (20, "SharedCounter"): 3,
+    (20, "SharedRegister"): 2,
+    (20, "SharedSet"): 3,
+    (20, "Dynamo"): 3,
 }
 SHORT = {"max_rounds": 20, "max_time": 2, "max_messages": 2000}
 

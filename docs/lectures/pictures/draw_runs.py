@@ -63,6 +63,7 @@ RUNS = {
     "16": (GIVEN, "Sanders --type sync --devices 4 --seed 1 --max-rounds 5", ""),
     "17": (GIVEN, "AtLeastOnce --devices 2 --seed 37 --loss 0.3 --set OPERATIONS=1", ""),
     "19": (SOLVED, "TwoPhaseCommit --type async --devices 4 --seed 1", ""),
+    "20": (SOLVED, "SetOnce --type async --devices 2 --seed 1889 --latency 0.4", "tea|{"),
 }
 """The run of each picture: folder of the program, options, and which messages are shown."""
 
@@ -81,9 +82,11 @@ def picture(lecture: str) -> str:
 
 
 def explains(event, shown):
-    """Return whether an event is worth a column; a message is if its text matches a pattern."""
+    """Return whether an event is worth a column; a message or operation is if it matches."""
     if event.kind in ("send", "receive"):
         return event.source != event.destination and re.search(shown, event.text)
+    if event.kind in ("invoke", "respond"):
+        return shown and re.search(shown, event.operation or event.text)
     return event.kind in ("cut", "enter", "leave")
 
 

@@ -189,5 +189,6 @@ def answer_of(history: EventIndex, span: Span, count: int) -> str | None:
 
 
 def operation_text(history: EventIndex, span: Span, count: int) -> str:
-    """Return an operation with its result."""
-    return f"{span.text} {answer_of(history, span, count) or ''}".strip()
+    """Return an operation with its result; an arrow keeps that apart from an argument."""
+    answer = answer_of(history, span, count)
+    return f"{span.text}{' →' * (' ' in span.text)} {answer}" if answer else span.text

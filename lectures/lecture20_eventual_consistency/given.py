@@ -1,0 +1,265 @@
+"""Given code of lecture 20: what a data type offers, a replica with its user, and `SendOnce`."""
+
+from __future__ import annotations
+
+import random
+import threading
+from collections.abc import Collection
+from dataclasses import dataclass
+from typing import Any
+
+from emulators.Device import Device
+from emulators.Medium import Medium
+from emulators.MessageStub import MessageStub
+from emulators.operations import invoke, respond
+
+MOST_UPDATES = 5  # of each user
+BUSY_FOR = 2.0  # seconds in which the users make their updates
+LOOK_EVERY = 0.25  # seconds after which a user looks whether the value has changed
+GROCERIES = ("tea", "jam")
+
+
+class DataType:
+    """Base class of replicated data. Each replica has an object of its own."""
+
+    def __init__(self, index: int, number_of_replicas: int) -> None:
+        self.index = index  # of the replica that has made this object
+        self.number_of_replicas = number_of_replicas
+
+    def value(self) -> Any:
+        """Return what the user sees."""
+        raise NotImplementedError(f"{type(self).__name__} has no method value")
+
+    def merge(self, other: Any) -> None:
+        """Take in what `other` knows: a copy of the object of some replica, perhaps an old one."""
+        raise NotImplementedError(f"{type(self).__name__} has no method merge")
+
+    @staticmethod
+    def draw_update(serial: int) -> tuple[str, Any]:
+        """Return the method that a user calls next, and its argument. No `serial` comes twice."""
+        raise NotImplementedError
+
+
+class BaseCounter(DataType):
+    """Base class of counters, whose users call `increment` and `decrement` with an amount."""
+
+    @staticmethod
+    def draw_update(serial: int) -> tuple[str, Any]:
+        """Return a step up or down."""
+        return random.choice(("increment", "increment", "decrement")), random.randint(1, 9)
+
+
+class BaseRegister(DataType):
+    """Base class of registers, whose users call `write` with a text."""
+
+    @staticmethod
+    def draw_update(serial: int) -> tuple[str, Any]:
+        """Return a write of a text that nobody else writes."""
+        return "write", f"{random.choice('abcdefgh')}{serial}"
+
+
+class BaseSet(DataType):
+    """Base class of sets, whose users call `add` and `remove` with a text."""
+
+    @staticmethod
+    def draw_update(serial: int) -> tuple[str, Any]:
+        """Return an add or a remove. There are few elements, so that users get in each other's way."""
+        return random.choice(("add", "remove")), random.choice((*GROCERIES, GROCERIES[0]))
+
+
+class GrowingSet(DataType):
+    """The simplest replicated data type: a set from which nothing is ever removed."""
+
+    def __init__(self, index: int, number_of_replicas: int) -> None:
+        super().__init__(index, number_of_replicas)
+        self.elements: set[str] = set()
+
+    def add(self, element: str) -> None:
+        """Put an element into the set."""
+        self.elements.add(element)
+
+    def value(self) -> set[str]:
+        """Return the elements."""
+        return self.elements
+
+    def merge(self, other: GrowingSet) -> None:
+        """Add the elements of another replica."""
+        self.elements |= other.elements
+
+    @staticmethod
+    def draw_update(serial: int) -> tuple[str, Any]:
+        """Return an add of an element that nobody else adds."""
+        return "add", chr(ord("A") + serial % 26) + "'" * (serial // 26)
+
+
+class Elements(list[Any]):
+    """The elements of a set in their order, so that it is written the same way in every run."""
+
+    def __repr__(self) -> str:
+        return f"{{{', '.join(map(str, self))}}}"
+
+
+def snapshot(value: Any) -> Any:
+    """Return a value as it is now; a collection as `Elements`."""
+    is_collection = isinstance(value, Collection) and not isinstance(value, str)
+    return Elements(sorted(value, key=str)) if is_collection else value
+
+
+@dataclass
+class State(MessageStub):
+    """A copy of the data of a replica."""
+
+    data: Any
+
+    def __str__(self) -> str:
+        return f"State {self.source} -> {self.destination}: {snapshot(self.data.value())}"
+
+
+class Watched(Device):
+    """Base class of servers whose value somebody reads whenever it has changed."""
+
+    time_unit = "seconds"
+    serves = True
+    lingers = BUSY_FOR + 11
+
+    def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
+        super().__init__(index, number_of_devices, medium)
+        self._shown: Any = ...
+        self._turn = threading.Lock()  # an update that reads `time` would let other code in
+        self._glance = self.medium.timer(self._keep_looking)
+        self._glance.start(0)
+
+    def value(self) -> Any:
+        """Return what a user sees."""
+        raise NotImplementedError(f"{type(self).__name__} has no method value")
+
+    def _keep_looking(self) -> None:
+        with self._turn:
+            self._look()
+        self._glance.start(LOOK_EVERY)
+
+    def _look(self) -> None:
+        value = snapshot(self.value())
+        if value != self._shown and (self._shown is not ... or value):
+            self._read()
+
+    def _read(self) -> None:
+        invoke(self, "read")
+        self._respond()
+
+    def _respond(self) -> None:
+        self._shown = snapshot(self.value())
+        respond(self, self._shown)
+
+    def appearance(self) -> dict[str, Any]:
+        """Return the value as a mark."""
+        return {"values": {"value": str(snapshot(self.value()))}}
+
+    def print_result(self) -> None:
+        """Print the value."""
+        print(f"Device {self.index} shows {snapshot(self.value())}")
+
+
+class Replica(Watched):
+    """Base class of replicas. Each has its `data`, and a user who updates it while `run` waits."""
+
+    data_type: type[DataType] = GrowingSet
+
+    def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
+        super().__init__(index, number_of_devices, medium)
+        self.data = self.data_type(index, number_of_devices)
+        self._next_serial = index
+        self._plans = [
+            self.medium.set_timer(random.uniform(0.01, BUSY_FOR), self._use)
+            for _ in range(random.randint(1, MOST_UPDATES))
+        ]
+
+    def value(self) -> Any:
+        """Return the value of the data."""
+        return self.data.value()
+
+    def updated(self, result: Any) -> None:
+        """Hear of an update by the user, and what its method has returned. It must not wait."""
+
+    def do_update(self, method: str, argument: Any) -> None:
+        """Call a method of the data for the user, as in ``do_update("add", "tea")``."""
+        with self._turn:
+            self._look()
+            invoke(self, method, argument)
+            self.updated(getattr(self.data, method)(argument))
+            self._respond()
+        print(f"Device {self.index}: {method} {argument}, and now shows {self._shown}")
+
+    def dismiss_user(self) -> None:
+        """Cancel the random updates, so that a test can make its own."""
+        for timer in self._plans:
+            timer.cancel()
+
+    def _use(self) -> None:
+        serial = self._next_serial
+        self._next_serial += self.number_of_devices
+        self.do_update(*self.data_type.draw_update(serial))
+
+
+class SendOnce(Replica):
+    """Replica that sends its data to all others after each update, and never again."""
+
+    def updated(self, result: Any) -> None:
+        """Tell all others."""
+        for neighbor in self.medium.neighbors:
+            self.medium.send(State(self.index, neighbor, self.data))
+
+    def run(self) -> None:
+        """Merge all that arrives, and show the user the new value."""
+        self._glance.cancel()
+        while True:
+            message = self.medium.wait_for_message()
+            with self._turn:
+                self.data.merge(message.data)
+                self._read()
+
+
+# -- the bonus: a shopping cart on five nodes
+
+HOME = (0, 1, 2)  # the nodes on which the cart belongs
+STAND_INS = (3, 4)
+R, W = 2, 2  # nodes that must answer a get, and a put
+
+
+class StorageNode(Watched):
+    """Base class of nodes, whose `value` is the set of the values that they hold."""
+
+    lingers = 11
+
+
+class Shopper(Device):
+    """Base class of clients. Each reads the cart and then writes it, a few times."""
+
+    time_unit = "seconds"
+
+    def get(self) -> Collection[str]:
+        """Return the siblings: the values that no other of those found replaces."""
+        raise NotImplementedError(f"{type(self).__name__} has no method get")
+
+    def put(self, value: str) -> None:
+        """Write a value that replaces all that this client has read or written."""
+        raise NotImplementedError(f"{type(self).__name__} has no method put")
+
+    def run(self) -> None:
+        """Read and write, with pauses."""
+        for number in range(1, random.randint(1, MOST_UPDATES) + 1):
+            self._pause()
+            invoke(self, "get")
+            siblings = snapshot(self.get())
+            respond(self, siblings)
+            self._pause()
+            value = f"{chr(ord('a') + (self.index - len(HOME + STAND_INS)) % 26)}{number}"
+            invoke(self, "put", value)
+            self.put(value)
+            respond(self)
+            print(f"Device {self.index} has read {siblings}, and put {value}")
+
+    def _pause(self) -> None:
+        end = self.medium.now + random.uniform(0, BUSY_FOR / 4)
+        while self.medium.now < end:
+            self.medium.wait_for_next_round()

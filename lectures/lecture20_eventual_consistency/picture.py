@@ -1,0 +1,33 @@
+"""Picture of lecture 20: the value of each replica, and the parts of the nodes in the bonus."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from emulators.course import Picture
+from emulators.course.attributes import index_of
+
+_PARTS = ("home", "home", "home", "stand-in", "stand-in")
+
+
+def _is_a(device: object, name: str) -> bool:
+    return any(kind.__name__ == name for kind in type(device).__mro__)
+
+
+def _marks(device: object) -> dict[str, Any]:
+    if _is_a(device, "StorageNode"):
+        return {"role": _PARTS[min(index_of(device) or 0, len(_PARTS) - 1)]}
+    return {"role": "client"} if _is_a(device, "Shopper") else {}
+
+
+def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
+    """Return the home nodes at the top, the stand-ins at the bottom, and the clients between."""
+    clients = sum(_is_a(device, "Shopper") for device in devices)
+    if not clients or len(devices) - clients != len(_PARTS):
+        return []
+    between = [(number / max(1, clients - 1), 0.55) for number in range(clients)]
+    return [(0.1, 0.1), (0.5, 0.0), (0.9, 0.1), (0.3, 1.0), (0.7, 1.0), *between]
+
+
+PICTURE = Picture(places=_places, marks=_marks, sentences={"value": "{device} now shows {value}"})

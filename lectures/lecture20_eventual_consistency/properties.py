@@ -1,0 +1,374 @@
+"""Properties of replicated data. They look at operations and their results, and at no state."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, Any
+
+from emulators.check.property import Property
+from emulators.kernel.time_units import seconds, ticks
+from emulators.trace.events import RawEnvelope, RawEvent
+from lectures.lecture20_eventual_consistency.given import LOOK_EVERY
+from lectures.lecture20_eventual_consistency.specifications import (
+    Objection,
+    Specification,
+    Update,
+)
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+CATCH_UP = 10
+"""Seconds without an update or a fault after which the replicas have to agree."""
+_SLOW = ticks(0.15)
+"""A message that is on its way for longer is late."""
+_QUERIES = ("read", "get")
+Numbers = frozenset[int]
+
+
+class Observed(Property):
+    """Base class of properties that know the last result of each device, and the last fault."""
+
+    raw_events = True
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.shown: dict[int, Any] = {}
+        self.down: set[int] = set()
+        self.partitions: list[list[list[int]]] = []
+        self._calls: dict[int, RawEvent] = {}
+        self._disturbed = 0
+
+    def on_invoke(self, event: RawEvent) -> None:
+        """Note an operation."""
+        self._calls[event[2]] = event
+        if event[3].name not in _QUERIES:
+            self._disturbed = event[1]
+
+    def on_respond(self, event: RawEvent) -> None:
+        """Note a result."""
+        self.shown[event[2]] = event[3]
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Note a late message."""
+        self._disturbed = max(self._disturbed, _late_arrival(event[3]))
+
+    def on_lose(self, event: RawEvent) -> None:
+        """Note a message that is lost although its way is open."""
+        if self.reaches(event[3][2], event[2]):
+            self._disturbed = event[1]
+
+    def on_partition(self, event: RawEvent) -> None:
+        """Note who is cut off."""
+        self.partitions.append(event[3])
+        self._disturbed = event[1]
+
+    def on_heal(self, event: RawEvent) -> None:
+        """Note that a partition is over."""
+        self.partitions.remove(event[3])
+        self._disturbed = event[1]
+
+    def on_crash(self, event: RawEvent) -> None:
+        """Note that a device is down."""
+        self.down.add(event[2])
+        self.shown.pop(event[2], None)
+        self._disturbed = event[1]
+
+    def on_restart(self, event: RawEvent) -> None:
+        """Note that a device is back."""
+        self.down.discard(event[2])
+        self._disturbed = event[1]
+
+    def reaches(self, sender: int, destination: int) -> bool:
+        """Return whether a message can arrive now."""
+        ends = {sender, destination}
+        return destination not in self.down and not any(
+            sum(not ends.isdisjoint(group) for group in groups) > 1 for groups in self.partitions
+        )
+
+    def living(self, devices: Iterable[int]) -> list[int]:
+        """Return those of some devices that are not down."""
+        return [device for device in devices if device not in self.down]
+
+    def is_calm(self, run: Simulation, duration: float) -> bool:
+        """Return whether nothing has disturbed the last seconds of a run."""
+        last = max([self._disturbed, *map(_late_arrival, run.in_transit())])
+        return seconds(run.scheduler.now - last) > duration + LOOK_EVERY
+
+
+def _late_arrival(envelope: RawEnvelope) -> int:
+    """Return when a message arrives if it is late, or else 0."""
+    return envelope[0] if envelope[0] - envelope[7] > _SLOW else 0
+
+
+class Eventual(Observed):
+    """Base class of properties that must hold when the replicas have had the time to catch up."""
+
+    needs_clock = True
+    _is_too_early = False
+
+    def end(self, run: Simulation) -> None:
+        """Report what is wrong, unless the replicas may still mend it."""
+        self.judge_the_end()
+        if self.violation is not None and (self.partitions or not self.has_had_time(run)):
+            self.violation, self._is_too_early = None, True
+
+    def has_had_time(self, run: Simulation) -> bool:
+        """Return whether the replicas must have caught up."""
+        return self.is_calm(run, CATCH_UP)
+
+    def judge_the_end(self) -> None:
+        """Report what is wrong with the last results."""
+        raise NotImplementedError
+
+    def not_judged(self) -> str:
+        """Return why the replicas need not have caught up."""
+        if self._is_too_early:
+            return f"the run does not end with {CATCH_UP} seconds without an update or a fault"
+        return "" if self._calls else "there was no operation"
+
+    def exempt(self) -> dict[int, str]:
+        """Return the crashed devices."""
+        return dict.fromkeys(self.down, "it has crashed")
+
+
+class History(Observed):
+    """Base class of properties that know which updates each replica has seen.
+
+    With `is_exact`, each message brings all that its sender has seen, and the next read shows it.
+    """
+
+    def __init__(self, specification: Specification, is_exact: bool) -> None:
+        super().__init__()
+        self._specification, self.is_exact = specification, is_exact
+        self.updates: list[Update] = []
+        self.surely: dict[int, Numbers] = defaultdict(frozenset)
+        self.perhaps: dict[int, Numbers] = defaultdict(frozenset)
+        self.carried: dict[int, Numbers] = {}
+        self.unread: dict[int, Numbers] = defaultdict(frozenset)
+        self._events: list[RawEvent] = []
+
+    def value_of(self, device: int) -> Any:
+        """Return what a replica has shown last."""
+        return self.shown.get(device, self._specification.initial)
+
+    def on_invoke(self, event: RawEvent) -> None:
+        """Note an update, and what its replica has seen."""
+        super().on_invoke(event)
+        device, (method, argument, _) = event[2], event[3]
+        if method == "read" and self.is_exact:
+            self.perhaps[device] |= self.unread.pop(device, frozenset())
+            self.surely[device] = self.perhaps[device]
+        number = len(self.updates)
+        update = Update(number, device, method, argument, self.surely[device], self.perhaps[device])
+        if method != "read" and not self._specification.is_void(update, self.value_of(device)):
+            self.updates.append(update)
+            self._events.append(event)
+            self.surely[device] |= {number}
+            self.perhaps[device] |= {number}
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note what a message can tell."""
+        self.carried[event[3][1]] = self.perhaps[event[2]]
+
+    def on_duplicate(self, event: RawEvent) -> None:
+        """Note that a copy tells the same."""
+        self.carried[event[3][1]] = self.carried[event[3].original]
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Note what a replica can have learnt."""
+        super().on_receive(event)
+        (self.unread if self.is_exact else self.perhaps)[event[2]] |= self.carried[event[3][1]]
+
+    def on_respond(self, event: RawEvent) -> None:
+        """Note what a value proves."""
+        super().on_respond(event)
+        device, value = event[2], event[3]
+        seen = self.named(self.surely[device]), self.named(self.perhaps[device])
+        if objection := self._specification.objection(value, *seen):
+            self.on_wrong_value(event, objection)
+        else:
+            self.surely[device] |= {*self._specification.proven(value, *seen)}
+
+    def on_wrong_value(self, event: RawEvent, objection: Objection) -> None:
+        """Hear of a result that the updates do not explain."""
+
+    def named(self, numbers: Numbers) -> list[Update]:
+        """Return the updates with these numbers, the oldest first."""
+        return [self.updates[number] for number in sorted(numbers)]
+
+    def report(self, who: str, objection: Objection, *last: RawEvent) -> None:
+        """Report an objection with its updates."""
+        updates = sorted(objection.notes)
+        self.violated(
+            f"{who} {objection.reason}",
+            *(self._events[update.number] for update in updates),
+            *last,
+            hint=objection.hint,
+            notes=[objection.notes[update] for update in updates],
+        )
+
+    def looked_at(self) -> str:
+        """Return how many updates there were."""
+        return f"{len(self.updates)} update{'s' * (len(self.updates) != 1)}"
+
+
+class RightValues(History):
+    """Property that each result follows from the updates that its replica has seen."""
+
+    name = "right_values"
+    sentence = "A replica shows the result of the updates that it has seen, its own among them."
+    vacuous = ("updates", "there was no update")
+
+    def on_wrong_value(self, event: RawEvent, objection: Objection) -> None:
+        """Report it."""
+        self.report(f"device {event[2]}", objection, event)
+
+
+class EventualHistory(History, Eventual):
+    """Base class of properties that compare the last results with the updates."""
+
+    def has_had_time(self, run: Simulation) -> bool:
+        """Return whether the replicas must have caught up; exact messages do it as they arrive."""
+        return not run.in_transit() if self.is_exact else super().has_had_time(run)
+
+
+class NoUpdateLost(EventualHistory):
+    """Property that the last results follow from all updates."""
+
+    name = "no_update_lost"
+    sentence = "In the end every replica shows the result of all updates."
+
+    def judge_the_end(self) -> None:
+        """Report the first replica whose value lacks something."""
+        lasting = [update for update in self.updates if update.device not in self.down]
+        for device in self.living(range(self.number_of_devices)):
+            objection = self._specification.objection(self.value_of(device), lasting, self.updates)
+            if objection is None:
+                continue
+            unheard = [update for update in lasting if update.number not in self.perhaps[device]]
+            if unheard:
+                reason = f"has not heard of “{unheard[0]}” at device {unheard[0].device}"
+                hint = "who tells this device after the network has healed?"
+                objection = Objection(reason, hint, {unheard[0]: f"never reaches {device}"})
+            self.report(f"in the end device {device}", objection)
+
+
+class Convergence(EventualHistory):
+    """Property that the last results are equal."""
+
+    name = "convergence"
+    sentence = f"After {CATCH_UP} seconds without an update or a fault, all replicas agree."
+
+    def judge_the_end(self) -> None:
+        """Report two replicas that differ."""
+        first, *others = self.living(range(self.number_of_devices)) or [0]
+        for other in others:
+            if self.value_of(first) != self.value_of(other):
+                self._differ(first, other)
+
+    def _differ(self, first: int, other: int) -> None:
+        values = [self.value_of(device) for device in (first, other)]
+        reason = f"in the end device {first} shows {values[0]} and device {other} shows {values[1]}"
+        unshared = self.named(self.perhaps[first] ^ self.perhaps[other])
+        if unshared:
+            update = unshared[0]
+            deaf = other if update.number in self.perhaps[first] else first
+            self.violated(
+                reason,
+                self._events[update.number],
+                hint=f"device {deaf} never hears of this update: who tells it, if a message is lost?",
+                notes=[f"never reaches {deaf}"],
+            )
+            return
+        hint = "does merge give the same in either order, also if two stamps are equal?"
+        if not self.is_exact:
+            hint = (
+                f"does each replica pass on its newest data, and merge what arrives? If so: {hint}"
+            )
+        calls = (self._calls[device] for device in (first, other) if device in self._calls)
+        self.violated(reason, *sorted(calls, key=lambda call: call[1]), hint=hint)
+
+
+class Available(Property):
+    """Property that an update takes no time."""
+
+    name = "available"
+    sentence = "A replica answers at once, also while it is cut off."
+    needs_clock = raw_events = True
+    vacuous = ("_answers", "there was no operation")
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._open: dict[int, RawEvent] = {}
+        self._answers = 0
+
+    def on_invoke(self, event: RawEvent) -> None:
+        """Note an operation; the one before should be over."""
+        self._judge(event[2], event[1])
+        self._open.setdefault(event[2], event)
+
+    def on_respond(self, event: RawEvent) -> None:
+        """Note an answer."""
+        self._judge(event[2], event[1])
+        self._open.pop(event[2], None)
+        self._answers += 1
+
+    def on_send(self, event: RawEvent) -> None:
+        """Judge the open operations, since time has passed."""
+        for device in self._open:
+            self._judge(device, event[1])
+
+    def on_end(self, event: RawEvent) -> None:
+        """Report a replica that stops."""
+        hint = "a replica serves for ever: its run must not return"
+        self.violated(f"device {event[2]} stops, and answers its user no more", event, hint=hint)
+
+    def end(self, run: Simulation) -> None:
+        """Judge the operations without an answer."""
+        for device in self._open.keys() - {failure.device for failure in run.failures}:
+            self._judge(device, run.scheduler.now)
+
+    def _judge(self, device: int, now: int) -> None:
+        call = self._open.get(device)
+        if call is not None and seconds(now - call[1]) >= 0.1:
+            self.violated(
+                f"device {device} keeps its user waiting for “{call[3]}”",
+                call,
+                hint="an update only changes the replica's own data: the others can hear of it later",
+                notes=["waits"],
+            )
+
+    def looked_at(self) -> str:
+        """Return how many operations were answered."""
+        return f"{self._answers} operations"
+
+
+class FewMessages(Property):
+    """Property that nobody floods the network."""
+
+    name = "few_messages"
+    sentence = "A device sends another one at most 25 messages a second, and 50 more."
+    needs_clock = raw_events = True
+    vacuous = ("_sent", "no message was sent")
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._sent: Counter[tuple[int, int]] = Counter()
+
+    def on_send(self, event: RawEvent) -> None:
+        """Count a message."""
+        channel = event[2], event[3][3]
+        self._sent[channel] += 1
+        if self._sent[channel] > 50 + 25 * seconds(event[1]):
+            self.violated(
+                f"device {channel[0]} sends device {channel[1]} {self._sent[channel]} messages "
+                f"in {seconds(event[1]):.1f} seconds",
+                event,
+                hint="if every message causes another one, they never end: what needs no answer?",
+            )
+
+    def looked_at(self) -> str:
+        """Return how many messages there were."""
+        return f"{self._sent.total():,} messages"

@@ -1,0 +1,59 @@
+"""Lecture 20: the given replicas, and which values the updates of a run allow."""
+
+import pytest
+
+from emulators.network.scenario import Network
+from lectures.lecture20_eventual_consistency.given import snapshot
+from lectures.lecture20_eventual_consistency.specifications import AddWins, LastWrite, Sum, Update
+from tests.running import run
+
+CUT_OFF = Network.parse({"partition": [{"groups": [[0], [1, 2]], "heal": "3s"}]})
+
+
+def update(number, method, argument, surely=(), perhaps=()):
+    return Update(number, number, method, argument, frozenset(surely), frozenset(perhaps))
+
+
+def values(result):
+    return {str(snapshot(device.value())) for device in result.devices}
+
+
+@pytest.mark.parametrize("kind", ["sync", "async"])
+def test_sending_once_is_enough_until_a_message_is_lost(kind):
+    assert len(values(run(20, "SendOnce", kind, devices=3))) == 1
+    assert len(values(run(20, "SendOnce", kind, devices=3, network=CUT_OFF))) == 2
+
+
+@pytest.mark.parametrize("kind", ["sync", "async"])
+def test_anti_entropy_mends_a_partition(kind):
+    assert len(values(run(20, "SharedSet", kind, solution=True, devices=3, network=CUT_OFF))) == 1
+
+
+def test_a_counter_has_its_own_updates_and_any_of_those_that_may_have_arrived():
+    own, up, down = update(0, "increment", 1), update(1, "increment", 4), update(2, "decrement", 2)
+    allowed = [v for v in range(-9, 9) if not Sum().objection(v, [own], [own, up, down])]
+    assert allowed == [-1, 1, 3, 5]
+
+
+def test_a_write_overwrites_only_what_its_replica_has_surely_seen():
+    first = update(0, "write", "a")
+    after_any_message = [first, update(1, "write", "b", perhaps=[0])]
+    after_reading = [first, update(1, "write", "b", surely=[0], perhaps=[0])]
+    assert not LastWrite().objection("a", after_any_message, after_any_message)
+    assert LastWrite().objection("a", after_reading, after_reading)
+
+
+@pytest.mark.parametrize(
+    ("surely", "perhaps", "allowed"),
+    [([], [], [["tea"]]), ([], [0], [[], ["tea"]]), ([0], [0], [[]])],
+)
+def test_an_add_stays_unless_a_remove_may_have_seen_it(surely, perhaps, allowed):
+    both = [update(0, "add", "tea"), update(1, "remove", "tea", surely, perhaps)]
+    sets = [snapshot(()), snapshot({"tea"})]
+    assert [value for value in sets if not AddWins().objection(value, both, both)] == allowed
+
+
+def test_a_set_is_shown_in_the_same_way_in_every_run():
+    replica = run(20, "SendOnce", "async", devices=2).devices[0]
+    replica.data.elements = {"tea", "jam"}
+    assert replica.appearance() == {"values": {"value": "{jam, tea}"}}

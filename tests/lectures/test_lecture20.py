@@ -1,0 +1,258 @@
+"""Lecture 20: three replicated data types, anti-entropy, and sloppy quorums."""
+
+from emulators.grading import case
+from lectures.lecture20_eventual_consistency.given import HOME, STAND_INS, snapshot
+from lectures.lecture20_eventual_consistency.properties import CATCH_UP
+
+VALUES = ("right_values", "convergence", "no_update_lost")
+ASYNC = {"types": ("async",)}
+"""Rounds would add nothing, and a solution that waits with `time.sleep` would never end one."""
+SLOW = {"latency": "0s:1s", "duplicate": 0.3}
+"""Messages overtake each other, and many updates are concurrent."""
+MOMENT = 0.2
+"""Seconds in which a message arrives."""
+
+
+# -- stories
+
+
+def values_of(devices):
+    return [snapshot(device.value()) for device in devices]
+
+
+def all_values(devices):
+    return ", ".join(
+        f"replica {device.index} shows {snapshot(device.value())}" for device in devices
+    )
+
+
+def begin(story):
+    story.call("replica", story.devices)
+    for device in story.devices:
+        story.cue(device, "dismiss_user")
+
+
+def all_show(story, value, within=MOMENT):
+    story.until(
+        lambda devices: values_of(devices) == [value] * len(devices),
+        within=within,
+        expected=f"all replicas show {snapshot(value)}",
+        otherwise=all_values,
+    )
+
+
+def steps(*moments):
+    """Return a story. In each moment some replicas update at once; then all show a value."""
+
+    def told(story):
+        begin(story)
+        for *updates, value in moments:
+            for update in updates:
+                story.cue(update[0], "do_update", *update[1:])
+            story.wait(MOMENT)
+            all_show(story, value)
+
+    return told
+
+
+def tell(submission, story):
+    """Run a story in which no message arrives between the updates of one moment."""
+    runs = submission.runs(story=story, devices=(2,), seeds=1, network={"latency": "0.1s"}, **ASYNC)
+    runs.satisfy("right_values")
+
+
+def in_any_order(submission):
+    """Run a data type with SendOnce: without losses all holds, with them each value is right."""
+    submission.runs(devices=(2, 3), seeds=2, **ASYNC).satisfy(*VALUES)
+    submission.runs(devices=(2, 3, 4), seeds=12, network=SLOW, **ASYNC).satisfy(*VALUES)
+    lossy = SLOW | {"loss": 0.3}
+    submission.runs(devices=(3, 5), seeds=6, network=lossy, **ASYNC).satisfy("right_values")
+
+
+# -- task 1
+
+
+@case("CounterOnce", task="1", hint="what has to be in the data, so that merge knows what is new?")
+def test_the_counter_counts(submission):
+    """The counter goes up and down, and concurrent updates all count."""
+    story = steps(
+        [(0, "increment", 3), 3],
+        [(1, "increment", 2), 5],
+        [(0, "decrement", 7), -2],
+        [(0, "increment", 4), (1, "increment", 4), 6],
+        [(0, "decrement", 1), (1, "decrement", 1), 4],
+    )
+    tell(submission, story)
+
+
+@case("CounterOnce", task="1", needs=[test_the_counter_counts])
+def test_the_counter_in_any_order(submission):
+    """The counter has the sum, also if states are late, lost or repeated."""
+    in_any_order(submission)
+
+
+# -- task 2
+
+
+def two_write_at_once(story):
+    begin(story)
+    for first, second in ("ab", "dc"):
+        story.cue(0, "do_update", "write", first)
+        story.cue(1, "do_update", "write", second)
+        story.wait(MOMENT)
+        story.expect(
+            lambda devices: values_of(devices)[0] == values_of(devices)[1],
+            "both replicas show the same",
+            otherwise=all_values,
+            hint="two writes can have the same time: do both replicas choose the same winner?",
+        )
+
+
+@case("RegisterOnce", task="2", hint="is a new stamp larger than all that its replica has seen?")
+def test_the_last_writer_wins(submission):
+    """A write replaces all that its replica has seen, and of concurrent writes one wins."""
+    writers = zip((0, 0, 0, 1, 0, 1, 1, 0), "tsrwbzca", strict=True)
+    tell(submission, steps(*([(writer, "write", text), text] for writer, text in writers)))
+    tell(submission, two_write_at_once)
+
+
+@case("RegisterOnce", task="2", needs=[test_the_last_writer_wins])
+def test_the_register_in_any_order(submission):
+    """No overwritten value comes back, also if states are late, lost or repeated."""
+    in_any_order(submission)
+
+
+# -- task 3
+
+
+@case("SetOnce", task="3", hint="what does a remove leave behind, for merge to see?")
+def test_the_set_adds_and_removes(submission):
+    """An element can be added, removed at another replica, and added again."""
+    story = steps(
+        [(0, "add", "tea"), ["tea"]],
+        [(1, "add", "jam"), ["jam", "tea"]],
+        [(1, "remove", "tea"), ["jam"]],
+        [(0, "add", "tea"), ["jam", "tea"]],
+        [(0, "remove", "egg"), ["jam", "tea"]],
+        [(1, "add", "tea"), ["jam", "tea"]],
+        [(0, "remove", "tea"), ["jam"]],
+        [(1, "add", "egg"), ["egg", "jam"]],
+    )
+    tell(submission, story)
+
+
+@case("SetOnce", task="3", needs=[test_the_set_adds_and_removes])
+def test_an_add_wins(submission):
+    """An add wins over a remove that has not seen it."""
+    for adder, remover in ((0, 1), (1, 0)):
+        add, remove = (adder, "add", "tea"), (remover, "remove", "tea")
+        story = steps(
+            [(remover, "add", "tea"), ["tea"]],
+            [add, remove, ["tea"]],
+            [remove, add, ["tea"]],
+            [(adder, "remove", "tea"), remove, []],
+            [add, (remover, "add", "tea"), remove, ["tea"]],
+        )
+        tell(submission, story)
+
+
+@case("SetOnce", task="3", needs=[test_an_add_wins])
+def test_the_set_in_any_order(submission):
+    """The set is right, also if states are late, lost or repeated."""
+    in_any_order(submission)
+
+
+# -- task 4
+
+
+def cut_off_for_long(story):
+    begin(story)
+    last = story.devices[-1].index
+    story.cue(0, "do_update", "add", "A")
+    all_show(story, ["A"], within=CATCH_UP)
+    story.cut([last])
+    story.cue(0, "do_update", "add", "B")
+    story.cue(last, "do_update", "add", "C")
+    story.wait(20)
+    story.heal()
+    all_show(story, ["A", "B", "C"], within=CATCH_UP)
+
+
+@case("AntiEntropy", task="4", hint="does a replica send again and again, and merge what arrives?")
+def test_updates_spread(submission):
+    """Every update reaches every replica, without a flood of messages."""
+    submission.runs(devices=(2, 3, 5), seeds=1, **ASYNC).satisfy("all")
+
+
+@case(
+    "AntiEntropy",
+    task="4",
+    needs=[test_updates_spread],
+    hint="no replica knows when the network heals: who still sends then, and to whom?",
+)
+def test_replicas_catch_up(submission):
+    """Replicas answer during a long partition, and catch up after it."""
+    runs = submission.runs(story=cut_off_for_long, devices=(2, 4), seeds=1, **ASYNC)
+    runs.satisfy("right_values", "available", "few_messages")
+
+
+@case("AntiEntropy", task="4", needs=[test_replicas_catch_up])
+def test_anti_entropy_against_an_adversary(submission):
+    """All replicas agree in the end, whatever was lost, late or repeated."""
+    submission.stress(runs=24).satisfy("all")
+
+
+# -- task 5
+
+
+def together(submission):
+    halves = {"partition": [{"groups": "halves", "start": "0.5s", "heal": "2s"}]}
+    submission.runs(devices=(4,), seeds=1, network=halves, **ASYNC).satisfy("all")
+    submission.stress(runs=8).satisfy("all")
+
+
+@case("SharedCounter", task="5", needs=[test_the_counter_in_any_order, test_replicas_catch_up])
+def test_the_shared_counter(submission):
+    """With anti-entropy, the counter loses no update in a hostile network."""
+    together(submission)
+
+
+@case("SharedRegister", task="5", needs=[test_the_register_in_any_order, test_replicas_catch_up])
+def test_the_shared_register(submission):
+    """With anti-entropy, the register ends with a last write in a hostile network."""
+    together(submission)
+
+
+@case("SharedSet", task="5", needs=[test_the_set_in_any_order, test_replicas_catch_up])
+def test_the_shared_set(submission):
+    """With anti-entropy, the set loses no add and no remove in a hostile network."""
+    together(submission)
+
+
+# -- task 6
+
+
+def apart(devices, seed):
+    """A scenario: for 6 s the last client reaches two nodes, in most runs both stand-ins."""
+    near = [*STAND_INS] if seed % 3 else [HOME[seed % 2], STAND_INS[seed % 2]]
+    side = [*near, devices - 1]
+    others = [device for device in range(devices) if device not in side]
+    return {"partition": [{"groups": [others, side], "heal": "6s"}]}
+
+
+@case("Dynamo", bonus=True, task="6")
+def test_concurrent_puts_are_siblings(submission):
+    """A put replaces what its client has read or written, and nothing else."""
+    submission.runs(devices=(6, 7, 8), seeds=3, **ASYNC).satisfy("all", "fresh_reads")
+
+
+@case("Dynamo", bonus=True, task="6", needs=[test_concurrent_puts_are_siblings])
+def test_stand_ins_hand_off(submission):
+    """Any two nodes are enough for a client, and what stand-ins hold gets home."""
+    submission.runs(devices=(7,), seeds=3, network=apart, **ASYNC).satisfy("all")
+
+
+@case("Dynamo", bonus=True, task="6", needs=[test_stand_ins_hand_off])
+def test_dynamo_against_an_adversary(submission):
+    """No put is lost, whatever messages are lost, late or repeated."""
+    submission.stress(runs=16).satisfy("all")
