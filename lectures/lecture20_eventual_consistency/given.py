@@ -5,7 +5,6 @@ from __future__ import annotations
 import random
 import threading
 from collections.abc import Collection
-from dataclasses import dataclass
 from typing import Any
 
 from emulators.Device import Device
@@ -63,7 +62,7 @@ class BaseSet(DataType):
 
     @staticmethod
     def draw_update(serial: int) -> tuple[str, Any]:
-        """Return an add or a remove. There are few elements, so that users get in each other's way."""
+        """Return an add or a remove. There are few elements, so that updates conflict."""
         return random.choice(("add", "remove")), random.choice((*GROCERIES, GROCERIES[0]))
 
 
@@ -105,11 +104,12 @@ def snapshot(value: Any) -> Any:
     return Elements(sorted(value, key=str)) if is_collection else value
 
 
-@dataclass
 class State(MessageStub):
     """A copy of the data of a replica."""
 
-    data: Any
+    def __init__(self, sender: int, destination: int | None, data: Any) -> None:
+        super().__init__(sender, destination)
+        self.data = data
 
     def __str__(self) -> str:
         return f"State {self.source} -> {self.destination}: {snapshot(self.data.value())}"

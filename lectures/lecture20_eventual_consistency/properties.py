@@ -146,8 +146,9 @@ class History(Observed):
         self.surely: dict[int, Numbers] = defaultdict(frozenset)
         self.perhaps: dict[int, Numbers] = defaultdict(frozenset)
         self.carried: dict[int, Numbers] = {}
+        self._receipts: dict[int, RawEvent] = {}
         self.unread: dict[int, Numbers] = defaultdict(frozenset)
-        self._events: list[RawEvent] = []
+        self._events: list[list[RawEvent]] = []  # the call of each update, and its answer
 
     def value_of(self, device: int) -> Any:
         """Return what a replica has shown last."""
@@ -164,7 +165,7 @@ class History(Observed):
         update = Update(number, device, method, argument, self.surely[device], self.perhaps[device])
         if method != "read" and not self._specification.is_void(update, self.value_of(device)):
             self.updates.append(update)
-            self._events.append(event)
+            self._events.append([event])
             self.surely[device] |= {number}
             self.perhaps[device] |= {number}
 
@@ -179,12 +180,16 @@ class History(Observed):
     def on_receive(self, event: RawEvent) -> None:
         """Note what a replica can have learnt."""
         super().on_receive(event)
+        self._receipts[event[2]] = event
         (self.unread if self.is_exact else self.perhaps)[event[2]] |= self.carried[event[3][1]]
 
     def on_respond(self, event: RawEvent) -> None:
         """Note what a value proves."""
         super().on_respond(event)
         device, value = event[2], event[3]
+        for events in self._events:
+            if events == [self._calls[device]]:
+                events.append(event)
         seen = self.named(self.surely[device]), self.named(self.perhaps[device])
         if objection := self._specification.objection(value, *seen):
             self.on_wrong_value(event, objection)
@@ -200,14 +205,13 @@ class History(Observed):
 
     def report(self, who: str, objection: Objection, *last: RawEvent) -> None:
         """Report an objection with its updates."""
-        updates = sorted(objection.notes)
-        self.violated(
-            f"{who} {objection.reason}",
-            *(self._events[update.number] for update in updates),
-            *last,
-            hint=objection.hint,
-            notes=[objection.notes[update] for update in updates],
-        )
+        guilty: list[RawEvent] = []
+        notes: list[str] = []
+        for update, note in sorted(objection.notes.items()):
+            events = [event for event in self._events[update.number] if event not in last]
+            guilty += events
+            notes += [note, ""][: len(events)]
+        self.violated(f"{who} {objection.reason}", *guilty, *last, hint=objection.hint, notes=notes)
 
     def looked_at(self) -> str:
         """Return how many updates there were."""
@@ -222,8 +226,10 @@ class RightValues(History):
     vacuous = ("updates", "there was no update")
 
     def on_wrong_value(self, event: RawEvent, objection: Objection) -> None:
-        """Report it."""
-        self.report(f"device {event[2]}", objection, event)
+        """Report it; a read comes with the message before it."""
+        is_read = self._calls[event[2]][3].name == "read" and event[2] in self._receipts
+        before = [self._receipts[event[2]]] if is_read else []
+        self.report(f"device {event[2]}", objection, *before, event)
 
 
 class EventualHistory(History, Eventual):
@@ -277,16 +283,14 @@ class Convergence(EventualHistory):
             deaf = other if update.number in self.perhaps[first] else first
             self.violated(
                 reason,
-                self._events[update.number],
-                hint=f"device {deaf} never hears of this update: who tells it, if a message is lost?",
+                *self._events[update.number],
+                hint=f"device {deaf} never hears of this: who tells it, if a message is lost?",
                 notes=[f"never reaches {deaf}"],
             )
             return
         hint = "does merge give the same in either order, also if two stamps are equal?"
         if not self.is_exact:
-            hint = (
-                f"does each replica pass on its newest data, and merge what arrives? If so: {hint}"
-            )
+            hint = f"does each replica pass on its newest data, and merge what arrives? And {hint}"
         calls = (self._calls[device] for device in (first, other) if device in self._calls)
         self.violated(reason, *sorted(calls, key=lambda call: call[1]), hint=hint)
 
@@ -336,7 +340,7 @@ class Available(Property):
             self.violated(
                 f"device {device} keeps its user waiting for “{call[3]}”",
                 call,
-                hint="an update only changes the replica's own data: the others can hear of it later",
+                hint="an update changes the replica's own data; the others hear of it later",
                 notes=["waits"],
             )
 

@@ -33,7 +33,7 @@ PATIENCE = 0.4  # seconds after which a client asks again, and asks the stand-in
 
 
 class Counter(BaseCounter):
-    """Counter with two totals for each replica. Only that replica changes them, and only upwards."""
+    """Counter with two totals for each replica. Only that replica changes them, upwards."""
 
     def __init__(self, index: int, number_of_replicas: int) -> None:
         super().__init__(index, number_of_replicas)
@@ -146,6 +146,9 @@ class Version(NamedTuple):
     value: str
     vector: tuple[int, ...]
 
+    def __repr__(self) -> str:
+        return f"{self.value} {self.vector[len(HOME + STAND_INS) :]}"
+
     def replaces(self, other: "Version") -> bool:
         pairs = zip(self.vector, other.vector, strict=True)
         return self != other and all(mine >= theirs for mine, theirs in pairs)
@@ -158,14 +161,20 @@ def siblings(versions: Iterable[Version]) -> list[Version]:
 
 
 @dataclass
-class Fetch(MessageStub):
+class Message(MessageStub):
+    source: int
+    destination: int
+
+
+@dataclass
+class Fetch(Message):
     """Which versions do you hold?"""
 
     request: int
 
 
 @dataclass
-class Store(MessageStub):
+class Store(Message):
     """Keep this version. A stand-in keeps it for the home nodes in `hint`."""
 
     request: int
@@ -174,7 +183,7 @@ class Store(MessageStub):
 
 
 @dataclass
-class Answer(MessageStub):
+class Answer(Message):
     """Answer to Fetch and Store: the versions that a node holds."""
 
     request: int
@@ -182,14 +191,14 @@ class Answer(MessageStub):
 
 
 @dataclass
-class Offer(MessageStub):
+class Offer(Message):
     """Versions for a home node, from another one or from a stand-in."""
 
     versions: list[Version]
 
 
 @dataclass
-class Taken(MessageStub):
+class Taken(Message):
     """Answer to the Offer of a stand-in, which may now forget these versions."""
 
     versions: list[Version]

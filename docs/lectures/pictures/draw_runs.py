@@ -63,7 +63,7 @@ RUNS = {
     "16": (GIVEN, "Sanders --type sync --devices 4 --seed 1 --max-rounds 5", ""),
     "17": (GIVEN, "AtLeastOnce --devices 2 --seed 37 --loss 0.3 --set OPERATIONS=1", ""),
     "19": (SOLVED, "TwoPhaseCommit --type async --devices 4 --seed 1", ""),
-    "20": (SOLVED, "SetOnce --type async --devices 2 --seed 1889 --latency 0.4", "tea|{"),
+    "20": (SOLVED, "SetOnce --type async --devices 2 --seed 1889 --latency 0.4", "."),
 }
 """The run of each picture: folder of the program, options, and which messages are shown."""
 
