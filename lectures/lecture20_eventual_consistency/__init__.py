@@ -70,7 +70,6 @@ LECTURE = Lecture(
             properties=_of_quorums,
             assumes=_ASSUMES._replace(faults_until=5.0, devices=(7, 8)),
         ),
-        **dict.fromkeys(("Replica", "StorageNode", "Shopper"), Algorithm(only_extended=True)),
     },
     promises=("available", "few_messages", *_VALUES),
     survives=("loss", "duplicate", "delay", "partition"),
