@@ -11,7 +11,7 @@ from collections.abc import Hashable, Iterator
 from typing import NamedTuple
 
 from emulators.check.property import CannotTell, Property, frozen, is_a, required_field
-from emulators.kernel.time_units import ROUND
+from emulators.kernel.time_units import ROUND, seconds
 from emulators.trace.events import Event
 from lectures.lecture03_time import DRIFT
 
@@ -32,6 +32,11 @@ _MULTIPLES = {
 """Hints for an error that is so many times that of the device's own clock."""
 
 
+def _true_time(event: Event, in_rounds: bool) -> float:
+    """Return what a right clock shows at an event. Within a round all clocks stand still."""
+    return seconds(event.time - event.time % ROUND) if in_rounds else event.seconds
+
+
 class Exchange(NamedTuple):
     """The four events of a request and its answer."""
 
@@ -39,17 +44,17 @@ class Exchange(NamedTuple):
     arrival: Event
     answer: Event
     receipt: Event
+    times: tuple[float, ...]  # the true ones of the four
 
     @property
     def ways(self) -> tuple[float, float]:
         """The true seconds that the request and the answer were on their way."""
-        there = self.arrival.seconds - self.request.seconds
-        return there, self.receipt.seconds - self.answer.seconds
+        return self.times[1] - self.times[0], self.times[3] - self.times[2]
 
     @property
     def busy(self) -> float:
         """The seconds that the server needed to answer."""
-        return self.answer.seconds - self.arrival.seconds
+        return self.times[2] - self.times[1]
 
 
 def _mistakes(exchange: Exchange, age: float) -> Iterator[tuple[float, str]]:
@@ -110,7 +115,8 @@ class BoundedError(Property):
         if len(events) == 2:
             self._waiting(events[0].device, event).append(events)
         elif len(events) == 4:
-            self._exchanges[event.device].append(Exchange(*events))
+            times = tuple(_true_time(part, bool(self._round)) for part in events)
+            self._exchanges[event.device].append(Exchange(*events, times))
 
     def _waiting(self, client: int | None, event: Event) -> list[tuple[Event, ...]]:
         """Return the unanswered requests of a client that have the number of a message."""
@@ -118,7 +124,7 @@ class BoundedError(Property):
 
     def on_respond(self, reading: Event) -> None:
         """Compare what a corrected clock shows with the true time."""
-        if self._round and reading.time - (self._round - 1) * ROUND > ROUND // 10:
+        if self._round and reading.time > self._round * ROUND:
             raise CannotTell(
                 "a device has held up the rounds, and with them all clocks",
                 "wait with self.pause, not with time.sleep; or take --type async",
@@ -126,7 +132,8 @@ class BoundedError(Property):
         extension = EXTENSION * self._failures(reading)
         if reading.seconds < FIRST_READING + extension:
             return
-        error = reading.subject - reading.seconds
+        now = _true_time(reading, bool(self._round))
+        error = reading.subject - now
         self._errors.append(abs(error))
         of_trip, of_drift = self._of_round_trip(reading), DRIFT * (OLDEST_SAMPLE + extension)
         if abs(error) <= of_trip + of_drift + 0.001:  # readings are rounded
@@ -135,7 +142,7 @@ class BoundedError(Property):
         side = "ahead" if error > 0 else "behind"
         lines = [
             f"the clock of device {reading.device} is {abs(error):.3f} s {side}",
-            f"it shows {reading.subject:.3f} at the true time {reading.seconds:.3f}",
+            f"it shows {reading.subject:.3f} at the true time {now:.3f}",
             f"allowed are {of_trip:.3f} s for the round trip and {of_drift:.3f} s for drift",
         ]
         notes = []
@@ -145,7 +152,8 @@ class BoundedError(Property):
             notes = ["asks", f"{there:.2f} s there", f"{busy:.2f} s busy", f"{back:.2f} s back"]
             lines.append(f"the exchange below: {', '.join(notes[1:])}")
         notes.append(f"{error:+.3f} s wrong")
-        self.violated("\n  ".join(lines), *(exchange or ()), reading, hint=hint, notes=notes)
+        events = exchange[:4] if exchange else ()
+        self.violated("\n  ".join(lines), *events, reading, hint=hint, notes=notes)
 
     def _failures(self, reading: Event) -> int:
         """Return how many requests of a client had no answer in time."""

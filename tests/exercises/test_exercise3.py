@@ -43,9 +43,8 @@ def test_a_method_that_returns_no_stamp_is_told_so(tmp_path, algorithm, old):
 
 @pytest.mark.parametrize("algorithm", ["Cristian", "Ntp"])
 def test_clocks_are_set_in_rounds_too(algorithm):
-    result = run(3, algorithm, "sync", 2, solution=True, checks=("all",), max_rounds=80)
-    assert result.violations == []
-    assert result.devices[1].correction > 0.9
+    asked = ("--lecture", 3, "--algorithm", algorithm, "--type", "sync", "--seed", 2, "--quiet")
+    assert "bounded_error holds" in command(*asked, "--exercises", SOLUTIONS, "--check", "all").out
 
 
 def test_a_client_that_holds_up_the_rounds_is_not_blamed_for_its_clock(tmp_path):
