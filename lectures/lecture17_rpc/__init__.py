@@ -42,7 +42,10 @@ LECTURE = Lecture(
         "Retrying": Algorithm(_OF_THE_CLIENT),
         "Forgetful": Algorithm(
             (*_ONCE, "bounded_memory", "answers_forgotten"),
-            assumes=_ONE_SERVER._replace(constants={"OPERATIONS": (3, 8, 64)}),
+            assumes=_ONE_SERVER._replace(
+                constants={"OPERATIONS": (3, 8, 64)},
+                limits=Limits(rounds=1500, time=150.0, messages=5_000),
+            ),
         ),
         "PrimaryBackup": Algorithm(
             ("safe_views", "one_primary", "own_answers", _STORE, "answered_unless_stuck"),

@@ -8,7 +8,16 @@ from itertools import pairwise
 
 from emulators.grading import case
 from emulators.kernel.time_units import seconds
-from lectures.lecture17_rpc.given import FIRST_VIEW, SERVER, Reply, Request, StoreClient, ViewIs
+from emulators.requests import LAST_REQUEST
+from lectures.lecture17_rpc.given import (
+    FIRST_VIEW,
+    SERVER,
+    Ping,
+    Reply,
+    Request,
+    StoreClient,
+    ViewIs,
+)
 
 LONGEST_TIMEOUT = 2
 PATIENCE = 2 * LONGEST_TIMEOUT + 1  # seconds for one call, where all messages arrive
@@ -27,6 +36,13 @@ def all_calls_are_made(run):
     for client in clients_of(run.devices):
         if answered[client.index] != OPERATIONS:
             return f"device {client.index} performs {answered[client.index]}, not {OPERATIONS}"
+    return None
+
+
+def by_hand(run):
+    """The client retries by itself."""
+    if any(LAST_REQUEST in vars(client) for client in clients_of(run.devices)):
+        return "the client uses `request` of the framework, which it is to write"
     return None
 
 
@@ -83,7 +99,7 @@ def test_a_call_returns_its_result(submission):
     """Without faults, a call sends one request and returns its result."""
     for settings in (BUSY, SLOW):
         runs = submission.runs(devices=(2, 3), seeds=1, settings=settings, **SHORT)
-        runs.satisfy("all", all_calls_are_made, nothing_is_sent_twice, few_messages)
+        runs.satisfy("all", all_calls_are_made, by_hand, nothing_is_sent_twice, few_messages)
 
 
 def the_server_is_cut_off(story):
@@ -192,14 +208,15 @@ def test_the_memory_is_bounded(submission):
 def test_answers_that_have_arrived_are_forgotten(submission):
     """When all clients have ended, the server keeps none of their answers."""
     runs = submission.runs(devices=(2, 5), seeds=3, settings=BUSY, **SHORT)
-    runs.satisfy("all", all_calls_are_made, few_messages)
+    runs.satisfy(*ONCE, "termination", "answers_forgotten", all_calls_are_made, few_messages)
 
 
 @case("Forgetful", points=2, task="3", needs=[test_the_memory_is_bounded])
 def test_what_is_forgotten_is_not_executed_again(submission):
     """A copy that comes after its answer has been forgotten is not executed; all are answered."""
     executes_once(submission)
-    submission.stress(runs=60, constants={"OPERATIONS": (3, 8)}).satisfy()
+    short = submission.stress(runs=60, constants={"OPERATIONS": (3, 8)})
+    short.satisfy(*ONCE, "all_answered", "termination", "answers_forgotten")
 
 
 # -- task 4: primary and backup
@@ -232,18 +249,24 @@ def latest_view(story):
     return sent[-1].message.view if sent else FIRST_VIEW
 
 
+def confirms(message, view):
+    return isinstance(message, Ping) and (message.confirmed, message.source) == view[:2]
+
+
 def two_crash(first):
     def one_after_the_other(story):
         begins(story)
-        for word in "pq":
-            story.lose(is_reply, "all replies")
-            is_answered = answer_for(story, ADA, "append", "x", word)
-            story.wait(1)
-            story.crash(first if word == "p" else latest_view(story).primary)
-            story.wait(TAKEOVER / 2 if word == "p" else 0.1)
-            story.heal()
+        story.lose(is_reply, "all replies")
+        waits = [answer_for(story, ADA, "append", "x", "p")]
+        story.wait(1)
+        story.crash(first)
+        story.wait(TAKEOVER / 2)
+        waits.append(answer_for(story, BOB, "append", "x", "q"))
+        story.wait(TAKEOVER / 2)
+        story.crash(latest_view(story).primary)
+        story.heal()
+        for is_answered in waits:
             is_answered()
-            story.wait(1)
         answer_for(story, BOB, "get", "x")()
 
     return one_after_the_other
@@ -275,6 +298,13 @@ def the_state_does_not_arrive(story):
     story.cut([PRIMARY], [SPARE])
     story.crash(BACKUP)
     story.wait(4)
+    view = latest_view(story)
+    story.expect(
+        view.backup != SPARE or not story.sent(lambda message: confirms(message, view)),
+        "the primary confirms a view only when its backup has the state",
+        otherwise=f"view {view.number} is confirmed, and nothing has reached its backup",
+        hint="the view server takes a confirmation for a promise that the backup can take over",
+    )
     story.cut([PRIMARY])
     is_answered = answer_for(story, BOB, "get", "x")
     story.wait(6)
@@ -295,11 +325,13 @@ def the_past_comes_again(story):
     begins(story)
     story.crash(BACKUP)
     story.wait(TAKEOVER / 2)
-    old = story.sent(lambda message: message.destination != SERVER)
-    answer_for(story, ADA, "append", "x", "p")()
-    story.repeat(old, "all messages before that append")
-    story.wait(1)
-    answer_for(story, ADA, "append", "x", "q")()
+    old = story.sent()
+    for replica, word in ((PRIMARY, "p"), (SPARE, "q")):
+        answer_for(story, ADA, "append", "x", word)()
+        copies = [event for event in old if event.message.destination == replica]
+        story.repeat(copies, f"the early messages to {story.name(replica)}")
+        story.wait(1)
+    answer_for(story, ADA, "append", "x", "r")()
     story.crash(PRIMARY)
     answer_for(story, BOB, "get", "x")()
 
