@@ -53,6 +53,7 @@ LECTURE = Lecture(
             assumes=Assumptions(
                 victims=("Replica",),
                 most_crashes=2,
+                longest_delay=5.0,  # one clock: with one for each device, hardly a call is answered
                 devices=(6, 7),
                 constants={"OPERATIONS": (5,), "PAUSE": (0.5, 2.0)},
                 limits=Limits(rounds=400, time=40.0, messages=20_000),

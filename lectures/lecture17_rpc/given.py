@@ -82,10 +82,14 @@ class Reply(Message):
 
 
 @dataclass
-class Done(MessageStub):
+class Done(Message):
     """A client has the answer to the `Request` with this number."""
 
     number: int
+
+    def words(self) -> str:
+        """Return the number."""
+        return f"#{self.number}"
 
 
 @dataclass
@@ -107,7 +111,7 @@ class ViewIs(Message):
 
     def words(self) -> str:
         """Return the view."""
-        return str(self.view)
+        return str(self.view).removeprefix("view ")
 
 
 @dataclass

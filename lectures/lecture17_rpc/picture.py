@@ -8,41 +8,52 @@ from typing import Any
 from emulators.course import Picture
 from emulators.course.attributes import index_of, kept
 
+_STORE, _VIEW_SERVER, _CLIENT = range(3)
+
 
 def _column(device: object) -> int:
-    """Return 0 for a server with a store, 2 for a client, and 1 for the view server."""
-    return 0 if kept(device, "store") is not None else 1 if kept(device, "last_call") is None else 2
+    if kept(device, "last_call") is not None:
+        return _CLIENT
+    return _VIEW_SERVER if kept(device, "store") is None else _STORE
 
 
 def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
     columns = [_column(device) for device in devices]
-    return [
-        (
-            column / 2,
-            columns[:index].count(column) / (count - 1) if count > 1 else 0.5 * (column != 1),
-        )
-        for index, column in enumerate(columns)
-        for count in [columns.count(column)]
-    ]
+    places = []
+    for index, column in enumerate(columns):
+        others = columns.count(column) - 1
+        y = columns[:index].count(column) / others if others else 0.5
+        places.append((column / 2, 0 if column == _VIEW_SERVER else y))
+    return places
+
+
+def _partners(device: object) -> list[int]:
+    view = _view(device)
+    return [0] if view is None or view[1] != index_of(device) else [0, view[2] or 0]
+
+
+def _view(device: object) -> tuple[Any, ...] | None:
+    view: tuple[Any, ...] = kept(device, "view", tuple) or ()
+    return view if len(view) == 3 else None
 
 
 def _marks(device: object) -> dict[str, Any]:
-    if _column(device) == 2:
-        last = str(kept(device, "last_call"))
-        return {"role": last, "bold": last.endswith("…"), "shape": "square"}
-    store, view = kept(device, "store", dict), kept(device, "view", tuple)
-    texts = {key: text for key, text in (store or {}).items() if text}
-    if view is None or len(view) != 3:
-        return {"role": "server", "values": texts}
+    if _column(device) == _CLIENT:
+        call = str(kept(device, "last_call"))
+        return {"name": "client", "role": call, "bold": call.endswith("…")}
+    texts = {key: text for key, text in (kept(device, "store", dict) or {}).items() if text}
+    if (view := _view(device)) is None:
+        return {"values": texts, "name": "server"} if _column(device) == _STORE else {}
     number, primary, backup = view
-    if store is None:
-        return {"role": "view server", "values": {"view": number}, "points": {"primary": primary}}
+    if _column(device) == _VIEW_SERVER:
+        return {"values": {"view": number}, "points": {"primary": primary}}
     role = {backup: "backup", primary: "primary"}.get(index_of(device), "spare")
     return {"role": role, "bold": role == "primary", "values": {"view": number, **texts}}
 
 
 PICTURE = Picture(
     places=_places,
+    partners=_partners,
     marks=_marks,
     sentences={
         "view": "{device} is in view {value}",

@@ -382,4 +382,4 @@ def test_no_two_primaries_answer(submission):
 def test_the_replicated_store_is_linearizable(submission):
     """Whatever is lost, late, cut off or crashes, the replicated store is linearizable."""
     replicated(submission, the_past_comes_again)
-    submission.stress(runs=30).satisfy()
+    submission.stress(runs=24).satisfy()

@@ -129,11 +129,10 @@ class ForgetfulServer(StoreServer):
             self.medium.send(Reply(self.index, client, request.number, self.results[client]))
 
     def appearance(self) -> dict[str, Any]:
-        rows = sorted(self.latest.items())
-        return {"cells": {"table": [(self.row(*row), f"client {row[0]}") for row in rows]}}
-
-    def row(self, client: int, number: int) -> str:
-        return f"#{number} {self.results[client]!r}" if client in self.results else f"#{number}"
+        table = {f"for {client}": f"#{number}" for client, number in sorted(self.latest.items())}
+        for client, result in self.results.items():
+            table[f"for {client}"] += f" {result!r}"
+        return {"values": table}
 
 
 class PoliteClient(Client):
@@ -213,6 +212,9 @@ class Replica(ForgetfulServer):
         self.step = 1  # the next one; in the first view both begin with the same state
         self.pending: State | Request | None = None  # what the backup has not acknowledged
         self.waiting: dict[int, Request] = {}  # by client
+
+    def appearance(self) -> dict[str, Any]:
+        return {}  # view and store say enough
 
     def run(self) -> None:
         self.tick()

@@ -1,0 +1,58 @@
+"""Lecture 17: the given code, and how the memory of a server is measured."""
+
+import pytest
+
+from emulators.network.scenario import Network
+from lectures.lecture17_rpc.picture import PICTURE
+from tests.running import SOLUTIONS, run
+
+NUMBER_IS_KEPT = "            self.latest[request.source] = request.number\n"
+
+
+def with_line(line, folder, **options):
+    """Run the reference, whose server also does this for each new request."""
+    text = (SOLUTIONS / "exercise17.py").read_text(encoding="utf-8")
+    text = text.replace(NUMBER_IS_KEPT, f"{NUMBER_IS_KEPT}            {line}\n")
+    (folder / "exercise17.py").write_text(text, encoding="utf-8")
+    return run(17, "Forgetful", "async", exercises=folder, **options)
+
+
+def test_at_least_once_appends_twice_when_an_answer_is_lost():
+    lossy = Network.parse({"loss": 0.3})
+    result = run(17, "AtLeastOnce", devices=2, seed=37, network=lossy, settings={"OPERATIONS": 1})
+    assert result.devices[0].store["x"] == "a1a1"
+
+
+def test_no_word_comes_twice_with_more_clients_than_letters():
+    result = run(17, "AtLeastOnce", devices=30)
+    words = [event.subject.argument for event in result.trace.of("invoke")]
+    assert len({*words} - {None}) == len(words) - words.count(None)
+
+
+@pytest.mark.parametrize(
+    ("line", "attribute"),
+    [
+        ("self.log = [getattr(self, 'log', None), request.number]", "log"),
+        ("self.diary = getattr(self, 'diary', '') + str(request)", "diary"),
+        ("type(self).shared = [*getattr(self, 'shared', ()), request.number]", "shared"),
+        ("self.store[request.number] = True", "store"),
+    ],
+)
+def test_the_attribute_that_grows_is_named(line, attribute, tmp_path):
+    options = {"devices": 2, "settings": {"OPERATIONS": 64}, "checks": ("bounded_memory",)}
+    (violation,) = with_line(line, tmp_path, **options).violations
+    assert violation.reason.startswith(f"self.{attribute} of device 0 grows")
+
+
+def test_an_old_answer_is_found_in_any_attribute(tmp_path):
+    line = "self.older = {'deep': [self.results.get(request.source)]}"
+    options = {"devices": 3, "settings": {"OPERATIONS": 3}, "checks": ("answers_forgotten",)}
+    (violation,) = with_line(line, tmp_path, **options).violations
+    assert violation.reason.startswith("self.older of device 0 still has the answer")
+
+
+def test_a_primary_that_is_cut_off_is_still_shown_as_one():
+    cut = Network.parse({"partition": [{"groups": [[1], [0, 2, 3, 4]]}]})
+    result = run(17, "PrimaryBackup", devices=5, solution=True, network=cut)
+    roles = [PICTURE.marks(replica)["role"] for replica in result.devices[1:4]]
+    assert roles == ["primary", "primary", "backup"]
