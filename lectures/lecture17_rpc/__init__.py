@@ -35,6 +35,7 @@ _ONE_SERVER = Assumptions(
 LECTURE = Lecture(
     "Remote procedure calls",
     algorithms={
+        "Application": Algorithm(only_extended=True),
         "AtLeastOnce": Algorithm(
             ("at_most_once", "own_answers", "all_answered", _STORE),
             breaks=("at_most_once", _STORE),

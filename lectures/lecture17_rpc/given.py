@@ -208,7 +208,7 @@ class StoreClient(Device):
     def perform(self, name: str, key: str, word: str | None = None) -> None:
         """Call an operation, and tell the run when it begins and what it returns."""
         operation = Operation(name, key, word)
-        self.last_call = f"{operation} …"
+        self.last_call = f"{operation}…"
         invoke(self, name, word, key)
         result = self.call(operation)
         self.last_call = f"{operation}: {result!r}"

@@ -40,10 +40,14 @@ def _view(device: object) -> tuple[Any, ...] | None:
 def _marks(device: object) -> dict[str, Any]:
     if _column(device) == _CLIENT:
         call = str(kept(device, "last_call"))
-        return {"name": "client", "role": call, "bold": call.endswith("…")}
+        return {"name": f"client {index_of(device)}", "role": call, "bold": call.endswith("…")}
     texts = {key: text for key, text in (kept(device, "store", dict) or {}).items() if text}
     if (view := _view(device)) is None:
-        return {"values": texts, "name": "server"} if _column(device) == _STORE else {}
+        return (
+            {"values": texts, "name": f"server {index_of(device)}"}
+            if _column(device) == _STORE
+            else {}
+        )
     number, primary, backup = view
     if _column(device) == _VIEW_SERVER:
         return {"values": {"view": number}, "points": {"primary": primary}}
