@@ -51,6 +51,7 @@ class Look(NamedTuple):
 
 
 UNSEEN = Look({}, (), state.UNSEEN, None, (), "")
+_Appearance = tuple[Mapping[str, str], tuple[Mark, ...]]
 
 
 class Looks:
@@ -101,32 +102,32 @@ class Looks:
 
     def marks_of_message(self, message: Any) -> tuple[Mark, ...]:
         """Return the marks of a message: the declared ones and those of its ``appearance()``."""
-        declared = self._declared("message_marks", message)
+        _, declared = self._declared("message_marks", message)
         return merged(declared, self._own(message)[1] if hasattr(message, "appearance") else ())
 
-    def _appearance(self, device: Any) -> tuple[Mapping[str, str], tuple[Mark, ...]]:
+    def _appearance(self, device: Any) -> _Appearance:
         own, marks = self._own(device)
-        return own, merged(self._declared("marks", device), marks)
+        declared_looks, declared_marks = self._declared("marks", device)
+        return {**declared_looks, **own}, merged(declared_marks, marks)
 
-    def _declared(self, name: str, holder: Any) -> tuple[Mark, ...]:
+    def _declared(self, name: str, holder: Any) -> _Appearance:
         declared = getattr(self._layout.picture, name)
         if declared is None:
-            return ()
+            return {}, ()
 
-        def read() -> tuple[Mark, ...]:
-            return self._layout.asked(name, lambda: marks_of(declared(holder) or {})) or ()
+        def read() -> _Appearance:
+            return self._layout.asked(name, lambda: _split(declared(holder) or {})) or ({}, ())
 
         try:
             return self._student_calls.call(type(holder), name, read)
         except Unresponsive:
-            return ()
+            return {}, ()
 
-    def _own(self, holder: Any) -> tuple[Mapping[str, str], tuple[Mark, ...]]:
-        def read() -> tuple[Mapping[str, str], tuple[Mark, ...]]:
+    def _own(self, holder: Any) -> _Appearance:
+        def read() -> _Appearance:
             with only_reading(holder):
                 said = holder.appearance()
-            marks = marks_of(said, getattr(holder, "_number_of_devices", None))
-            return {key: short(said[key]) for key in LOOKS if said.get(key)}, marks
+            return _split(said, getattr(holder, "_number_of_devices", None))
 
         try:
             return self._student_calls.call(type(holder), "appearance", read)
@@ -144,6 +145,12 @@ class Looks:
             )
         except (Exception, Unresponsive) as error:
             return state.unreadable(safe_str(error))
+
+
+def _split(said: Any, number_of_devices: int | None = None) -> _Appearance:
+    """Return the looks and the marks in what an ``appearance()`` returns."""
+    marks = marks_of(said, number_of_devices)
+    return {key: short(said[key]) for key in LOOKS if said.get(key)}, marks
 
 
 def view_of(index: int, look: Look, before: Look, flags: Collection[str], role: str) -> DeviceView:

@@ -220,6 +220,14 @@ def test_a_thousand_devices_are_dots_beside_an_enlarged_one():
     assert texts(picture) == ["999 others folded", "7", "peer"]
 
 
+def test_declared_marks_can_name_the_devices():
+    recorder = RunRecorder()
+    with prepared(RunConfig(0, "PingPong", devices=2), observers=[recorder], quiet=True) as run:
+        recorder.watch(run.emulator, Picture(marks=lambda device: {"name": f"bat {device.index}"}))
+        story = recorder.story(run.go())
+    assert [view.name for view in story.steps[-1].devices] == ["bat 0", "bat 1"]
+
+
 def test_devices_that_begin_with_logs_stand_in_a_column():
     recorder = RunRecorder()
     config = RunConfig(NO_LECTURE, "Raft", devices=5, exercises=DATA / "raft.py", max_messages=2)
