@@ -21,7 +21,7 @@ FILES = {
     if lecture.file and f"{lecture.file}.py" not in changed()
 }
 LEAST = {8: 6, 9: 6, 11: 4, 13: 4, 15: 5, 17: 5, 20: 6}  # devices; all others need 2
-LEFT_OUT = {"LayeredMulticast", "NoLock"}  # what others are made of; wrong on purpose
+LEFT_OUT = {"Application", "LayeredMulticast", "NoLock"}  # only extended; wrong on purpose
 RUNNABLE = [
     (number, name)
     for file, number in FILES.items()

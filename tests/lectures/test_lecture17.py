@@ -211,7 +211,7 @@ def test_answers_that_have_arrived_are_forgotten(submission):
     runs.satisfy(*ONCE, "termination", "answers_forgotten", all_calls_are_made, few_messages)
 
 
-@case("Forgetful", points=2, task="3", needs=[test_the_memory_is_bounded])
+@case("Forgetful", points=2, task="3", needs=[test_an_old_reply_changes_nothing])
 def test_what_is_forgotten_is_not_executed_again(submission):
     """A copy that comes after its answer has been forgotten is not executed; all are answered."""
     executes_once(submission)
