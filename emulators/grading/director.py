@@ -39,7 +39,7 @@ class Director(Adversary):
         self._story, self._stage = story, stage
         self.violation: Violation | None = None
         self.idle = ""
-        self.is_complete = self._is_over = False
+        self.is_complete = self.is_silent = self._is_over = False
         self.sent: list[Event] = []
         self.rules: list[Callable[[Event], object]] = []
         self.illustration: Callable[[list[Device]], str] = lambda devices: ""
@@ -136,8 +136,9 @@ class Director(Adversary):
         self.block(self._soon)
 
     def note(self, words: str) -> None:
-        """Add a step to what the report tells."""
-        self._steps.append((self.run.scheduler.now, words))
+        """Add a step to what the report tells, unless the story `is_silent` just now."""
+        if not self.is_silent:
+            self._steps.append((self.run.scheduler.now, words))
 
     def stop(self, violation: Violation | None = None, idle: str = "") -> NoReturn:
         """End the story and its run here."""

@@ -46,7 +46,9 @@ _SPARE = 100
 _VARIED = 20_000
 """Messages of all its variants, if each were as long as the run."""
 _SHORT = 12
-"""Messages of a run that is shown as it is."""
+"""Messages of a run that is shown as it is …"""
+_SHORT_IF_TOLD = 200
+"""… and of one that has a story."""
 _TOLD_IS_BETTER = 3
 """A run that has lost its story is shown only if it is so many times shorter."""
 FAILS = "no_failure"
@@ -172,7 +174,8 @@ class Runs:
         """
         name, config = run.violations[0].property, run.config
         is_promise = name in config.promises and not {name, "all"}.isdisjoint(config.checks)
-        if run.hangs or run.statistics.received <= _SHORT or not (is_promise or name == FAILS):
+        is_short = run.statistics.received <= (_SHORT_IF_TOLD if run.story else _SHORT)
+        if run.hangs or is_short or not (is_promise or name == FAILS):
             return run, ""
         checks = (name,) * is_promise
         if run.statistics.sent > LONGEST:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
 from random import Random
 from typing import Any, NoReturn, TypeVar
 
@@ -129,6 +130,7 @@ class Stage:
     def fail(self, reason: str, expected: str, hint: str = "") -> NoReturn:
         """End the story: the case has failed."""
         expected = _clause(expected)
+        self._director.is_silent = False
         self.tell(f"but {_clause(reason).splitlines()[0]}")
         sentence = f"{expected[0].upper()}{expected[1:]}."
         self._director.stop(Violation(STORY, sentence, reason, hint=hint))
@@ -217,6 +219,16 @@ class Stage:
     def tell(self, words: str) -> None:
         """Add a line to the story that a report tells."""
         self._director.note(_clause(words))
+
+    @contextmanager
+    def told_as(self, words: str) -> Iterator[None]:
+        """Context manager: tell one line in place of all steps inside."""
+        self.tell(words)
+        before, self._director.is_silent = self._director.is_silent, True
+        try:
+            yield
+        finally:
+            self._director.is_silent = before
 
     def show(self, illustration: Callable[[Devices], str]) -> None:
         """Add to the report of a failure what a function says of the devices at that moment."""

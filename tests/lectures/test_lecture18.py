@@ -1,13 +1,13 @@
 """Lecture 18: Raft.
 
-Most cases are stories. A story leads the servers into a situation, and the properties of the lecture
-judge what they do there. It waits for what it sees, and demands only the bounds of the text. Where a
-right Raft need not get into the situation, the story goes on without it.
+Most cases are stories. A story leads the servers into a situation, and the properties of the
+lecture judge what they do there. It waits for what it sees, and demands only the bounds of the
+text. Where a right Raft need not get into the situation, the story goes on without it.
 """
 
 from collections import Counter
 from functools import partial
-from itertools import count
+from itertools import count, islice
 
 from emulators.grading import case
 from lectures.lecture18_raft import bounds
@@ -67,10 +67,12 @@ class Cluster:
     def leaders(self, group):
         return [server for server in group if self.state(server).leads]
 
-    def regroup(self, *groups):
-        """End all faults of the network, and cut it anew."""
-        self.story.heal()
-        self.story.cut(*groups)
+    def regroup(self, group):
+        """End all faults of the network, and cut a group off."""
+        verb = "reach only each other" if group[1:] else "is cut off"
+        with self.story.told_as(f"the network changes: {self.story.name(*group)} {verb}"):
+            self.story.heal()
+            self.story.cut(group)
 
     # -- leaders
 
@@ -113,43 +115,49 @@ class Cluster:
 
     def promote(self, server):
         """Try to make a server the leader; return whether it leads."""
-        rule = self.only_candidate(server)
         term = max(self.state(other).term for other in self.servers)
-        leads = self.story.wait(
-            PATIENCE, lambda devices: self.state(server).leads and self.state(server).term >= term
-        )
-        if leads:
+
+        def leads(devices):
+            return self.state(server).leads and self.state(server).term >= term
+
+        with self.story.told_as(f"for a while, only server {server} is heard as a candidate"):
+            rule = self.only_candidate(server)
+            has_won = self.story.wait(PATIENCE, leads)
+            rule.end()
+        if has_won:
             self.story.tell(f"server {server} leads term {self.state(server).term}")
-        rule.end()
-        return leads
+        return has_won
 
     def canvass(self, server, voters):
         """Let a server ask for votes in terms in which some voter has not voted yet."""
-        story, rule = self.story, self.only_candidate(server)
+        story = self.story
 
         def is_ahead(devices):
             term = self.state(server).term
             return any(term > self.state(voter).term for voter in voters)
 
-        for _ in range(2):  # the voter may stand itself before the request is there
-            if not story.wait(PATIENCE / 2, is_ahead):
-                break
-            story.tell(f"server {server} is in term {self.state(server).term}, ahead of a voter")
-            story.wait(ROUND_TRIP)
-        rule.end()
+        with story.told_as(f"for a while, only server {server} is heard as a candidate"):
+            rule = self.only_candidate(server)
+            for _ in range(2):  # the voter may stand itself before the request is there
+                if not story.wait(PATIENCE / 2, is_ahead):
+                    break
+                story.wait(ROUND_TRIP)
+            rule.end()
 
     # -- commands
 
     def submit(self, leader, commands=1):
         """Hand new commands to a leader; return the last one."""
-        for _ in range(commands):
-            command = next(self.commands)
-            if not self.story.cue(leader, "submit", command):
-                self.story.fail(
-                    f"server {leader} leads, but its submit does not return True",
+        new = [*islice(self.commands, commands)]
+        words = f"the commands {new[0]} to {new[-1]}" if new[1:] else f"the command {new[0]}"
+        with self.story.told_as(f"server {leader} gets {words}"):
+            for command in new:
+                self.story.expect(
+                    bool(self.story.cue(leader, "submit", command)),
                     "a leader takes a command, and says so at once",
+                    f"server {leader} leads, but its submit does not return True",
                 )
-        return command
+        return new[-1]
 
     def agree(self, group=None, commands=1):
         """Expect that some servers find a leader, and apply new commands; return the leader."""
@@ -273,8 +281,8 @@ def one_voter_at_a_time(story, cluster):
     cluster.only_candidate(candidate)
     for voter in voters[:2]:
         rule = story.lose(
-            lambda sent, voter=voter: sent.source == candidate and sent.destination != voter,
-            f"the messages of server {candidate} to all but server {voter}",
+            lambda sent, voter=voter: isinstance(sent, RequestVote) and sent.destination != voter,
+            f"the requests for all votes but that of server {voter}",
         )
         votes = story.hold(is_yes, "the votes")
         story.wait(PATIENCE / 2, lambda devices, votes=votes: bool(votes.events))
@@ -314,15 +322,19 @@ def rivals(story, cluster, between=lambda voters: None):
     """Two candidates stand in one term. The requests of one come when the other has won."""
     leader = cluster.elect()
     pair, term = cluster.without(leader)[:2], cluster.state(leader).term + 1
+
+    def is_for_pair(message):
+        return isinstance(message, AppendEntries) and message.destination in pair
+
     lost = story.lose(
-        lambda sent: sent.source in pair or sent.destination in pair,
-        f"the messages of and for {story.name(*pair)}",
+        lambda sent: isinstance(sent, RequestVote) or is_for_pair(sent),
+        f"all RequestVote, and the AppendEntries for {story.name(*pair)}",
     )
 
     def requests(devices):
         asked = [event for event in lost.events if isinstance(event.message, RequestVote)]
         asked = [event for event in asked if event.message.term == term]
-        return asked if len({event.device for event in asked}) == 2 else None
+        return asked if len({event.device for event in asked}) >= 2 else None
 
     asked = story.wait(2 * LONGEST_TIMEOUT, requests) or []
     lost.end()
@@ -465,9 +477,11 @@ def old_answers(story, cluster):
     cluster.agree()
     story.cut([pair[1]])
     if cluster.promote(leader):
-        cluster.regroup([leader, cluster.without(*pair)[0], pair[1]])
-        story.lose(lambda sent: sent.destination == pair[1], f"messages for server {pair[1]}")
-        story.lose(lambda sent: sent.source == pair[1], "its new messages")
+        cluster.regroup([*pair, cluster.without(*pair)[0]])
+        story.lose(
+            lambda sent: pair[1] in (sent.source, sent.destination),
+            f"new messages of and for server {pair[1]}",
+        )
         cluster.submit(leader, max(1, length - cluster.state(leader).last))
         answers = {event.message.match_index: event for event in answers}
         story.repeat(answers.values(), f"server {pair[1]}'s answers of an earlier term")
@@ -486,12 +500,15 @@ def test_old_messages_do_no_harm(submission):
 def figure_8(story, cluster, crashes=False):
     """Figure 8 of the paper: a majority has entries of an earlier term, and yet they may go."""
 
-    def replace(gone, back=None):
-        if not crashes:
-            return cluster.regroup([gone])
-        story.crash(gone)
-        story.heal()
-        return None if back is None else story.restart(back)
+    def all_but(server):
+        """Take one server away, and bring all others together; return those."""
+        if crashes:
+            story.heal()
+            story.restart(*cluster.down())
+            story.crash(server)
+        else:
+            cluster.regroup([server])
+        return cluster.without(server)
 
     first = cluster.agree()
     few = cluster.minority_with(first)
@@ -499,8 +516,6 @@ def figure_8(story, cluster, crashes=False):
     story.cut(few)
     cluster.submit(first, 4)  # several, for a leader that sends few in one message
     story.wait(ROUND_TRIP)
-    if crashes:
-        story.crash(first)
     story.lose(of_kind(AppendEntries), "all AppendEntries")
     rival = story.until(
         lambda devices: next(map(story.device, cluster.leaders(rest)), None),
@@ -508,13 +523,16 @@ def figure_8(story, cluster, crashes=False):
         f"one of {story.name(*rest)} is elected",
     ).index
     cluster.submit(rival)
-    replace(rival, first)
-    second = cluster.elect(cluster.without(rival))
+    second = cluster.elect(all_but(rival))
     story.wait(LONGEST_TIMEOUT)
-    replace(second, rival)
-    cluster.promote(rival) if cluster.state(rival).end > cluster.state(second).end else None
-    cluster.agree(cluster.without(second))
-    story.restart(second) if crashes else story.heal()
+    others = all_but(second)
+    if (
+        cluster.state(rival).end > cluster.state(second).end
+    ):  # no entry of a later term shields them
+        cluster.promote(rival)
+    cluster.agree(others)
+    story.heal()
+    story.restart(*cluster.down())
     cluster.agree()
 
 
@@ -664,9 +682,12 @@ def retries(story, cluster):
 
 
 def repeat_requests(story):
-    requests = story.sent(of_kind(Request))
+    """Repeat all appends: after a put that came again, they might look as if done once."""
+    requests = story.sent(
+        lambda sent: isinstance(sent, Request) and sent.operation.name == "append"
+    )
     each = {(event.envelope.destination, event.message.operation): event for event in requests}
-    story.repeat(each.values(), "all requests so far")
+    story.repeat(each.values(), "all requests to append")
     story.wait(ROUND_TRIP)
 
 

@@ -81,7 +81,8 @@ def cut_off(story):
     story.cue(0, "say", "A")
     story.until(heard(2, "A"), within=1, expected="A is heard")
     story.cut([2])
-    story.cue(0, "say", "B")
+    with story.told_as("B is said"):
+        story.cue(0, "say", "B")
     story.until(heard(2, "A", "B"), within=5, expected="B is heard", otherwise="B is missing")
 
 
@@ -92,6 +93,8 @@ def test_a_failed_expectation_tells_the_story_so_far(file):
     told = "\n".join(found.evidence.lines)
     assert "1.23 s  server 0 is asked to say('A')" in told
     assert "s  server 2 is cut off" in told
+    assert "s  B is said" in told
+    assert "s  server 0 is asked to say('B')" not in told
 
 
 @pytest.mark.parametrize("kind", ["sync", "async"])
