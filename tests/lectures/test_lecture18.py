@@ -31,6 +31,8 @@ LONGEST_TIMEOUT = bounds.ELECTION_TIMEOUT_RANGE[1]
 PATIENCE = 12
 """Seconds for which a story waits for a situation that no rule promises."""
 ANSWER_WITHIN = bounds.ELECT_WITHIN + bounds.AGREE_WITHIN
+OF_THE_END = ("agreement", "termination", "short_logs")
+"""Promises that only the end of a run shows. A story expects these things itself."""
 ASYNC, BOTH = ("async",), ("async", "sync")
 
 
@@ -205,15 +207,16 @@ class Cluster:
 
 
 def told(submission, story, servers=(3, 5), seeds=2, types=ASYNC, clients=0):
-    """Tell a story with so many servers, and judge it by all promises."""
-    submission.runs(
+    """Tell a story with so many servers, and judge it by the promises."""
+    runs = submission.runs(
         story=lambda stage: story(stage, Cluster(stage)),
         devices=[number + clients for number in servers],
         seeds=seeds,
         types=types,
         settings={"PROPOSERS": 0, "CLIENTS": clients or 1, "OPERATIONS": 0},
         max_messages=6_000,
-    ).satisfy("all")
+    )
+    runs.satisfy(*(name for name in runs.configs[0].promises if name not in OF_THE_END))
 
 
 def is_yes(message):
@@ -651,6 +654,7 @@ def stale_read(story, cluster):
     story.wait(LONGEST_TIMEOUT)
     story.heal()
     answered()
+    cluster.elect()
 
 
 @case("Store", points=2, task="4", needs=[test_the_store_answers, test_only_a_majority_agrees])
@@ -673,11 +677,14 @@ def retries(story, cluster):
     answered = cluster.begin(first, "append", "x", "c")
     story.wait(2 * ROUND_TRIP)
     cluster.do(second, "append", "x", "d")
+    repeat_requests(story)
     story.cut([leader])
     cluster.elect(cluster.without(leader))
     cluster.regroup([leader])
     answered()
     repeat_requests(story)
+    story.heal()
+    cluster.elect()
     cluster.do(second, "get", "x")
 
 
@@ -728,6 +735,8 @@ def far_behind(story, cluster):
             f"server {server} has refused {most} AppendEntries of one leader",
             "what can a refusal tell the leader, so that it skips more than one entry?",
         )
+    story.heal()
+    cluster.elect()
 
 
 @case("Replication", task="5", bonus=True, needs=[test_a_leader_rejoins])
