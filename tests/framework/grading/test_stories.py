@@ -13,8 +13,7 @@ from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_of
 from emulators.grading.verdict import Outcome
 from emulators.network.attack import Attack, Cue
-from emulators.runs.prepared_run import replay_silently
-from emulators.runs.run import RunConfig
+from emulators.runs.run import RunConfig, config_of, prepared
 from emulators.trace.recording import Recorded
 
 PROGRAM = """
@@ -108,9 +107,11 @@ def test_the_run_of_a_story_is_repeated_without_it_and_replays(file, kind):
     assert same == [True, True]
     recording = verdict(file, cut_off, types=(kind,)).evidence.recording
     with closing(Recorded(recording)) as recorded:
-        events, departure = replay_silently(recorded, file.parent)
-    assert events
-    assert not departure
+        config = config_of(recorded.header, file.parent)
+        with prepared(config, quiet=True, replay=recorded) as run:
+            result = run.go()
+    assert [device.heard for device in result.devices] == [[], ["A", "B"], ["A"]]
+    assert not result.departure
 
 
 def test_messages_are_lost_held_repeated_and_counted(file):
