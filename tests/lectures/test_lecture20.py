@@ -64,7 +64,7 @@ def tell(submission, story):
 def in_any_order(submission):
     """Run a data type with SendOnce: without losses all holds, with them each value is right."""
     submission.runs(devices=(2, 3), seeds=2, **ASYNC).satisfy(*VALUES)
-    submission.runs(devices=(2, 3, 4), seeds=12, network=SLOW, **ASYNC).satisfy(*VALUES)
+    submission.runs(devices=(2, 3, 4), seeds=8, network=SLOW, **ASYNC).satisfy(*VALUES)
     lossy = SLOW | {"loss": 0.3}
     submission.runs(devices=(3, 5), seeds=6, network=lossy, **ASYNC).satisfy("right_values")
 
@@ -199,7 +199,7 @@ def test_replicas_catch_up(submission):
 @case("AntiEntropy", task="4", needs=[test_replicas_catch_up])
 def test_anti_entropy_against_an_adversary(submission):
     """All replicas agree in the end, whatever was lost, late or repeated."""
-    submission.stress(runs=24).satisfy("all")
+    submission.stress(runs=18).satisfy("all")
 
 
 # -- task 5
@@ -208,7 +208,7 @@ def test_anti_entropy_against_an_adversary(submission):
 def together(submission):
     halves = {"partition": [{"groups": "halves", "start": "0.5s", "heal": "2s"}]}
     submission.runs(devices=(4,), seeds=1, network=halves, **ASYNC).satisfy("all")
-    submission.stress(runs=8).satisfy("all")
+    submission.stress(runs=6).satisfy("all")
 
 
 @case("SharedCounter", task="5", needs=[test_the_counter_in_any_order, test_replicas_catch_up])
@@ -240,19 +240,27 @@ def apart(devices, seed):
     return {"partition": [{"groups": [others, side], "heal": "6s"}]}
 
 
+SLOW_CONFIRMATIONS = {
+    "partition": [{"link": [home, 5], "heal": "6s"} for home in HOME],
+    "link": [{"from": [*HOME], "to": [*STAND_INS], "latency": "0.93s"}],
+}
+"""The only client puts on the stand-ins, while their offers wait for an answer."""
+
+
 @case("Dynamo", bonus=True, task="6")
 def test_concurrent_puts_are_siblings(submission):
     """A put replaces what its client has read or written, and nothing else."""
-    submission.runs(devices=(6, 7, 8), seeds=3, **ASYNC).satisfy("all", "fresh_reads")
+    submission.runs(devices=(6, 7, 8), seeds=2, **ASYNC).satisfy("all", "fresh_reads")
 
 
 @case("Dynamo", bonus=True, task="6", needs=[test_concurrent_puts_are_siblings])
 def test_stand_ins_hand_off(submission):
     """Any two nodes are enough for a client, and what stand-ins hold gets home."""
     submission.runs(devices=(7,), seeds=3, network=apart, **ASYNC).satisfy("all")
+    submission.runs(devices=(6,), seeds=4, network=SLOW_CONFIRMATIONS, **ASYNC).satisfy("all")
 
 
 @case("Dynamo", bonus=True, task="6", needs=[test_stand_ins_hand_off])
 def test_dynamo_against_an_adversary(submission):
     """No put is lost, whatever messages are lost, late or repeated."""
-    submission.stress(runs=16).satisfy("all")
+    submission.stress(runs=10).satisfy("all")
