@@ -41,7 +41,8 @@ class Mark(Struct, frozen=True):
     `text` is a role or a value. `numbers` are the devices of dots and points; for pips, how many of
     how many; for cells, how many are final, if some can be. The first `skipped` cells are left out.
     A mark that has `changed` in this step has the `new` devices, or the places of the new `cells`.
-    The cells of one that `is_set` have no order.
+    The cells of one that `is_set` have no order. Where cells can be final, `newly_final` of them
+    have become so in this step, and `replaced` is the first that has had to give way to another.
     """
 
     kind: str
@@ -54,6 +55,8 @@ class Mark(Struct, frozen=True):
     new: tuple[int, ...] = ()
     skipped: int = 0
     is_set: bool = False
+    newly_final: int = 0
+    replaced: str = ""
 
 
 class StateLine(Struct, frozen=True):

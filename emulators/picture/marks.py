@@ -144,9 +144,26 @@ def _compared(before: Mark | None, mark: Mark) -> Mark:
     new: Iterable[int] = ()
     if mark.kind in ("dots", "points"):
         new = (index for index in mark.numbers if index not in before.numbers)
+    elif mark.kind == "cells" and mark.numbers and not mark.is_set:
+        return _compared_log(before, mark)
     elif mark.kind == "cells":
         new = _new_cells(before, mark)
     return replace(mark, changed=True, new=tuple(new))
+
+
+def _compared_log(before: Mark, mark: Mark) -> Mark:
+    """Return cells that can be final, and so keep their places, with what has changed in them."""
+    old = dict(enumerate(before.cells, before.skipped - mark.skipped))
+    new = tuple(place for place, cell in enumerate(mark.cells) if cell != old.get(place))
+    was_final = sum(before.numbers)
+    replaced = (old[place] for place in new if place in old and mark.cells[place].text)
+    return replace(
+        mark,
+        changed=True,
+        new=tuple(place for place in new if mark.cells[place].text),
+        newly_final=max(0, mark.numbers[0] - was_final),
+        replaced=next((cell.text for cell in replaced), ""),
+    )
 
 
 def _new_cells(before: Mark, mark: Mark) -> list[int]:

@@ -20,6 +20,7 @@ from emulators.stdlib.loader import Program, capture_output
 from emulators.stress.moves import MOMENT
 from emulators.stress.trial import MOST_SECONDS, Trial
 from emulators.trace.console_and_log_files import marked
+from emulators.picture.marks import marks_of
 from emulators.trace.events import Observer, RawEnvelope, RawEvent
 
 if TYPE_CHECKING:
@@ -131,7 +132,7 @@ class _Narrator(Observer):
         try:
             subject = self._run.device_at(device)
             looks = {} if self._is_mute or subject is None else subject.appearance()
-            return _one_line(safe_str(looks.get("text") or ""))
+            return _one_line(safe_str(looks.get("text") or _in_words(looks)))
         except (Exception, Unresponsive) as error:  # the window says what is wrong with it
             self._is_mute = isinstance(error, Unresponsive)
             return self._states.get(device, "")
@@ -267,3 +268,17 @@ def _lies(sent: dict[str, Any], arrived: dict[str, Any]) -> Iterator[str]:
 def _one_line(text: str) -> str:
     text = " ".join(text.split())
     return text if len(text) <= _LONGEST_MESSAGE else f"{text[: _LONGEST_MESSAGE - 3]}..."
+
+
+def _in_words(appearance: object) -> str:
+    """Return the role, the values and the cells of a device; final cells stand before a bar."""
+    parts = []
+    for mark in marks_of(appearance):
+        if mark.kind in ("role", "values"):
+            parts.append(mark.text if mark.kind == "role" else f"{mark.name} {mark.text}")
+        elif mark.kind == "cells" and mark.cells:
+            texts = [cell.text for cell in mark.cells]
+            if (final := sum(mark.numbers) - mark.skipped) > 0:
+                texts.insert(final, "|")
+            parts.append(" ".join(filter(None, (mark.name, *texts))))
+    return ", ".join(parts)

@@ -7,7 +7,6 @@ from typing import Any
 
 from emulators.Device import Device
 from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
 from emulators.operations import invoke, respond
 from emulators.requests import reply, request
 from lectures.lecture18_raft.bounds import AGREE_WITHIN
@@ -60,6 +59,22 @@ class BaseServer(Device):
         """Tell the client of an operation to ask another server."""
         reply(self, operation.number, Reply(self.index, operation.client, False))
 
+    def appearance(self) -> dict[str, Any]:
+        """Show role, term and log. What a snapshot has replaced is blank."""
+        role = str(getattr(self.role, "name", self.role)).lower()
+        cells = [("", "")] * self.snapshot_index + [
+            (str(Entry(entry.term, entry.command)), f"term {entry.term}")
+            for entry in self.log
+            if entry.term
+        ]
+        return {
+            "name": f"server {self.index}",
+            "role": role,
+            "bold": role == "leader",
+            "values": {"term": self.term},
+            "cells": {"log": (cells, self.commit_index)},
+        }
+
     def print_result(self) -> None:
         """Print role and term, and what has been applied."""
         applied = " ".join(str(Entry(0, command)) for _, command in self.applied_commands)
@@ -68,8 +83,9 @@ class BaseServer(Device):
 
 
 class Caller(Device):
-    """A device that asks one server after the other, until it finds a leader."""
+    """Base class of the devices that ask one server after the other, until they find a leader."""
 
+    title = ""
     time_unit = "seconds"
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
@@ -79,25 +95,36 @@ class Caller(Device):
         self.server = self.rank % len(self.servers)
         self.done = 0
 
-    def ask(self, message: MessageStub) -> Any:
-        """Send a message until a server answers with ok; return its result."""
-        answer = request(self, message, PATIENCE, to=self.servers, accepts=lambda said: said.ok)
-        self.server = answer.source
-        self.done += 1
-        return answer.result
+    def appearance(self) -> dict[str, Any]:
+        """Say what the device is."""
+        return {"name": f"{self.title} {self.index}", "role": self.title, "shape": "square"}
 
 
 class BaseProposer(Caller):
     """Hands commands to a leader. It does not learn whether they are committed."""
 
+    title = "proposer"
+
     def propose(self, commands: int) -> None:
-        """Submit so many commands, A, B, C and so on, once a leader has had time to come up."""
-        proposers = self.number_of_devices - len(self.servers)
-        time.sleep(1)
-        for number in range(self.rank, commands * proposers, proposers):
-            time.sleep(random.uniform(0.1, 0.5))
+        """Submit A, B, C and so on, until leaders have taken so many commands.
+
+        A command that gets no answer may be in a log, so the next server is offered a new one.
+        """
+        proposers, number = self.number_of_devices - len(self.servers), self.rank
+        time.sleep(1)  # for the first election
+        while self.done < commands:
             lap, place = divmod(number, len(ascii_uppercase))
-            self.ask(Submit(self.index, self.server, f"{ascii_uppercase[place]}{lap or ''}"))
+            message = Submit(self.index, self.server, f"{ascii_uppercase[place]}{lap or ''}")
+            answer = request(self, message, PATIENCE, attempts=1)
+            if answer is None or answer.ok:
+                number += proposers
+            if answer is not None and answer.ok:
+                self.done += 1
+                time.sleep(random.uniform(0.1, 0.5))
+            else:
+                self.server = (self.server + 1) % len(self.servers)
+                if answer is not None and self.server == 0:  # there may be no leader for a while
+                    time.sleep(PATIENCE / 2)
 
     def print_result(self) -> None:
         """Print how many commands a leader has taken."""
@@ -106,6 +133,8 @@ class BaseProposer(Caller):
 
 class BaseClient(Caller):
     """A client of the store. It has one operation at a time."""
+
+    title = "client"
 
     def work(self, operations: int) -> None:
         """Do so many random operations. No two of them write the same value."""
@@ -119,9 +148,11 @@ class BaseClient(Caller):
         """Do one operation, and return its result."""
         operation = Operation(self.index, self.done + 1, name, key, value)
         invoke(self, name, value, key)
-        result = self.ask(Request(self.index, self.server, operation))
-        respond(self, result)
-        return result
+        message = Request(self.index, self.server, operation)
+        answer = request(self, message, PATIENCE, to=self.servers, accepts=lambda said: said.ok)
+        respond(self, answer.result)
+        self.server, self.done = answer.source, operation.number
+        return answer.result
 
     def print_result(self) -> None:
         """Print how many operations have been answered."""

@@ -1,4 +1,4 @@
-"""What properties and picture read of a server, and the logs of all servers side by side."""
+"""What the properties read of a server, and the logs of all servers side by side."""
 
 from __future__ import annotations
 

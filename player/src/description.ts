@@ -10,6 +10,7 @@ export interface Cell { text: string; caption: string }
 export interface Mark {
   kind: string; name: string; text: string; numbers: number[]; cells: Cell[];
   bold: boolean; changed: boolean; new: number[]; skipped: number; is_set: boolean;
+  newly_final: number; replaced: string;
 }
 export interface StateLine { depth: number; name: string; text: string; is_function: boolean }
 export interface Change { line: number; before: string }

@@ -268,7 +268,10 @@ def _logs(marks: Sequence[Mark | None], room: float, lines: int, is_focused: boo
         tile = words(str(index + 1), "bad" if is_guilty else "muted", is_guilty, "middle")
         head += () if logs[0].is_set else shifted(tile.shapes, x + (width - tile.width) / 2, 0)
         band = (x - CELL_GAP / 2, width + CELL_GAP) if is_guilty else band
-    parts = [_cells(mark, span, start, widths, has_captions) if mark else Tile() for mark in marks]
+    parts = [
+        _cells(mark, span, start, widths, has_captions, room, is_focused) if mark else Tile()
+        for mark in marks
+    ]
     return _Column(room, Tile(room, LINE, tuple(head)), parts, band)
 
 
@@ -302,9 +305,15 @@ def _span(
 
 @lru_cache(maxsize=1024)
 def _cells(
-    mark: Mark, span: range, start: float, widths: tuple[float, ...], has_captions: bool
+    mark: Mark,
+    span: range,
+    start: float,
+    widths: tuple[float, ...],
+    has_captions: bool,
+    room: float,
+    is_focused: bool,
 ) -> Tile:
-    """Return the cells of a log in their columns."""
+    """Return the cells of a log in their columns, and what has been replaced if there is room."""
     last, height = length_of(mark), 2.75 if has_captions else 1.6
     tiles = []
     if span.start and last:
@@ -317,5 +326,9 @@ def _cells(
         tiles.append((lefts[number], mark_tiles.cell_at(mark, index, widths[number], has_captions)))
     if last > span.stop:
         tiles.append((lefts[-1], mark_tiles.folded_end(mark, span.stop)))
+    elif mark.replaced and last > span.start:
+        was = words(fitted(f"was {mark.replaced}", 6.0, True), "bad" if is_focused else "", True)
+        left = lefts[last - span.start] + 0.2
+        tiles += [(left, was)] if left + was.width <= room else []
     shapes = (shifted(tile.shapes, x, (height - tile.height) / 2) for x, tile in tiles)
     return Tile(0, height, sum(shapes, ()))

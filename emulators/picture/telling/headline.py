@@ -88,12 +88,23 @@ def _outcome(draft: Draft, actor: DeviceView) -> Sentence:
     says_more = draft.silence and not draft.silence.startswith(NO_ANSWER)  # than any mark
     for pattern, template in () if says_more else (draft.templates or {}).items():
         for mark in actor.marks:
-            if mark.changed and _is_meant(mark, pattern) and (value := _gained(mark, draft.names)):
+            if mark.changed and (value := _value_for(pattern, mark, draft.names)):
                 device = named(actor.index, draft.names)
                 return filled(template, {"device": device, "name": Part(mark.name), "value": value})
     if not draft.silence:
         return ()
     return with_devices(f"device {actor.index} {_in_words(draft.silence, draft)}", draft.names)
+
+
+def _value_for(pattern: str, mark: Mark, names: Names) -> Sentence:
+    """Return what a pattern tells of a changed mark; nothing if it is about something else."""
+    name, _, aspect = pattern.rpartition(":")
+    if mark.kind != "cells" or aspect not in ("final", "replaced"):
+        return _gained(mark, names) if _is_meant(mark, pattern) else ()
+    end = max(0, sum(mark.numbers) - mark.skipped)
+    final = (cell.text for cell in mark.cells[max(0, end - mark.newly_final) : end] if cell.text)
+    text = listed(final) if aspect == "final" else mark.replaced
+    return (Part(text),) if text and _is_meant(mark, name) else ()
 
 
 def _is_meant(mark: Mark, pattern: str) -> bool:
