@@ -14,13 +14,13 @@ from emulators.errors import Unresponsive, listed, safe_str
 from emulators.kernel.scheduler import Resumable, Task
 from emulators.kernel.time_units import seconds
 from emulators.network.attack import Attack
+from emulators.picture.marks import marks_of
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
 from emulators.stdlib.loader import Program, capture_output
 from emulators.stress.moves import MOMENT
 from emulators.stress.trial import MOST_SECONDS, Trial
 from emulators.trace.console_and_log_files import marked
-from emulators.picture.marks import marks_of
 from emulators.trace.events import Observer, RawEnvelope, RawEvent
 
 if TYPE_CHECKING:

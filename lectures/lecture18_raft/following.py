@@ -60,7 +60,8 @@ class ServerProperty(Property):
         """Return whether no method is there for any message that is sent."""
         if kind != "send" or type(self).on_send is not ServerProperty.on_send:
             return False
-        return not any(_listener(type(self), "sent", message) for message in _KINDS)
+        judge: type = type(self)
+        return not any(_listener(judge, "sent", message) for message in _KINDS)
 
     def on_change(self, event: RawEvent) -> None:
         """Note the new state of a server."""
@@ -85,7 +86,8 @@ class ServerProperty(Property):
         self._pass_on("got", event)
 
     def _pass_on(self, verb: str, event: RawEvent) -> None:
-        listener = _listener(type(self), verb, event[3][4])
+        judge: type = type(self)
+        listener = _listener(judge, verb, event[3][4])
         if listener is not None and event[2] in self.servers:
             message = object.__new__(event[3][4])
             message.__dict__ = event[3][5]  # only to be read, so a copy would be a waste

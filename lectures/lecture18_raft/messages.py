@@ -6,9 +6,21 @@ To give a message more fields, extend its class. A message that means something 
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.MessageStub import MessageStub
+
+if TYPE_CHECKING:  # a type checker cannot see that sender and destination come before the fields
+
+    @dataclass
+    class Message(MessageStub):
+        """The first two arguments of every message."""
+
+        _source: int
+        _destination: int
+
+else:
+    Message = MessageStub
 
 
 class Entry(NamedTuple):
@@ -43,7 +55,7 @@ def _text(name: str, message: MessageStub, content: object) -> str:
 
 
 @dataclass
-class RequestVote(MessageStub):
+class RequestVote(Message):
     """From a candidate: vote for me in this term; this is where my log ends."""
 
     term: int
@@ -55,7 +67,7 @@ class RequestVote(MessageStub):
 
 
 @dataclass
-class Vote(MessageStub):
+class Vote(Message):
     """The answer to `RequestVote`."""
 
     term: int
@@ -66,7 +78,7 @@ class Vote(MessageStub):
 
 
 @dataclass
-class AppendEntries(MessageStub):
+class AppendEntries(Message):
     """From a leader: these entries follow the one at `prev_log_index`. Without any: a heartbeat."""
 
     term: int
@@ -84,7 +96,7 @@ class AppendEntries(MessageStub):
 
 
 @dataclass
-class AppendReply(MessageStub):
+class AppendReply(Message):
     """The answer to `AppendEntries`. With `success`: my log equals yours up to `match_index`."""
 
     term: int
@@ -98,7 +110,7 @@ class AppendReply(MessageStub):
 
 
 @dataclass
-class InstallSnapshot(MessageStub):
+class InstallSnapshot(Message):
     """Bonus, from a leader: this `state` stands for my entries up to `last_index`."""
 
     term: int
@@ -114,7 +126,7 @@ class InstallSnapshot(MessageStub):
 
 
 @dataclass
-class Submit(MessageStub):
+class Submit(Message):
     """From a proposer: put this command into the log, if you lead."""
 
     command: Any
@@ -124,7 +136,7 @@ class Submit(MessageStub):
 
 
 @dataclass
-class Request(MessageStub):
+class Request(Message):
     """From a client: do this operation, and tell me the result."""
 
     operation: Operation
@@ -134,7 +146,7 @@ class Request(MessageStub):
 
 
 @dataclass
-class Reply(MessageStub):
+class Reply(Message):
     """To a proposer or a client. Without `ok`: ask another server."""
 
     ok: bool

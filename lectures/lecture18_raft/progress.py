@@ -126,7 +126,7 @@ class LeaderElected(ProgressProperty):
         if not self.has_leader and (calm := self.calm_for(run)) >= bounds.ELECT_WITHIN:
             self.accuse(
                 f"after {calm:.0f} s without a fault, there is no leader that all servers follow",
-                hint="is each timeout drawn anew? Does it run for a candidate, and a deposed leader?",
+                hint="is each timeout drawn anew? Does it run for every server that does not lead?",
             )
 
     def looked_at(self) -> str:

@@ -20,7 +20,7 @@ FILES = {
     for lecture in LECTURES.values()
     if lecture.file and f"{lecture.file}.py" not in changed()
 }
-LEAST = {8: 6, 9: 6, 11: 4, 13: 4, 15: 5, 17: 5, 20: 6}  # devices; all others need 2
+LEAST = {8: 6, 9: 6, 11: 4, 13: 4, 15: 5, 17: 5, 18: 5, 20: 6}  # devices; all others need 2
 LEFT_OUT = {"Application", "LayeredMulticast", "NoLock"}  # only extended; wrong on purpose
 RUNNABLE = [
     (number, name)
@@ -55,6 +55,11 @@ TASKS = {  # how many places each of them says are not implemented yet; all othe
     (17, "ExactlyOnce"): 1,
     (17, "Forgetful"): 2,
     (17, "PrimaryBackup"): 2,
+    (18, "Election"): 1,
+    (18, "Replication"): 2,
+    (18, "Recovery"): 2,
+    (18, "Store"): 2,
+    (18, "CompactStore"): 3,
     (19, "TwoPhaseCommit"): 2,
     (19, "CooperativeCommit"): 2,
     (20, "CounterOnce"): 3,

@@ -62,6 +62,11 @@ RUNS = {
     "14": (SOLVED, "MonitorDevice --type sync --devices 3 --seed 1 --set ENTRIES=1", ""),
     "16": (GIVEN, "Sanders --type sync --devices 4 --seed 1 --max-rounds 5", ""),
     "17": (GIVEN, "AtLeastOnce --devices 2 --seed 37 --loss 0.3 --set OPERATIONS=1", ""),
+    "18": (
+        SOLVED,
+        "Replication --type async --devices 4 --seed 3 --set COMMANDS=1 --max-time 1.15",
+        "Vote|Submit|Append|up to 1",
+    ),
     "19": (SOLVED, "TwoPhaseCommit --type async --devices 4 --seed 1", ""),
     "20": (SOLVED, "SetOnce --type async --devices 2 --seed 1889 --latency 0.4", "."),
 }

@@ -235,3 +235,9 @@ def test_devices_that_begin_with_logs_stand_in_a_column():
         recorder.watch(run.emulator)
         steps = recorder.story(run.go()).steps
     assert {x for step in steps for x, _ in step.network.places} == {0.5}
+
+
+def test_a_log_tells_what_has_been_overwritten_and_what_has_become_final():
+    before, now = (marks_of({"cells": {"log": log}}) for log in ((["A", "B"], 0), (["A", "C"], 1)))
+    (mark,) = compared(before, now)
+    assert (mark.replaced, mark.newly_final, mark.new) == ("B", 1, (1,))

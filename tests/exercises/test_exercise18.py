@@ -1,0 +1,67 @@
+"""Lecture 18: the given devices, their marks, and the table of logs."""
+
+import pytest
+
+from emulators.course.catalog import LECTURES
+from emulators.network.scenario import Network
+from emulators.page.captioned_run import captioned_run
+from emulators.picture.sentences import plain
+from lectures.lecture18_raft.logs import ServerState, logs_of, side_by_side
+from lectures.lecture18_raft.messages import Entry
+from tests.running import run
+
+SPLIT = {"partition": [{"groups": [[0, 3], [1, 2, 4]], "start": "1.7s", "heal": "4.7s"}]}
+
+
+def server(device, terms, commit=0, start=0):
+    log = tuple(Entry(term, "ABCDEFGHIJKLMNOP"[at]) for at, term in enumerate(terms, start))
+    return ServerState(device, "follower", 3, None, start, 1, log, commit, [], None)
+
+
+def test_naive_servers_commit_different_commands_when_the_network_is_split():
+    result = run(18, "Naive", "async", devices=5, network=Network.parse(SPLIT), checks=("all",))
+    (violation,) = result.violations
+    sentence, *table = violation.reason.splitlines()
+    assert "commits" in sentence
+    assert sum("leader" in row for row in table) == 2
+
+
+@pytest.mark.parametrize("kind", ["async", "sync"])
+def test_in_a_calm_run_all_apply_the_commands_in_the_order_of_the_alphabet(kind):
+    result = run(18, "Replication", kind, devices=4, solution=True, checks=("all",))
+    assert result.output.count("has applied A B C D E") == 3
+    assert logs_of(result.devices).count("E:") == 3
+    assert not result.violations
+
+
+def test_the_table_marks_commits_snapshots_and_crashes():
+    servers = [server(0, [1, 2], commit=2), server(1, [3], commit=1, start=1)]
+    rows = [row.split() for row in side_by_side(servers, crashed={0}).splitlines()]
+    assert rows[0] == ["index", "1", "2"]
+    assert rows[1][2:] == ["crashed", "term", "3", "A:1", "B:2", "|"]
+    assert rows[2][2:] == ["follower", "term", "3", "snapshot", "|", "B:3"]
+
+
+def test_of_long_logs_the_table_has_the_first_difference():
+    table = side_by_side([server(0, [1] * 16), server(1, [1] * 8 + [2] * 8)])
+    assert "I:2" in table
+    assert "A:1" not in table
+    assert "up to 16" in table
+
+
+def test_what_a_snapshot_replaces_is_not_lost():
+    before = server(0, [1, 1, 2])
+    assert server(0, [2], start=2).first_lost(before) is None
+    assert server(0, [], start=2).first_lost(before) == 3
+
+
+def test_a_server_with_a_snapshot_shows_its_entries_at_their_indices():
+    result = run(18, "CompactStore", "async", devices=5, solution=True, settings={"OPERATIONS": 3})
+    cells, committed = result.devices[0].appearance()["cells"]["log"]
+    assert len(cells) == committed >= 6
+    assert cells[0] == ("", "")
+
+
+def test_the_captioned_run_tells_commits_and_the_entry_that_is_overwritten():
+    headlines = [plain(step.sentence) for step in captioned_run(LECTURES[18]).steps]
+    assert {"Server 0 commits A", "Server 0 overwrites B"} <= {*headlines}
