@@ -133,7 +133,8 @@ class Medium:
         """Return a duration of the device in the unit of the network: rounds or seconds."""
         if self._in_seconds and self._emulator.in_rounds:
             rate = 1 if self._clock is None else 1 + self._clock.drift
-            return round(duration / rate * _ROUNDS_PER_SECOND, 5)
+            rounds = duration / rate * _ROUNDS_PER_SECOND
+            return round(rounds, 5) or rounds  # 0.3 s are 3 rounds, and a tiny rest is not none
         return duration
 
     @property

@@ -56,7 +56,7 @@ def written(tmp_path, monkeypatch):
 def test_the_site_has_every_lecture_and_lists_each_of_its_files(written, tmp_path):
     files = written()
     course = json.loads(files["course.json"])
-    assert [lecture["number"] for lecture in course["lectures"]] == list(range(17))
+    assert [lecture["number"] for lecture in course["lectures"]] == list(range(21))
     assert {"send", "receive"} <= {name["label"] for name in course["names"]["self.medium"]}
     listed = [*json.loads(files["files.json"])[1:], "files.json"]
     assert sorted(listed) == sorted(files_in(tmp_path / "site"))

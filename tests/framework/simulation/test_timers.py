@@ -94,3 +94,14 @@ def test_a_search_and_its_replay_know_only_the_timers_that_still_run(tmp_path, v
     answer = command("explore", *options, "--algorithm", "Program", "--devices", 2)
     assert told in answer.out
     assert "ZeroDivisionError" not in answer.out
+
+
+@both
+def test_a_loop_that_waits_for_what_is_left_until_a_deadline_ends(emulator):
+    def prepare(self):
+        for _ in range(10):
+            deadline = self.medium.now + 0.3
+            while self.medium.now < deadline:
+                self.medium.wait_for_message(deadline - self.medium.now)
+
+    assert len(run(emulator, sleeper(prepare), 1).times("end")) == 1
