@@ -246,8 +246,8 @@ def parser() -> Parser:
         "--algorithm",
         action="append",
         metavar="NAME",
-        help="judge this one only, or several; a class of another name takes the place of the "
-        "published one, as in Published=Mine",
+        help="judge this one only (repeat it for several); a class of another name takes the "
+        "place of the published one, as in Published=Mine",
     )
     add_program(own)
     own.add_argument(

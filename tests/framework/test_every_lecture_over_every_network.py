@@ -18,13 +18,14 @@ from tests.framework.recordings import cases, main_cases
 from tests.framework.soundness import watched
 
 SCENARIOS = sorted({*scenario_names()} - {"game-2", "game-4", "game-5"})  # see game-3, game-6
+DEVICES = {"far-from-home": 7, "old-primary": 6}
 NEEDS_OTHERS = ("BlockchainClient", "SignedBlockchainClient", "ChordNode")
 """Classes that a network makes with more arguments than the framework gives."""
 
 
 def over(case, name, scratch):
     """Run a case over a scenario, short and silently."""
-    config = replace(case.config(scratch), devices=5, network=Network.load(name))
+    config = replace(case.config(scratch), devices=DEVICES.get(name, 5), network=Network.load(name))
     nowhere = io.StringIO()
     with (
         watched() as faults,
@@ -42,7 +43,7 @@ def check(case, name, scratch):
     try:
         result = over(case, name, scratch)
     except UsageError as error:  # a lecture that needs more devices, or another kind of them
-        if "this run has 5" not in str(error):
+        if "this run has" not in str(error):
             raise
         return
     counted = result.statistics

@@ -14,7 +14,11 @@ def lectures_promising(name):
     return [
         number
         for number, lecture in LECTURES.items()
-        if any(name in promised(number, algorithm) for algorithm in ("", *lecture.algorithms))
+        if any(
+            promise.partition("=")[0] == name
+            for algorithm in ("", *lecture.algorithms)
+            for promise in promised(number, algorithm)
+        )
     ]
 
 

@@ -53,7 +53,7 @@ def test_a_copy_of_the_project_without_the_suites_is_told_so(tmp_path):
 # -- the reference solution and the template
 
 
-@pytest.mark.parametrize("lecture", slow_for((4, 5, 6, 15)))
+@pytest.mark.parametrize("lecture", slow_for((4, 5, 6, 15, 17, 18, 19, 20)))
 def test_the_reference_solution_passes(lecture):
     all_pass(judging(lecture, SOLUTIONS, seeds=1, in_turns=True).verdicts())
 
@@ -248,7 +248,7 @@ ALL = list(mutants())
 each_mutant = pytest.mark.parametrize("mutant", ALL, ids=str)
 
 
-@pytest.mark.parametrize("mutant", slow_for({*ALL} - {*ALL[::6]}, ALL), ids=str)
+@pytest.mark.parametrize("mutant", slow_for({*ALL} - {*ALL[::8]}, ALL), ids=str)
 def test_a_mutant_is_caught_on_its_seed(mutant, tmp_path):
     assert mutant.caught_by
     missed = mutant.missed(suite(mutant.lecture), mutant.write(tmp_path), mutant.seed)

@@ -59,7 +59,7 @@ def test_a_recording_needs_no_scenario_to_be_replayed(kind, name, tmp_path):
     file, again = tmp_path / "one.jsonl", tmp_path / "two.jsonl"
     scenario = tmp_path / "scenario.toml"
     scenario.write_bytes(scenario_files()[name].read_bytes())
-    options = ("--type", kind, "--max-rounds", 30)
+    options = ("--type", kind, "--max-rounds", 30, "--devices", 7)
     command(*GOSSIP, *options, "--network", scenario, "--record", file)
     scenario.unlink()
     assert "does something else" not in command("--replay", file, "--record", again).err
