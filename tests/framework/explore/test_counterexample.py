@@ -144,7 +144,7 @@ def test_a_run_in_rounds_shows_them_and_who_lies_and_is_followed_again():
     )
     done = command(*king.split(), "--budget", 20)
     assert "## ROUND 2 ##" in done.out
-    assert "device 0 (byzantine) sends VoteMessage 0 -> 1" in done.out
+    assert "device 0 (byzantine) sends Vote 0 -> 1" in done.out
     again = shlex.split(done.out.splitlines()[-2])[-2:]
     assert again[1].startswith("rounds 3: ")
     told = done.out.splitlines()
