@@ -125,6 +125,16 @@ test("a course of one's own is shown, run and graded", { skip: skip || (!ownSite
   }
 });
 
+test("a lecture with given code, servers and stories is run and graded", { skip }, async () => {
+  await python();
+  await write(17, solved(17));
+  await click("#go");
+  assert.match((await page.textContent("#verdict"))!, /^Finished/);
+  await click("#grade");
+  assert.match((await page.textContent("#verdict"))!, /^13 of 13 points/);
+  assert.equal(await page.getAttribute("#verdict", "data-tone"), "good");
+});
+
 test("a run is the same as outside, for the same seed", { skip }, async () => {
   await python();
   const given = ["--lecture", "4", "--algorithm", "SuzukiKasami", "--type", "async", "--seed", "7"];
