@@ -17,8 +17,9 @@ from string import ascii_lowercase
 from emulators.course.catalog import LECTURES
 from emulators.Device import WorkerDevice
 from emulators.grading.suites import suite
-from emulators.Medium import Medium
+from emulators.Medium import Medium, Timer
 from emulators.MessageStub import MessageStub
+from emulators.System import System
 
 MISLEADING = (
     *("attack", "malicious", "evil", "byzantine", "liar", "traitor", "offline", "crashed", "down"),
@@ -34,9 +35,10 @@ _OF_PYTHON = (
     *(threading.Thread, threading.Condition, threading.Event, concurrent.futures.Future),
 )
 _OF_FRAMEWORK = {
-    *(name for kind in (WorkerDevice, Medium, MessageStub) for name in dir(kind)),
+    *(name for kind in (WorkerDevice, Medium, MessageStub, System, Timer) for name in dir(kind)),
     *("self", "cls", "_", "_id", "_medium", "_number_of_devices", "_source", "_destination"),
     *("_has_work", "value", "name", "digest", "hexdigest", "sign", "verify", "public_key"),
+    *("is_running", "request_id", "reply_to"),
 }
 
 
