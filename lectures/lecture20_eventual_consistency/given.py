@@ -236,6 +236,8 @@ class Shopper(Device):
     """Base class of clients. Each reads the cart and then writes it, a few times."""
 
     time_unit = "seconds"
+    user_waits = False  # for the end of a get or a put
+    _is_dismissed = False
 
     def get(self) -> Collection[str]:
         """Return the siblings: the values that no other of those found replaces."""
@@ -249,17 +251,34 @@ class Shopper(Device):
         """Read and write, with pauses."""
         for number in range(1, random.randint(1, MOST_UPDATES) + 1):
             self._pause()
-            invoke(self, "get")
-            siblings = snapshot(self.get())
-            respond(self, siblings)
+            siblings = self.user_gets()
             self._pause()
             value = f"{chr(ord('a') + (self.index - len(HOME + STAND_INS)) % 26)}{number}"
-            invoke(self, "put", value)
-            self.put(value)
-            respond(self)
+            self.user_puts(value)
             print(f"Device {self.index} has read {siblings}, and put {value}")
+
+    def user_gets(self) -> Any:
+        """Call `get` for the user, and return the result."""
+        self.user_waits = True
+        invoke(self, "get")
+        siblings = snapshot(self.get())
+        respond(self, siblings)
+        self.user_waits = False
+        return siblings
+
+    def user_puts(self, value: str) -> None:
+        """Call `put` for the user."""
+        self.user_waits = True
+        invoke(self, "put", value)
+        self.put(value)
+        respond(self)
+        self.user_waits = False
+
+    def dismiss_user(self) -> None:
+        """Let the next pause last for ever, so that a test can make its own calls."""
+        self._is_dismissed = True
 
     def _pause(self) -> None:
         end = self.medium.now + random.uniform(0, BUSY_FOR / 4)
-        while self.medium.now < end:
+        while self.medium.now < end or self._is_dismissed:
             self.medium.wait_for_next_round()

@@ -235,6 +235,22 @@ class RightValues(History):
 class EventualHistory(History, Eventual):
     """Base class of properties that compare the last results with the updates."""
 
+    _has_lost = False
+
+    def on_lose(self, event: RawEvent) -> None:
+        """Note that the network has lost something."""
+        super().on_lose(event)
+        self._has_lost = True
+
+    def hint_for_unheard(self, device: int) -> str:
+        """Return what to look at if an update never reaches a device."""
+        if self._has_lost:
+            return f"device {device} never hears of this: who tells it, if a message is lost?"
+        return (
+            f"no message was lost, but nobody tells device {device}: does every replica get to "
+            "send, also one that keeps receiving?"
+        )
+
     def has_had_time(self, run: Simulation) -> bool:
         """Return whether the replicas must have caught up; exact messages do it as they arrive."""
         return not run.in_transit() if self.is_exact else super().has_had_time(run)
@@ -256,7 +272,7 @@ class NoUpdateLost(EventualHistory):
             unheard = [update for update in lasting if update.number not in self.perhaps[device]]
             if unheard:
                 reason = f"has not heard of “{unheard[0]}” at device {unheard[0].device}"
-                hint = "who tells this device after the network has healed?"
+                hint = self.hint_for_unheard(device)
                 objection = Objection(reason, hint, {unheard[0]: f"never reaches {device}"})
             self.report(f"in the end device {device}", objection)
 
@@ -284,7 +300,7 @@ class Convergence(EventualHistory):
             self.violated(
                 reason,
                 *self._events[update.number],
-                hint=f"device {deaf} never hears of this: who tells it, if a message is lost?",
+                hint=self.hint_for_unheard(deaf),
                 notes=[f"never reaches {deaf}"],
             )
             return

@@ -175,6 +175,6 @@ def _lacking(add: Update, removes: Updates) -> Objection:
     return Objection(
         f"lacks {add.argument}, although no remove has seen its add at device {add.device}",
         "can a remove tell this add from every other add of the element, on any replica? "
-        "Is an add recorded if the element is there already?",
+        "Is an add recorded if the element is there already? Does merge keep all concurrent adds?",
         notes,
     )

@@ -3,12 +3,15 @@
 from emulators.grading import case
 from lectures.lecture20_eventual_consistency.given import HOME, STAND_INS, snapshot
 from lectures.lecture20_eventual_consistency.properties import CATCH_UP
+from lectures.lecture20_eventual_consistency.quorum_properties import ANSWER_WITHIN
 
 VALUES = ("right_values", "convergence", "no_update_lost")
 ASYNC = {"types": ("async",)}
 """Rounds would add nothing, and a solution that waits with `time.sleep` would never end one."""
 SLOW = {"latency": "0s:1s", "duplicate": 0.3}
 """Messages overtake each other, and many updates are concurrent."""
+STEADY = ({"latency": "0s"}, {"latency": "0.02s"})
+"""No chance delay gives a replica its turn to send."""
 MOMENT = 0.2
 """Seconds in which a message arrives."""
 
@@ -182,6 +185,8 @@ def cut_off_for_long(story):
 def test_updates_spread(submission):
     """Every update reaches every replica, without a flood of messages."""
     submission.runs(devices=(2, 3, 5), seeds=1, **ASYNC).satisfy("all")
+    for network in STEADY:
+        submission.runs(devices=(2, 3), seeds=1, network=network, **ASYNC).satisfy("all")
 
 
 @case(
@@ -247,6 +252,79 @@ SLOW_CONFIRMATIONS = {
 """The only client puts on the stand-ins, while their offers wait for an answer."""
 
 
+def go_shopping(story):
+    """Name the devices, and return the clients, which now do only what the story asks."""
+    story.call("home node", HOME)
+    story.call("stand-in", STAND_INS)
+    clients = [device.index for device in story.devices if device.index not in HOME + STAND_INS]
+    story.call("client", clients)
+    for client in clients:
+        story.cue(client, "dismiss_user")
+    return clients
+
+
+def finish(story, client, *call):
+    story.cue(client, *call)
+    story.until(
+        lambda _: not story.device(client).user_waits,
+        within=ANSWER_WITHIN,
+        expected=f"client {client} finishes",
+        otherwise=f"client {client} does not finish",
+        hint="does it ask again, and the stand-ins too? Do they answer a get as well as a put?",
+    )
+
+
+def held_by(story, nodes):
+    return values_of(map(story.device, nodes))
+
+
+def only_at_home(story, values, hint):
+    nodes = HOME + STAND_INS
+    story.until(
+        lambda _: held_by(story, nodes) == [values] * len(HOME) + [[]] * len(STAND_INS),
+        within=CATCH_UP,
+        expected=f"the home nodes hold {snapshot(values)}, and the stand-ins nothing",
+        otherwise=lambda _: ", ".join(
+            f"{story.name(node)} holds {held}"
+            for node, held in zip(nodes, held_by(story, nodes), strict=True)
+        ),
+        hint=hint,
+    )
+
+
+def between(senders, destinations):
+    return lambda message: message.source in senders and message.destination in destinations
+
+
+def a_put_overtakes_a_confirmation(story):
+    (client,) = go_shopping(story)
+    story.cut([client], HOME)
+    late = story.hold(between(HOME, STAND_INS), "the messages from home nodes to stand-ins")
+    finish(story, client, "user_puts", "a1")
+    story.wait(3)
+    story.lose(between(STAND_INS, HOME), "the messages from stand-ins to home nodes")
+    finish(story, client, "user_puts", "a2")
+    late.end()
+    story.wait(1)
+    story.heal()
+    hint = "a2 came while the confirmation of a1 was on its way: what does that one confirm?"
+    only_at_home(story, ["a2"], hint)
+
+
+def a_get_finds_less_than_the_one_before(story):
+    client, other = go_shopping(story)
+    finish(story, client, "user_puts", "a1")
+    finish(story, other, "user_puts", "b1")
+    only_at_home(story, ["a1", "b1"], "is a version kept that is concurrent with another?")
+    finish(story, client, "user_gets")
+    story.cut([client], HOME)
+    finish(story, client, "user_gets")
+    finish(story, client, "user_puts", "a2")
+    story.heal()
+    hint = "a2 replaces all that its client has ever read or written: can a get shrink the context?"
+    only_at_home(story, ["a2"], hint)
+
+
 @case("Dynamo", bonus=True, task="6")
 def test_concurrent_puts_are_siblings(submission):
     """A put replaces what its client has read or written, and nothing else."""
@@ -257,6 +335,12 @@ def test_concurrent_puts_are_siblings(submission):
 def test_stand_ins_hand_off(submission):
     """Any two nodes are enough for a client, and what stand-ins hold gets home."""
     submission.runs(devices=(7,), seeds=3, network=apart, **ASYNC).satisfy("all")
+    for story, devices in (
+        (a_put_overtakes_a_confirmation, 6),
+        (a_get_finds_less_than_the_one_before, 7),
+    ):
+        runs = submission.runs(story=story, devices=(devices,), seeds=1, **ASYNC)
+        runs.satisfy("right_values", "quorums", "few_messages")
     submission.runs(devices=(6,), seeds=4, network=SLOW_CONFIRMATIONS, **ASYNC).satisfy("all")
 
 
