@@ -8,6 +8,7 @@ from collections.abc import Collection
 from typing import Any
 
 from emulators.Device import Device
+from emulators.legacy_syntax import CallableInt, class_uses_calls
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.operations import invoke, respond
@@ -22,7 +23,8 @@ class DataType:
     """Base class of replicated data. Each replica has an object of its own."""
 
     def __init__(self, index: int, number_of_replicas: int) -> None:
-        self.index = index  # of the replica that has made this object
+        # Of the replica that has made this object. A file may write self.index(), as in a device.
+        self.index = CallableInt(index) if class_uses_calls(type(self)) else index
         self.number_of_replicas = number_of_replicas
 
     def value(self) -> Any:
