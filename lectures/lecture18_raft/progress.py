@@ -126,7 +126,8 @@ class LeaderElected(ProgressProperty):
         if not self.has_leader and (calm := self.calm_for(run)) >= bounds.ELECT_WITHIN:
             self.accuse(
                 f"after {calm:.0f} s without a fault, there is no leader that all servers follow",
-                hint="is each timeout drawn anew? Does it run for every server that does not lead?",
+                hint="is each timeout drawn anew? Does it run for every server that does not lead? "
+                "Does a refused vote leave it alone?",
             )
 
     def looked_at(self) -> str:

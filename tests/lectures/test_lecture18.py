@@ -9,7 +9,9 @@ from collections import Counter
 from functools import partial
 from itertools import count, islice
 
+from emulators.check import linearizable
 from emulators.grading import case
+from emulators.grading.verdict import Failed
 from lectures.lecture18_raft import bounds
 from lectures.lecture18_raft.given import BaseClient, BaseServer
 from lectures.lecture18_raft.logs import logs_of, state_of
@@ -105,7 +107,8 @@ class Cluster:
             f"{self.named(group)} have one leader",
             instead,
             "does the election timer run for every server that does not lead, with a timeout drawn "
-            "anew? Who gets a vote? Does a later term make everybody a follower?",
+            "anew? Does a refused vote leave it alone? Who gets a vote? Does a later term make "
+            "everybody a follower?",
         ).index
 
     def only_candidate(self, server):
@@ -425,9 +428,39 @@ def catch_up(story, cluster):
     cluster.agree()
 
 
+def keeps_asking(story, cluster):
+    """A server with an old log asks for votes more often than any election timer rings."""
+    leader = cluster.agree()
+    behind = cluster.without(leader)[0]
+    story.cut([behind])
+    leader = cluster.agree(cluster.without(behind))
+    began = story.now
+
+    def requests(devices):
+        asked = story.sent(of_kind(RequestVote), since=began)
+        return {event.envelope.destination: event for event in asked if event.device == behind}
+
+    if not story.wait(LONGEST_TIMEOUT, requests):  # it may find out first whether it would win
+        return
+    rest, pause = cluster.without(leader), bounds.ELECTION_TIMEOUT_RANGE[0] / 2
+    cluster.regroup([leader])
+    with story.told_as(f"server {behind}, whose log is old, asks for votes every {pause:g} s"):
+        for _ in range(round(bounds.ELECT_WITHIN / pause)):
+            story.repeat(requests(story.devices).values(), "its requests")
+            if story.wait(pause, lambda devices: cluster.leaders(rest)):
+                break
+    story.expect(
+        cluster.leaders(rest),
+        f"one of {story.name(*rest)} is elected within {bounds.ELECT_WITHIN:g} s",
+        f"nobody is elected while server {behind} keeps asking for votes",
+        "does a server restart its election timer when it refuses a vote? See rule 4",
+    )
+
+
 @case("Replication", points=2, task="2", needs=[test_commands_are_applied])
 def test_a_follower_catches_up(submission):
     """A follower that has missed entries is not elected, and gets them all."""
+    told(submission, keeps_asking, servers=(3,), seeds=1)
     told(submission, catch_up, seeds=1, types=BOTH)
 
 
@@ -787,5 +820,13 @@ def snapshots(story, cluster):
 @case("CompactStore", points=2, task="6", bonus=True, needs=[test_the_store_survives_an_adversary])
 def test_snapshots(submission):
     """Logs stay short, and a snapshot brings store and answers to a follower and over a restart."""
-    told(submission, snapshots, servers=(3,), clients=2)
-    submission.stress(runs=6, settings={"OPERATIONS": 8}).satisfy("all")
+    try:
+        told(submission, snapshots, servers=(3,), clients=2)
+        submission.stress(runs=6, settings={"OPERATIONS": 8}).satisfy("all")
+    except Failed as failure:  # the store was linearizable without snapshots
+        failure.hint = failure.hint.replace(
+            linearizable.HINT,
+            "is the snapshot a copy, when it is taken and when it is restored? Does it hold what "
+            "is remembered of each client?",
+        )
+        raise
