@@ -15,7 +15,7 @@ from emulators.course.catalog import current_course
 from emulators.course.declaration import USUAL_DEVICES
 from emulators.errors import shown_path
 from emulators.handout import links
-from emulators.handout.front_pages import first_algorithm
+from emulators.handout.front_pages import algorithms_and_parts, first_algorithm
 from emulators.input_limits import read_toml
 from emulators.page.repeated_run import run_again
 from emulators.runs.config import RunConfig
@@ -62,6 +62,8 @@ class SiteLecture(msgspec.Struct):
     graded: bool
     algorithm: str
     controls: _Controls
+    algorithms: list[str]
+    parts: list[str]
 
 
 class Example(NamedTuple):
@@ -87,6 +89,7 @@ def site_lecture(number: int, files: Mapping[str, bytes]) -> SiteLecture:
         course.suite(number).is_file(),
         next(iter(lecture.networks), ""),
         _controls(course.declaration(number)),
+        *algorithms_and_parts(course, number),
     )
 
 

@@ -10,9 +10,11 @@ import { download, keep, kept, packed, unpacked } from "./work.js";
 /** A number that students choose: the value of a constant, a number of devices, or both. */
 interface Field { label: string; range: [number, number]; value: number; constant: string; devices: boolean }
 interface Controls { field: Field[]; button: { label: string; command: string; purpose: string }[]; other_devices: number }
-/** One lecture; `algorithm` is the one to begin with, where that is not the first of the file. */
+/** One lecture; `algorithm` is the one to begin with, where that is not the first of the file.
+ * `algorithms` are the classes of its template that can be run, and `parts` those that cannot. */
 interface Lecture {
   number: number; title: string; text: string; file: string; source: string; algorithm: string; graded: boolean; controls: Controls;
+  algorithms: string[]; parts: string[];
 }
 interface Course { version: string; title: string; lectures: Lecture[]; names: Names; example: Example | null }
 
@@ -39,16 +41,16 @@ const showKept = (worked: boolean, text: string) => {
   get("kept").textContent = !worked ? "This browser keeps nothing: save it as a file" : text === lecture.source ? "" : "kept in this browser";
 };
 
-/** List the classes that extend Device, directly or not, and those that make devices. */
+/** List the algorithms of the template, the classes that extend one or Device, and those that make devices. */
 const listAlgorithms = (text: string) => {
-  const devices = new Set(["Device", "WorkerDevice"]);
+  const devices = new Set(["Device", "WorkerDevice", "System"]);
   const found: string[] = [];
   for (const part of text.split(/^(?=class\s)/m)) {
     const [, name, bases = ""] = /^class\s+(\w+)\s*(?:\(([^)]*)\))?/.exec(part) ?? [];
     const extended = bases.split(",").some((base) => devices.has(base.trim().split(".").pop()!));
-    if (!name || !(extended || /^\s+def __new__\(/m.test(part))) continue;
+    if (!name || !(extended || lecture.algorithms.includes(name) || /^\s+def __new__\(/m.test(part))) continue;
     devices.add(name);
-    if (!found.includes(name)) found.push(name);
+    if (!found.includes(name) && !lecture.parts.includes(name)) found.push(name);
   }
   const select = field("algorithm") as HTMLSelectElement;
   if (found.join() === Array.from(select.options, (option) => option.value).join()) return;

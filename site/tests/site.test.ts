@@ -127,7 +127,12 @@ test("a course of one's own is shown, run and graded", { skip: skip || (!ownSite
 
 test("a lecture with given code, servers and stories is run and graded", { skip }, async () => {
   await python();
+  await page.selectOption("#lecture", "17");
+  await page.locator("#file", { hasText: "exercise17.py" }).waitFor({ state: "attached" });
+  const offered = await page.locator("#algorithm option").allTextContents();
+  assert.deepEqual(offered, ["AtLeastOnce", "Retrying", "ExactlyOnce", "Forgetful", "PrimaryBackup"]);
   await write(17, solved(17));
+  await page.selectOption("#algorithm", "ExactlyOnce");
   await click("#go");
   assert.match((await page.textContent("#verdict"))!, /^Finished/);
   await click("#grade");
