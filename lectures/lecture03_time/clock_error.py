@@ -30,6 +30,10 @@ _MULTIPLES = {
     -1.0: "the correction is twice what it should be: what is counted twice?",
 }
 """Hints for an error that is so many times that of the device's own clock."""
+_OF_LATE_ANSWER = (
+    "this answer came after a newer request: to which does it belong? "
+    "Does each request get a new number, also after a timeout?"
+)
 
 
 def _true_time(event: Event, in_rounds: bool) -> float:
@@ -56,6 +60,11 @@ class Exchange(NamedTuple):
         """The seconds that the server needed to answer."""
         return self.times[2] - self.times[1]
 
+    @property
+    def wait(self) -> float:
+        """The seconds from the request to the receipt of its answer."""
+        return self.times[3] - self.times[0]
+
 
 def _mistakes(exchange: Exchange, age: float) -> Iterator[tuple[float, str]]:
     """Return the errors that the usual mistakes make of an exchange, each with a hint."""
@@ -67,7 +76,11 @@ def _mistakes(exchange: Exchange, age: float) -> Iterator[tuple[float, str]]:
             f"this sample explains the error, and is {age:.0f} s old: why is it used?",
         )
     elif abs(unavoidable) > DRIFT * OLDEST_SAMPLE / 2:
-        yield unavoidable, "this slow exchange explains the error: which sample is the best?"
+        yield (
+            unavoidable,
+            "this slow exchange explains the error: which sample is the best? "
+            "The time that the server was busy does not count in a round trip",
+        )
     if age <= OLDEST_SAMPLE:
         yield -back, "the error is the time of the way back: how old is an answer when it arrives?"
         yield there, "the error is the time of the way there: how old is an answer when it arrives?"
@@ -143,7 +156,8 @@ class BoundedError(Property):
         lines = [
             f"the clock of device {reading.device} is {abs(error):.3f} s {side}",
             f"it shows {reading.subject:.3f} at the true time {now:.3f}",
-            f"allowed are {of_trip:.3f} s for the round trip and {of_drift:.3f} s for drift",
+            f"it may be at most {of_trip + of_drift:.3f} s wrong, for drift"
+            + f" and for the round trip ({of_trip:.3f} s)" * (round(of_trip, 3) > 0),
         ]
         notes = []
         if exchange:
@@ -193,7 +207,8 @@ class BoundedError(Property):
             return f"its last answer is {age:.0f} s old, and clocks drift: when does it ask?", last
         if abs(own) > 0.5 and (hint := _MULTIPLES.get(round(2 * error / own) / 2)):
             return hint, last
-        for exchange in reversed(exchanges):
+        latest = sorted(exchanges[-self.samples :], key=lambda exchange: exchange.wait)
+        for exchange in (*latest, *reversed(exchanges[: -self.samples])):
             age = reading.seconds - exchange.receipt.seconds
             for expected, hint in _mistakes(exchange, age):
                 if abs(error - expected - clock.drift * age) < _CLOSE:
@@ -202,7 +217,7 @@ class BoundedError(Property):
         for exchange in slowest:
             begin, end = exchange.request.time, exchange.receipt.time
             if any(begin < newer.time < end for newer in self._requests[reading.device]):
-                return "this answer came after a newer request: to which does it belong?", exchange
+                return _OF_LATE_ANSWER, exchange
         hint = "work this exchange out on paper: what should your client make of it, if anything?"
         return hint, slowest[0]
 

@@ -1,18 +1,19 @@
 """Properties of atomic commitment (Bernstein, Hadzilacos and Goodman 1987, 7.3).
 
-They read the journal of the accounts, so any messages and any attributes will do.
+They judge by the journal of the accounts, so any messages and any attributes will do.
 """
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from emulators.check.property import Property
+from emulators.check.property import Property, field, is_a
 from emulators.check.slowest_message import longest_way
 from emulators.errors import devices
 from emulators.kernel.time_units import ROUND, ticks
 from emulators.trace.events import RawEvent
 from lectures.lecture19_commit.given import (
+    ABORT,
     ABORTED,
     COMMITTED,
     COORDINATOR,
@@ -72,6 +73,12 @@ class Atomicity(OfAccounts):
     def __init__(self) -> None:
         super().__init__()
         self._restarted: set[int] = set()
+        self._said_abort: set[int] = set()
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note who tells another to abort, for the hint."""
+        if is_a(event[3], "Decision") and field(event[3], "outcome") == ABORT:
+            self._said_abort.add(event[2])
 
     def on_restart(self, event: RawEvent) -> None:
         """Note who may have forgotten something."""
@@ -109,6 +116,12 @@ class Atomicity(OfAccounts):
     def _hint(self, aborter: int, has_refused: bool) -> str:
         if has_refused:
             return "nobody may commit until every participant has promised that it can"
+        for bank in self.having(PREPARED, COMMITTED):
+            if bank != aborter and bank in self._said_abort:
+                return (
+                    f"device {bank} has answered with ABORT, and has also prepared. "
+                    "Does it abort itself before it says so, and then vote no?"
+                )
         questions = [
             f"had device {aborter} voted yes, and who has decided that it aborts?",
             *["What does it know after its restart?"] * (aborter in self._restarted),
@@ -219,7 +232,7 @@ class AllDecide(AfterFaults):
         """Report a participant that has had time enough, and has not decided."""
         for bank in self.having(None, PREPARED):
             if excuse := self._excuse(bank, run):
-                self._exempt[bank] = excuse
+                self._exempt[bank] = f"from {self.name}, as {excuse}"
             else:
                 self._report(bank)
 

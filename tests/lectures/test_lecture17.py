@@ -6,6 +6,7 @@ A client that retries, a server that executes once, one that forgets; a bonus: p
 from collections import Counter
 from itertools import pairwise
 
+from emulators.check.property import Property
 from emulators.grading import case
 from emulators.kernel.time_units import seconds
 from emulators.requests import LAST_REQUEST
@@ -336,10 +337,37 @@ def the_past_comes_again(story):
     answer_for(story, BOB, "get", "x")()
 
 
+class NoWordTwice(Property):
+    """A word that is appended once is in a result only once."""
+
+    raw_events = True
+
+    def __init__(self):
+        super().__init__()
+        self.appends = {}  # by word; in the stories no word is a part of another
+
+    def on_invoke(self, event):
+        name, word, _ = event[3]
+        if name == "append":
+            self.appends[word] = event
+
+    def on_respond(self, event):
+        _, _, client, result = event
+        for word, append in self.appends.items():
+            if isinstance(result, str) and result.count(word) > 1:
+                self.violated(
+                    f"device {client} gets {result!r:.40}, which has {word} twice",
+                    append,
+                    event,
+                    hint="a word that appears twice was executed twice. Did the new primary get "
+                    "the table by which it knows copies, and keep it up to date as a backup?",
+                )
+
+
 def replicated(submission, *stories):
     for story in stories:
         runs = submission.runs(story=story, devices=(6,), seeds=1, settings=ON_CUE)
-        runs.satisfy(*REPLICATED)
+        runs.satisfy(NoWordTwice, *REPLICATED)
 
 
 @case(
