@@ -30,6 +30,10 @@ _MULTIPLES = {
     -1.0: "the correction is twice what it should be: what is counted twice?",
 }
 """Hints for an error that is so many times that of the device's own clock."""
+_OF_SLOW_EXCHANGE = (
+    "this slow exchange explains the error: which sample is the best? "
+    "The time that the server was busy does not count in a round trip"
+)
 _OF_LATE_ANSWER = (
     "this answer came after a newer request: to which does it belong? "
     "Does each request get a new number, also after a timeout?"
@@ -76,11 +80,7 @@ def _mistakes(exchange: Exchange, age: float) -> Iterator[tuple[float, str]]:
             f"this sample explains the error, and is {age:.0f} s old: why is it used?",
         )
     elif abs(unavoidable) > DRIFT * OLDEST_SAMPLE / 2:
-        yield (
-            unavoidable,
-            "this slow exchange explains the error: which sample is the best? "
-            "The time that the server was busy does not count in a round trip",
-        )
+        yield unavoidable, _OF_SLOW_EXCHANGE
     if age <= OLDEST_SAMPLE:
         yield -back, "the error is the time of the way back: how old is an answer when it arrives?"
         yield there, "the error is the time of the way there: how old is an answer when it arrives?"
