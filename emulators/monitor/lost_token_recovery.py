@@ -1,4 +1,4 @@
-"""Recovery of a lost token: one process asks all others what they know, and creates it again.
+"""The recovery of a lost token: one process asks the others what they know, and creates it again.
 
 The token is missing when whoever had it last is gone, or when nobody has claimed it for the
 detection time. Then the first process (by index) that is alive takes a census, with a ballot that

@@ -52,7 +52,7 @@ LECTURE = Lecture(
             ("safe_views", "one_primary", "own_answers", _STORE, "answered_unless_stuck"),
             survives=(*_OF_MESSAGES, "crash"),
             assumes=Assumptions(
-                victims=("Replica",),
+                victims=("StoreServer",),
                 most_crashes=2,
                 longest_delay=5.0,  # one clock: with one for each device, hardly a call is answered
                 devices=(6, 7),

@@ -61,6 +61,9 @@ LECTURE = Lecture(
     devices=(4, 10),
     limits=Limits(rounds=400, time=40.0, messages=20_000),
     properties=_properties,
-    reads=("role", "term", "voted_for", "log", "commit_index", "submit"),
+    reads=(
+        *("role", "term", "voted_for", "log", "commit_index", "submit"),
+        *("PROPOSERS", "COMMANDS", "CLIENTS", "OPERATIONS"),
+    ),
     picture=PICTURE,
 )

@@ -25,7 +25,7 @@ HEARTBEAT = 0.2  # seconds between two heartbeats
 ELECTION_TIMEOUT = (0.5, 1.0)  # seconds: random.uniform(*ELECTION_TIMEOUT)
 SNAPSHOT_EVERY = 4  # entries
 
-# The grader reads these four, and changes them for a run as you can: --set COMMANDS=20
+# The grader reads PROPOSERS, COMMANDS, CLIENTS and OPERATIONS, and changes them as --set does.
 PROPOSERS = 1
 COMMANDS = 5  # of each proposer
 CLIENTS = 2
