@@ -43,6 +43,7 @@ def test_the_text_of_a_long_file_says_at_which_of_its_classes_to_begin(lecture):
     assert set(named) <= set(re.findall(r"^class (\w+)", source, re.MULTILINE))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", sorted(RUNS))
 def test_a_picture_shows_its_run_as_it_is_today(number):
     drawn = (FOLDER / "pictures" / f"run-{number}.svg").read_text(encoding="utf-8")

@@ -162,7 +162,13 @@ def done_as_told(one, scratch):
     assert done.status == one.status, f"{one}\n{done.out}{done.err}"
 
 
-LONG = ("docs/stress.md", "docs/lectures/04.md", "docs/lectures/15.md", "docs/lectures/16.md")
+LONG = (
+    *(f"docs/lectures/{number}.md" for number in (17, 18, 19, 20, "teaching")),
+    "docs/stress.md",
+    "docs/lectures/04.md",
+    "docs/lectures/15.md",
+    "docs/lectures/16.md",
+)
 
 
 @pytest.mark.parametrize(

@@ -53,7 +53,7 @@ def test_a_copy_of_the_project_without_the_suites_is_told_so(tmp_path):
 # -- the reference solution and the template
 
 
-@pytest.mark.parametrize("lecture", slow_for((4, 5, 6, 15, 17, 18, 19, 20)))
+@pytest.mark.parametrize("lecture", slow_for({*lectures()} - {1, 2, 7, 13}))
 def test_the_reference_solution_passes(lecture):
     all_pass(judging(lecture, SOLUTIONS, seeds=1, in_turns=True).verdicts())
 
@@ -120,6 +120,7 @@ def test_tables_that_flood_the_network_are_judged_in_few_and_short_runs(tmp_path
     assert (right, flooding) == ((10, 4_000), (4, 1_000))
 
 
+@pytest.mark.slow
 def test_a_total_order_that_is_given_gets_no_points(tmp_path):
     text = (EXERCISES / "exercise5.py").read_text(encoding="utf-8")
     text = text.replace('todo("total order that is FIFO order too")', "print(message_id)")
@@ -248,7 +249,7 @@ ALL = list(mutants())
 each_mutant = pytest.mark.parametrize("mutant", ALL, ids=str)
 
 
-@pytest.mark.parametrize("mutant", slow_for({*ALL} - {*ALL[::8]}, ALL), ids=str)
+@pytest.mark.parametrize("mutant", slow_for({*ALL} - {*ALL[::12]}, ALL), ids=str)
 def test_a_mutant_is_caught_on_its_seed(mutant, tmp_path):
     assert mutant.caught_by
     missed = mutant.missed(suite(mutant.lecture), mutant.write(tmp_path), mutant.seed)

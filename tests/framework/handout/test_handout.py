@@ -79,6 +79,7 @@ def test_a_handout_knows_a_file_on_the_original_template(out):
     assert "template of the original course" in graded
 
 
+@pytest.mark.slow
 def test_a_lecture_that_is_replaced_leaves_what_others_import_from_it(tmp_path, out):
     assert (
         command("new", "--lecture", 2, "Mine", "--course", own_course(tmp_path / "c")).status == 0
