@@ -1,7 +1,7 @@
 """Lecture 20: three replicated data types, anti-entropy, and sloppy quorums."""
 
 from emulators.grading import case
-from lectures.lecture20_eventual_consistency.given import HOME, STAND_INS, snapshot
+from lectures.lecture20_eventual_consistency.given import BUSY_FOR, HOME, STAND_INS, snapshot
 from lectures.lecture20_eventual_consistency.properties import CATCH_UP
 from lectures.lecture20_eventual_consistency.quorum_properties import ANSWER_WITHIN
 
@@ -62,6 +62,12 @@ def tell(submission, story):
     """Run a story in which no message arrives between the updates of one moment."""
     runs = submission.runs(story=story, devices=(2,), seeds=1, network={"latency": "0.1s"}, **ASYNC)
     runs.satisfy("right_values")
+
+
+def has_operations(submission, devices):
+    """Look briefly for an operation. Without one, a program would pass by sending few messages."""
+    brief = {"max_time": BUSY_FOR + 1, "max_messages": 2_000}
+    submission.runs(devices=(devices,), seeds=1, **brief, **ASYNC).satisfy("available")
 
 
 def in_any_order(submission):
@@ -184,6 +190,7 @@ def cut_off_for_long(story):
 @case("AntiEntropy", task="4", hint="does a replica send again and again, and merge what arrives?")
 def test_updates_spread(submission):
     """Every update reaches every replica, without a flood of messages."""
+    has_operations(submission, devices=2)
     submission.runs(devices=(2, 3, 5), seeds=1, **ASYNC).satisfy("all")
     for network in STEADY:
         submission.runs(devices=(2, 3), seeds=1, network=network, **ASYNC).satisfy("all")
@@ -211,6 +218,7 @@ def test_anti_entropy_against_an_adversary(submission):
 
 
 def together(submission):
+    has_operations(submission, devices=2)
     halves = {"partition": [{"groups": "halves", "start": "0.5s", "heal": "2s"}]}
     submission.runs(devices=(4,), seeds=1, network=halves, **ASYNC).satisfy("all")
     submission.stress(runs=6).satisfy("all")
@@ -328,6 +336,7 @@ def a_get_finds_less_than_the_one_before(story):
 @case("Dynamo", bonus=True, task="6")
 def test_concurrent_puts_are_siblings(submission):
     """A put replaces what its client has read or written, and nothing else."""
+    has_operations(submission, devices=6)
     submission.runs(devices=(6, 7, 8), seeds=2, **ASYNC).satisfy("all", "fresh_reads")
 
 
