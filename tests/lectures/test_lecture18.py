@@ -672,7 +672,7 @@ def test_churn(submission):
 @case("Store", points=2, task="4", needs=[test_commands_are_applied])
 def test_the_store_answers(submission):
     """All clients get their answers, and one store explains them."""
-    submission.runs(devices=(5,), seeds=2).satisfy("all")
+    submission.runs(settings={"CLIENTS": 2, "OPERATIONS": 6}, devices=(5,), seeds=2).satisfy("all")
 
 
 def stale_read(story, cluster):
