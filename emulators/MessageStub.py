@@ -116,14 +116,24 @@ _begun: WeakKeyDictionary[Any, tuple[str, ...]] = WeakKeyDictionary()
 def _new(kind: Any, *values: Any, **named: Any) -> Any:
     owner = next(one for one in kind.__mro__ if "__new__" in vars(one))
     if owner in _begun:
-        marked = _begun.pop(owner)
-        if "__dataclass_fields__" in vars(owner):
-            owner.__init__ = _with_addresses(owner)
-        else:
-            for name in marked:
-                delattr(owner, name)
-        owner.__new__ = _blank  # Python does not let a class give up its `__new__`
+        _complete(owner)
     return object.__new__(kind)
+
+
+def complete_message_classes() -> None:
+    """Do for all classes of messages now what the first message of each would do."""
+    for owner in [*_begun]:
+        _complete(owner)
+
+
+def _complete(owner: Any) -> None:
+    marked = _begun.pop(owner)
+    if "__dataclass_fields__" in vars(owner):
+        owner.__init__ = _with_addresses(owner)
+    else:
+        for name in marked:
+            delattr(owner, name)
+    owner.__new__ = _blank  # Python does not let a class give up its `__new__`
 
 
 def _blank(kind: Any, *values: Any, **named: Any) -> Any:

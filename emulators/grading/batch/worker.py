@@ -8,6 +8,7 @@ the secret is nowhere else.
 
 from __future__ import annotations
 
+import ast
 import contextlib
 import gc
 import io
@@ -33,7 +34,9 @@ from emulators.grading.reports.text_and_json import as_case
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, suite
 from emulators.grading.verdict import Outcome, Verdict
+from emulators.MessageStub import complete_message_classes
 from emulators.simulation import watchdog
+from emulators.stdlib.given_programs import give_stand_ins
 from emulators.usage_error import UsageError
 
 _JUDGING_PACKAGES = ("emulators.check", "emulators.course", "emulators.explore", "emulators.stress")
@@ -131,6 +134,22 @@ def _load_all() -> None:
         for algorithm in ("", *lecture.algorithms):
             with contextlib.suppress(UsageError):  # gives names to those without one
                 properties_of(lecture.number, algorithm, template=ORIGINAL)
+        for name in _given_modules(course.template(lecture.number)):
+            give_stand_ins(sys.modules.get(name))
+    complete_message_classes()
+
+
+def _given_modules(template: Path) -> list[str]:
+    """Return the modules of lectures that a template imports, which its first run would change."""
+    names: list[str] = []
+    with contextlib.suppress(OSError, SyntaxError, ValueError):  # said if a case needs it
+        source = template.read_bytes()
+        for node in ast.walk(ast.parse(source)) if b"lectures." in source else ():
+            if isinstance(node, ast.Import):
+                names += (alias.name for alias in node.names)
+            elif isinstance(node, ast.ImportFrom):
+                names += [str(node.module), *(f"{node.module}.{part.name}" for part in node.names)]
+    return [name for name in names if name.startswith("lectures.")]
 
 
 def _modules_of(course: Course, lecture: Lecture) -> list[str]:
