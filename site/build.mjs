@@ -13,9 +13,9 @@ if (process.argv.includes("--tests")) {
 } else {
   const target = `${here}../emulators/page/site/`;
   mkdirSync(target, { recursive: true });
-  const { metafile } = await build({ entryPoints: { site: `${source}main.ts`, worker: `${source}worker.ts`, offline: `${source}offline.ts` },
+  const { metafile } = await build({ entryPoints: { site: `${source}main.ts`, worker: `${source}python/worker.ts`, offline: `${source}offline/offline.ts` },
     outdir: target, bundle: true, loader: { ".py": "text" }, minify: true, target: "es2022", format: "esm", legalComments: "none", metafile: true, logLevel: "warning" });
-  for (const name of ["index.html", "site.css"]) copyFileSync(source + name, target + name);
+  copyFileSync(`${source}index.html`, `${target}index.html`);
   const packages = new Set(Object.keys(metafile.inputs).map((name) => /^node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(name)?.[1]));
   const notices = [...packages].filter(Boolean).sort().map((name) => {
     const licence = readdirSync(`${here}node_modules/${name}`).find((file) => /^licen[cs]e/i.test(file));

@@ -124,7 +124,7 @@ def test_the_engine_names_no_lecture():
     names |= {*(lecture.file for lecture in LECTURES.values() if lecture.file), "ex9data"}
     own = "|".join(names - {"Device", "WorkerDevice", "Server", "Store", "Election"})  # plain words
     named = re.compile(rf"\b({own})\b|(?i:lecture[ =!<>\"_]{{0,5}}(?!42\b)\d)")
-    files = [*(ROOT / "emulators").rglob("*.py"), *(ROOT / "site" / "src").glob("*.py")]
+    files = [*(ROOT / "emulators").rglob("*.py"), *(ROOT / "site" / "src").rglob("*.py")]
     found = [
         f"{file.relative_to(ROOT)}: {line.strip()}"
         for file in files

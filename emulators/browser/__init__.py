@@ -1,0 +1,5 @@
+"""Python's side of the web site: it does what the page asks for, and answers with data."""
+
+from emulators.browser.requests import answer
+
+__all__ = ["answer"]

@@ -1,0 +1,111 @@
+"""What the page asks, and what it is told. The other side is site/src/python/messages.ts."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Literal
+
+from msgspec import Struct
+
+
+class Place(Struct):
+    """A line of a program; `file` is a path in the course."""
+
+    file: str
+    line: int
+
+
+class Verdict(Struct):
+    """How something has ended: one sentence, what to try, and the line that it is about."""
+
+    text: str
+    tone: str
+    hint: str = ""
+    place: Place | None = None
+
+
+class Run(Struct):
+    """A run to show: the `page` of its player, which opens at `step`.
+
+    `handle` is all that is needed to act in it later, also in another process.
+    """
+
+    page: str
+    step: int | None = None
+    handle: str = ""
+
+
+class Action(Struct):
+    """What somebody does to a message, a device, or the link between two devices."""
+
+    kind: Literal["pick", "drop", "crash", "restart", "cut"]
+    subjects: tuple[int, ...]
+
+
+class Row(Struct):
+    """A row of a table, with the command that shows a run of it."""
+
+    cells: tuple[str, ...]
+    tone: str
+    command: tuple[str, ...] = ()
+
+
+class Table(Struct):
+    """Figures that a command has found."""
+
+    columns: tuple[str, ...]
+    rows: tuple[Row, ...]
+
+
+class CaseResult(Struct, rename="camel"):
+    """The verdict on a case of a suite."""
+
+    state: Literal["passed", "failed", "to do", "blocked", "could not run"]
+    points: float = 0
+    happened: str = ""
+    hint: str = ""
+    runs: str = ""
+    looked_at: str = ""
+    blocker: str = ""
+    place: Place | None = None
+    run: Run | None = None
+
+
+class Command(Struct, tag_field="kind", tag="command"):
+    """Request to do what would be typed behind the name of the program."""
+
+    words: list[str]
+
+
+class Check(Struct, tag_field="kind", tag="check"):
+    """Request to test some cases of a suite, and those that they need."""
+
+    lecture: int
+    cases: list[str]
+
+
+class Act(Struct, tag_field="kind", tag="act"):
+    """Request for the same run, in which something is done after so many steps."""
+
+    handle: str
+    step: int
+    action: Action
+
+
+class CaseNews(Struct, tag_field="kind", tag="case"):
+    """News that a case is begun, or that it has a result."""
+
+    name: str
+    result: CaseResult | None = None
+
+
+class Outcome(Struct):
+    """The answer to a request."""
+
+    verdict: Verdict | None = None
+    run: Run | None = None
+    table: Table | None = None
+
+
+Request = Command | Check | Act
+Tell = Callable[[CaseNews], object]

@@ -1,0 +1,47 @@
+/** What the page asks Python, and what it answers. The other side is `emulators/browser`. */
+
+export type Tone = "good" | "bad" | "open";
+
+/** A line of a program. `file` is a path in the course, such as `exercises/demo.py`. */
+export interface Place { file: string; line: number }
+
+/** How something has ended: one sentence, what to try, and the line that it is about. */
+export interface Verdict { text: string; tone: Tone; hint: string; place: Place | null }
+
+/** A run to show. `page` is its player, which opens at `step`, or else where its story begins.
+ * `handle` is all that Python needs to act in it later; it is empty where nobody can act. */
+export interface Run { page: string; step: number | null; handle: string }
+
+/** What somebody does to the network. `subjects` are the number of a message, a device, or the two ends of a link. */
+export interface Action { kind: "pick" | "drop" | "crash" | "restart" | "cut"; subjects: number[] }
+
+/** Figures that a command has found. A click on a row does its `command`, if it has one. */
+export interface Table { columns: string[]; rows: { cells: string[]; tone: Tone; command: string[] }[] }
+
+/** The verdict on a case of a suite. A case is `blocked` by the one that it needs, which `blocker` names.
+ * `runs` says in a few words how many runs fail, and `lookedAt` which runs were made. */
+export interface CaseResult {
+  state: "passed" | "failed" | "to do" | "blocked" | "could not run";
+  points: number; happened: string; hint: string; runs: string; lookedAt: string; blocker: string;
+  place: Place | null; run: Run | null;
+}
+
+export type Request =
+  /** What would be typed behind `exercise_runner.py`. */
+  | { kind: "command"; words: string[] }
+  /** Test some cases of a suite, by their names, and those that they need. */
+  | { kind: "check"; lecture: number; cases: string[] }
+  /** The same run, in which something is done after so many steps; what was done later is forgotten. */
+  | { kind: "act"; handle: string; step: number; action: Action };
+
+/** A request, with the files that differ from the course's own, by their paths. */
+export interface Job { request: Request; files: Record<string, string> }
+
+/** What Python says while it works. A case without a result has just been begun. */
+export type News =
+  | { kind: "output"; lines: string[] }
+  | { kind: "progress"; text: string; share: number | null }
+  | { kind: "case"; name: string; result: CaseResult | null };
+
+/** What Python says at the end. */
+export interface Outcome { verdict: Verdict | null; run: Run | null; table: Table | null }
