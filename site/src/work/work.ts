@@ -1,47 +1,46 @@
 /** What a student has written: kept in this browser, as a file, or in a link. */
 
-const PREFIX = "program:";
+import { make } from "../elements.js";
+import { unpacked } from "./link.js";
+import { stored } from "./storage.js";
 
-export const kept = (file: string): string | null => {
-  try {
-    return localStorage.getItem(PREFIX + file);
-  } catch {
-    return null;
+export interface Text { readonly text: string; open(text: string): void; replace(text: string): void }
+export interface Template { number: number; file: string; source: string }
+
+export class Work {
+  #lecture: Template = { number: 0, file: "", source: "" };
+  readonly #saved = make("span", { id: "saved" });
+
+  constructor(place: HTMLElement, private readonly editor: Text, readonly link: () => URLSearchParams) {
+    const chosen = make("input", { id: "chosen", type: "file", hidden: true });
+    chosen.onchange = async () => {
+      editor.replace(await chosen.files![0]!.text());
+      chosen.value = "";
+    };
+    place.append(this.#saved, make("button", { onclick: () => chosen.click() }, "File ▾"), chosen);
   }
-};
 
-/** Keep a program, or forget it if it is the given one; return whether that worked. */
-export const keep = (file: string, text: string, given: string): boolean => {
-  try {
-    if (text === given) localStorage.removeItem(PREFIX + file);
-    else localStorage.setItem(PREFIX + file, text);
-    return true;
-  } catch {
-    return false; // private mode, or no space
+  show(lecture: Template): void {
+    this.#lecture = lecture;
+    this.editor.open(this.programOf(lecture.file) ?? lecture.source);
   }
-};
 
-const through = async (bytes: BlobPart, stream: CompressionStream | DecompressionStream): Promise<Uint8Array> =>
-  new Uint8Array(await new Response(new Blob([bytes]).stream().pipeThrough(stream)).arrayBuffer());
+  changed(): void {
+    this.#saved.textContent = stored.set(`draft ${this.#lecture.file}`, this.editor.text) ? "saved" : "not saved";
+  }
 
-/** Text as characters that a link may have. */
-export const packed = async (text: string): Promise<string> => {
-  const bytes = await through(text, new CompressionStream("deflate-raw"));
-  let binary = "";
-  for (const byte of bytes) binary += String.fromCharCode(byte);
-  return btoa(binary).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
-};
+  /** Keep the program as an earlier version. */
+  remember(reason: string): void {
+    stored.set(`draft ${this.#lecture.file} ${reason}`, this.editor.text);
+  }
 
-export const unpacked = async (code: string): Promise<string> => {
-  const binary = atob(code.replaceAll("-", "+").replaceAll("_", "/"));
-  const bytes = Uint8Array.from(binary, (character) => character.charCodeAt(0));
-  return new TextDecoder().decode(await through(bytes, new DecompressionStream("deflate-raw")));
-};
+  programOf(file: string): string | null {
+    return stored.get(`draft ${file}`);
+  }
 
-export const download = (name: string, text: string): void => {
-  const link = document.createElement("a");
-  link.href = URL.createObjectURL(new Blob([text], { type: "text/x-python" }));
-  link.download = name;
-  link.click();
-  URL.revokeObjectURL(link.href);
-};
+  async takeLink(parameters: URLSearchParams): Promise<boolean> {
+    const program = await unpacked(parameters.get("program") ?? "").catch(() => "");
+    if (program) this.editor.replace(program);
+    return program !== "";
+  }
+}
