@@ -45,3 +45,12 @@ export type News =
 
 /** What Python says at the end. */
 export interface Outcome { verdict: Verdict | null; run: Run | null; table: Table | null }
+
+/** What the worker says to the page, beside news. `if stopped` is the verdict that Stop would deserve from now on.
+ * A worker that has `ended` can do no further job. */
+export type Report =
+  | News
+  | { kind: "ready" }
+  | { kind: "if stopped"; verdict: Verdict | null }
+  | { kind: "done"; outcome: Outcome }
+  | { kind: "ended"; verdict: Verdict };

@@ -1,70 +1,112 @@
-/** Python, as the page sees it: one command at a time, which can be stopped. */
+/** Python, as the page sees it: one job at a time, which can be stopped. */
 
-import type { Answer, Job, Verdict } from "./messages.js";
+import type { Job, News, Outcome, Report, Verdict } from "./messages.js";
 
-export interface Listener {
-  output(lines: string[]): void;
-  done(status: number, milliseconds: number, page: string | null, verdict: Verdict | null): void;
-  /** The command was stopped, or Python is broken. */
-  ended(reason: string): void;
-}
+export type State = "loading" | "ready" | "broken";
 
-/** A command that works for so long gets a successor for its worker, so that Stop needs no wait. */
-const LONG = 4000;
+/** A job that has no outcome yet. */
+interface Work { job: Job; hear(news: News): void; end(outcome: Outcome): void; ifStopped: Verdict | null }
 
-export const isSupported = () => "Suspending" in WebAssembly;
+/** A job that takes so many milliseconds gets a successor for its worker, so that nobody waits after Stop. */
+const LONG = 6000;
+const STOPPED: Verdict = { text: "Stopped", tone: "open", hint: "", place: null };
+
+export const isSupported = (): boolean => "Suspending" in WebAssembly;
+
+const only = (verdict: Verdict): Outcome => ({ verdict, run: null, table: null });
 
 export class Python {
-  #worker: Worker;
+  /** It is null if Python could not be loaded: the next job tries again. */
+  #worker: Worker | null;
   #spare: Worker | null = null;
-  #listener: Listener | null = null;
+  #ready = new WeakSet<Worker>();
+  #work: Work | null = null;
   #timer = 0;
 
-  constructor(private readonly ready: (problem: string) => void) {
+  constructor(private readonly changed: (state: State, words: string) => void) {
     this.#worker = this.#start();
+    queueMicrotask(() => this.#goOn());
   }
 
   get isBusy(): boolean {
-    return this.#listener !== null;
+    return this.#work !== null;
   }
 
-  run(job: Job, listener: Listener): void {
-    this.#listener = listener;
-    this.#worker.postMessage(job);
+  /** Do a job as soon as Python is loaded. An earlier job that still goes on is stopped. */
+  ask(job: Job, hear: (news: News) => void): Promise<Outcome> {
+    this.stop();
+    return new Promise((end) => {
+      this.#work = { job, hear, end, ifStopped: null };
+      if (!this.#worker) this.#replaceWorker();
+      else if (this.#isReady) this.#begin(this.#work);
+    });
+  }
+
+  /** End the job, whatever it does. If it has begun, its worker ends with it. */
+  stop(): void {
+    if (!this.#work) return;
+    this.#end(only(this.#work.ifStopped ?? STOPPED));
+    if (this.#isReady) this.#replaceWorker();
+  }
+
+  get #isReady(): boolean {
+    return this.#worker !== null && this.#ready.has(this.#worker);
+  }
+
+  #begin(work: Work): void {
+    this.#worker?.postMessage(work.job);
     this.#timer = window.setTimeout(() => (this.#spare ??= this.#start()), LONG);
   }
 
-  /** End the command, whatever it does: its worker ends with it. */
-  stop(reason = "Stopped"): void {
-    this.#worker.terminate();
-    this.#worker = this.#spare ?? this.#start();
-    this.#spare = null;
-    this.#end()?.ended(reason);
+  #end(outcome: Outcome): void {
+    window.clearTimeout(this.#timer);
+    this.#work?.end(outcome);
+    this.#work = null;
   }
 
-  #end(): Listener | null {
-    window.clearTimeout(this.#timer);
-    const listener = this.#listener;
-    this.#listener = null;
-    return listener;
+  #replaceWorker(): void {
+    this.#worker?.terminate();
+    this.#worker = this.#spare ?? this.#start();
+    this.#spare = null;
+    this.#goOn();
+  }
+
+  /** Say how far the worker is, and give it the job that has waited for it. */
+  #goOn(): void {
+    if (!this.#isReady) return this.changed("loading", "Python is loading …");
+    if (this.#work) this.#begin(this.#work);
+    this.changed("ready", "Python is ready");
   }
 
   #start(): Worker {
     const worker = new Worker("worker.js", { type: "module" });
-    worker.onerror = (event) => this.#failed(worker, event.message || "its files could not be loaded");
-    worker.onmessage = ({ data }: MessageEvent<Answer>) => {
-      if (data.kind === "ready") this.ready("");
-      else if (data.kind === "broken") this.#failed(worker, data.reason);
-      else if (worker !== this.#worker) return;
-      else if (data.kind === "output") this.#listener?.output(data.lines);
-      else this.#end()?.done(data.status, data.milliseconds, data.page, data.verdict);
-    };
+    worker.onmessage = ({ data }: MessageEvent<Report>) => this.#hear(worker, data);
+    worker.onerror = (event) => this.#hear(worker, { kind: "ended", verdict: {
+      text: `Python has ended: ${event.message || "its files cannot be fetched"}`, tone: "bad", hint: "", place: null } });
     return worker;
   }
 
-  #failed(worker: Worker, reason: string): void {
-    if (worker === this.#spare) this.#spare = null;
-    else if (this.isBusy) this.stop(`Python ended: ${reason}`);
-    else this.ready(reason);
+  #hear(worker: Worker, report: Report): void {
+    if (report.kind === "ready") this.#ready.add(worker);
+    if (report.kind === "ended" && worker === this.#spare) {
+      worker.terminate();
+      this.#spare = null;
+    }
+    if (worker !== this.#worker) return;
+    if (report.kind === "ready") this.#goOn();
+    else if (report.kind === "ended") this.#lose(report.verdict);
+    else if (report.kind === "done") this.#end(report.outcome);
+    else if (report.kind !== "if stopped") this.#work?.hear(report);
+    else if (this.#work) this.#work.ifStopped = report.verdict;
+  }
+
+  /** Go on without a worker that has ended: with a new one, unless it could not even be loaded. */
+  #lose(verdict: Verdict): void {
+    const wasAtWork = this.#isReady && this.isBusy;
+    this.#end(only(verdict));
+    if (wasAtWork) return this.#replaceWorker();
+    this.#worker?.terminate();
+    this.#worker = null;
+    this.changed("broken", verdict.text);
   }
 }

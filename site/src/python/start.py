@@ -1,5 +1,7 @@
 """Entry point of the command line in the worker of the page."""
 
+import json
+import linecache
 import os
 import sys
 
@@ -14,15 +16,16 @@ from emulators.kernel.coroutines import GreenletCoroutine  # noqa: E402
 GreenletCoroutine.frames = greenlet.frames
 
 
-def main(arguments):
-    """Do a command as `exercise_runner.py` does; return its exit status."""
-    from emulators.cli.main import main as command_line
+def main(request, files, tell):
+    """Write some files, do a request, and return its outcome."""
+    from emulators.browser import answer
 
-    sys.stdin = open(0, encoding="utf-8", closefd=False)  # noqa: SIM115 - as for a new process
+    for path, text in json.loads(files).items():
+        with open(path, "w", encoding="utf-8") as file:
+            file.write(text)
+    linecache.clearcache()
     try:
-        return command_line(list(arguments)) or 0
-    except SystemExit as end:
-        return end.code if isinstance(end.code, int) else 0 if end.code is None else 1
+        return answer(request, tell)
     finally:
         sys.stdout.flush()
         sys.stderr.flush()

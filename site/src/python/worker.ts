@@ -3,7 +3,7 @@
 import { XzReadableStream } from "xz-decompress";
 import greenlet from "./greenlet.py";
 import start from "./start.py";
-import type { Answer, Example, Job } from "./messages.js";
+import type { Job, Report } from "./messages.js";
 
 interface Python {
   FS: {
@@ -13,18 +13,14 @@ interface Python {
     unlink(path: string): void;
     analyzePath(path: string): { exists: boolean };
   };
-  globals: { get(name: string): { callPromising(...given: unknown[]): Promise<number> } };
+  globals: { get(name: string): { callPromising(...given: unknown[]): Promise<string> } };
   runPythonAsync(source: string): Promise<unknown>;
   unpackArchive(bytes: ArrayBuffer, format: string, options: { extractDir: string }): void;
   toPy(value: unknown): unknown;
 }
 
 const COURSE = "/course";
-const PAGE = "/run.html";
-const VERDICT = "/verdict.json";
-let input: string[] = [];
-const began = performance.now();
-const say = (answer: Answer) => postMessage(answer);
+const say = (report: Report) => postMessage(report);
 
 /** Fetch what is stored compressed, so that any web server will do. */
 const fetchPlain = self.fetch;
@@ -54,46 +50,26 @@ const print = (line: string) => {
 async function load(): Promise<(job: Job) => Promise<void>> {
   const here = new URL("./", import.meta.url).href;
   const framework = fetch(`${here}framework.zip`).then((response) => response.arrayBuffer());
-  const course: Promise<{ example: Example | null }> = fetch(`${here}course.json`).then((response) => response.json());
   const { loadPyodide } = await import(`${here}pyodide.mjs`);
-  const python: Python = await loadPyodide({ indexURL: here, stdout: print, stderr: print, stdin: () => input.shift() ?? null,
-    env: { HOME: COURSE, PYTHONHASHSEED: "0", TEACHING_FRAMEWORK_VERDICT: VERDICT } });
+  const python: Python = await loadPyodide({ indexURL: here, stdout: print, stderr: print, stdin: () => null,
+    env: { HOME: COURSE, PYTHONHASHSEED: "0" } });
   python.FS.mkdirTree(COURSE);
   python.unpackArchive(await framework, "zip", { extractDir: COURSE });
   python.FS.writeFile(`${COURSE}/greenlet.py`, greenlet);
   await python.runPythonAsync(start);
   const main = python.globals.get("main");
-  // The modules of a run are imported before somebody waits for them.
-  const { example } = await course;
-  const options = Object.entries(example ?? {}).flatMap(([name, value]) => [`--${name}`, String(value)]);
-  if (example) await main.callPromising(python.toPy([...options, "--html", PAGE]));
-
-  return async ({ commands, input: typed, files }) => {
-    const started = performance.now();
-    for (const [path, text] of Object.entries(files)) python.FS.writeFile(`${COURSE}/${path}`, text);
-    for (const path of [PAGE, VERDICT]) if (python.FS.analyzePath(path).exists) python.FS.unlink(path);
-    input = typed;
+  return async ({ request, files }) => {
     silent = false;
-    let status = 0;
-    for (const given of commands) // a run that fails (1) is exported too, one that is refused (2) is not
-      if (status < 2) status = Math.max(status, await main.callPromising(python.toPy(given)));
+    const outcome = await main.callPromising(JSON.stringify(request), JSON.stringify(files), (news: string) => say(JSON.parse(news)));
     flush();
-    silent = true;
-    const read = (path: string) => python.FS.analyzePath(path).exists ? python.FS.readFile(path, { encoding: "utf8" }) : null;
-    say({ kind: "done", status, milliseconds: performance.now() - started, page: read(PAGE), verdict: JSON.parse(read(VERDICT) ?? "null") });
+    say({ kind: "done", outcome: JSON.parse(outcome) });
   };
 }
 
-const broken = (error: unknown) => {
+const ended = (error: unknown) => {
   flush();
-  say({ kind: "broken", reason: String(error) });
+  say({ kind: "ended", verdict: { text: `Python has ended: ${error}`, tone: "bad", hint: "", place: null } });
 };
 const loaded = load();
-loaded.then(() => say({ kind: "ready", milliseconds: performance.now() - began }), broken);
-onmessage = async ({ data }: MessageEvent<Job>) => {
-  try {
-    await (await loaded)(data);
-  } catch (error) {
-    broken(error);
-  }
-};
+loaded.then(() => say({ kind: "ready" }), ended);
+onmessage = ({ data }: MessageEvent<Job>) => loaded.then((work) => work(data)).catch(ended);
