@@ -1,0 +1,21 @@
+/** What the course's web site and the player in its frame say to each other. The other side is `site/src/screen/stage.ts`. */
+
+/** The name of a frame of the site is this, and then its `Opening` as JSON: so the first picture is the right one. */
+export const SITE = "site:";
+
+export const ACTIONS = ["pick", "drop", "crash", "restart", "cut"] as const;
+export interface Action { kind: (typeof ACTIONS)[number]; subjects: number[] }
+
+/** The line of the program that a step is about, and a few words on what happens there. */
+export interface LineMark { place: { file: string; line: number }; note: string; isFailure: boolean }
+
+/** How a run opens. `view` is what the player of the run before has said with its action, to go on as it was. */
+export interface Opening { step: number | null; canAct: boolean; plays: boolean; view: string }
+
+export type ToPlayer = { kind: "busy"; isBusy: boolean } | { kind: "focus" };
+
+export type FromPlayer =
+  | { kind: "moved"; mark: LineMark | null }
+  | { kind: "act"; step: number; action: Action; view: string }
+  /** Ctrl+Enter, which is the site's key. */
+  | { kind: "enter"; shiftKey: boolean };

@@ -1,0 +1,105 @@
+/** The stage: the frame in which the player shows a run, and what the two say to each other. */
+
+import { ACTIONS, type FromPlayer, type LineMark, type Opening, SITE, type ToPlayer } from "../../../player/src/site_messages.js";
+import { make } from "../elements.js";
+import type { Action, Run } from "../python/messages.js";
+import "./stage.css";
+
+export type { LineMark };
+
+export interface StageListener {
+  /** The step at hand is about this line, or about none. */
+  moved(mark: LineMark | null): void;
+  /** The student wants something done to the network after so many steps. */
+  act(step: number, action: Action): void;
+}
+
+export class Stage {
+  private frame: HTMLIFrameElement | null = null;
+  private canAct = false;
+  private isBusy = false;
+  /** Counts what was asked for, so that a slow page does not replace a later one. */
+  private turn = 0;
+  /** How the player looked when the student acted in it. */
+  private view = "";
+
+  constructor(private readonly place: HTMLElement, private readonly listener: StageListener) {
+    place.classList.add("stage");
+    addEventListener("message", ({ data, source }) => {
+      if (source && source === this.frame?.contentWindow) this.hear(data);
+    });
+  }
+
+  show({ page, step, handle }: Run): void {
+    this.turn++;
+    this.open(page, { step, canAct: handle !== "", plays: false, view: step === null ? "" : this.view });
+  }
+
+  /** Show a page of the site. One that `plays` moves by itself. */
+  async watch(address: string, plays: boolean): Promise<void> {
+    const turn = ++this.turn;
+    const page = await fetch(address).then((response) => (response.ok ? response.text() : null)).catch(() => null);
+    if (turn !== this.turn) return;
+    if (page !== null) return this.open(page, { step: null, canAct: false, plays, view: "" });
+    this.frame = null;
+    this.listener.moved(null);
+    this.place.replaceChildren(make("p", { role: "status" }, "The run cannot be loaded. Is the network there? ",
+      make("button", { type: "button", onclick: () => this.watch(address, plays) }, "Try again")));
+  }
+
+  /** While the next run is made, the picture stays and nobody can act in it. */
+  set busy(isBusy: boolean) {
+    this.isBusy = isBusy;
+    this.tell({ kind: "busy", isBusy });
+  }
+
+  focus(): void {
+    this.frame?.focus();
+    this.tell({ kind: "focus" });
+  }
+
+  /** Load a page behind the one before, which stays until it is there. So nothing flickers, and both share
+   * a process of the browser, which takes longer to start than a run. */
+  private open(page: string, opening: Opening): void {
+    const frame = make("iframe", { title: "The run, step by step", name: SITE + JSON.stringify(opening) });
+    frame.setAttribute("sandbox", "allow-scripts");
+    frame.srcdoc = page;
+    frame.onload = () => {
+      if (frame !== this.frame) return;
+      const hasFocus = this.place.contains(document.activeElement);
+      for (const other of [...this.place.children]) if (other !== frame) other.remove();
+      this.busy = this.isBusy;
+      if (hasFocus) this.focus();
+    };
+    this.frame?.removeAttribute("id");
+    frame.id = "player";
+    [this.frame, this.canAct, this.view] = [frame, opening.canAct, ""];
+    this.place.prepend(frame);
+  }
+
+  private tell(message: ToPlayer): void {
+    this.frame?.contentWindow?.postMessage(message, "*");
+  }
+
+  /** Take a message of the frame. Its page is made where a student's program runs, so nothing is taken on trust. */
+  private hear(message: FromPlayer | null): void {
+    if (message?.kind === "moved" && (message.mark === null || isMark(message.mark))) this.listener.moved(message.mark);
+    else if (message?.kind === "enter" && document.activeElement === this.frame)
+      dispatchEvent(new KeyboardEvent("keydown", { key: "Enter", ctrlKey: true, shiftKey: message.shiftKey === true, cancelable: true }));
+    else if (message?.kind === "act" && this.canAct && !this.isBusy && isCount(message.step) && isAction(message.action)) {
+      this.view = typeof message.view === "string" ? message.view : "";
+      this.listener.act(message.step, { kind: message.action.kind, subjects: message.action.subjects });
+    }
+  }
+}
+
+const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0;
+
+function isMark(mark: LineMark | undefined): boolean {
+  return typeof mark?.place?.file === "string" && isCount(mark.place.line) && typeof mark.note === "string" && typeof mark.isFailure === "boolean";
+}
+
+function isAction(action: Action | undefined): boolean {
+  return !!action && ACTIONS.includes(action.kind) && Array.isArray(action.subjects) &&
+    action.subjects.length === (action.kind === "cut" ? 2 : 1) && action.subjects.every(isCount);
+}
