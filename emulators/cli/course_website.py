@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import hashlib
-import inspect
 import io
 import json
 import lzma
@@ -25,15 +24,10 @@ import msgspec
 from emulators.cli.chosen_lectures import add_lectures, chosen_lectures, in_words
 from emulators.cli.option_types import path
 from emulators.cli.parser import Parser, confirm, simple_parser
-from emulators.course.catalog import current_course
-from emulators.Device import Device
 from emulators.files import temporary_folder, write_whole
-from emulators.handout.front_pages import USUAL_TITLE
-from emulators.handout.site_content import example, pictures, site_lecture
+from emulators.handout.site_content import content_files
 from emulators.handout.student_files import student_files
 from emulators.handout.template_points import solved_templates
-from emulators.Medium import Medium
-from emulators.page.export_formats import write
 from emulators.start.file_locations import PROGRAM
 from emulators.start.progress import Progress
 from emulators.start.required_packages import SetupError
@@ -56,9 +50,8 @@ _RARELY_NEEDED = (
 """Parts of the standard library that are left out, so that the first visit is short."""
 _MARK = "course.json"
 _LIST = "files.json"
-_PICTURES = "pictures/"
+_CONTENT = ("lectures/", "pictures/", "texts/")
 _EXAMPLE = "example.html"
-_OF_EXAMPLE = ("lecture", "algorithm", "type", "devices")
 
 
 def main(arguments: list[str]) -> int:
@@ -96,25 +89,14 @@ def write_site(folder: Path, numbers: Sequence[int] | None = None) -> int:
     numbers = numbers or chosen_lectures(None)
     with Progress("Collecting the files for students"):
         given, warnings = student_files(numbers)
-    lectures = [site_lecture(number, given) for number in numbers]
+    course, content = content_files(numbers, given)
     with temporary_folder() as temporary:
         with Progress("Fetching Python for browsers"):
             python = _fetch_python(temporary)
         with Progress("Compressing Python and the course"):
             files = _python_with(given, python)
     files |= {name.removeprefix(_PAGE): given[name] for name in given if name.startswith(_PAGE)}
-    files |= {_PICTURES + name: content for name, content in pictures(numbers, given).items()}
-    first = example(numbers)
-    if first is not None:
-        with temporary_folder() as temporary:
-            write(first.data, temporary / _EXAMPLE)
-            files[_EXAMPLE] = (temporary / _EXAMPLE).read_bytes()
-    course = {
-        "title": current_course().title or USUAL_TITLE,
-        "lectures": lectures,
-        "names": _names(),
-        "example": first and {name: getattr(first.config, name) for name in _OF_EXAMPLE},
-    }
+    files |= content
     digest = hashlib.sha256(msgspec.json.encode(course))
     for name in sorted(files):
         digest.update(files[name])
@@ -133,7 +115,7 @@ def _write_files(folder: Path, files: Mapping[str, bytes]) -> None:
     with contextlib.suppress(OSError, msgspec.DecodeError):
         earlier = msgspec.json.decode((folder / _LIST).read_bytes(), type=list[str])
     for name in set(earlier) - set(files):
-        is_ours = name.startswith(_PICTURES) or name == _EXAMPLE
+        is_ours = name.startswith(_CONTENT) or name == _EXAMPLE
         if is_ours and (folder / name).resolve().is_relative_to(folder.resolve()):
             (folder / name).unlink(missing_ok=True)
     write_whole(folder / _LIST, json.dumps(["./", *sorted(files)]).encode())
@@ -216,25 +198,6 @@ def _stored(archive: bytes, left_out: tuple[str, ...] = ()) -> bytes:
 
 def _compressed(content: bytes) -> bytes:
     return lzma.compress(content, check=lzma.CHECK_CRC32, preset=9)
-
-
-def _names() -> dict[str, list[dict[str, str]]]:
-    """Return the public names of `Device` and `Medium`, for code completion in the editor."""
-
-    def names(owner: type[Any]) -> list[dict[str, str]]:
-        found = []
-        for name, value in inspect.getmembers(owner):
-            if name.startswith("_"):
-                continue
-            sentence = (inspect.getdoc(value) or "").partition("\n\n")[0].replace("\n", " ")
-            arguments = ""
-            if inspect.isfunction(value):
-                given = list(inspect.signature(value).parameters)[1:]
-                arguments = f"({', '.join(given)})"
-            found.append({"label": name, "detail": arguments, "info": sentence})
-        return found
-
-    return {"self": names(Device), "self.medium": names(Medium)}
 
 
 class _Handler(SimpleHTTPRequestHandler):

@@ -1,23 +1,34 @@
-"""What a web site shows of the students' files: lectures, their pictures, and an example run."""
+"""What a web site shows of the students' files: lectures, their pictures, and a run of each."""
 
 from __future__ import annotations
 
 import ast
 import contextlib
+import inspect
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from importlib.util import decode_source
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 import msgspec
 
 from emulators.course.catalog import current_course
 from emulators.course.declaration import USUAL_DEVICES
+from emulators.Device import Device
 from emulators.errors import shown_path
+from emulators.grading.suites import Case, HiddenCases, cases_in, left_out_of, load_suite
 from emulators.handout import links
-from emulators.handout.front_pages import algorithms_and_parts, first_algorithm
+from emulators.handout.front_pages import USUAL_TITLE, algorithms_and_parts, first_algorithm
+from emulators.handout.imported_files import imports_of
+from emulators.handout.site_tasks import SiteTask, site_tasks
+from emulators.handout.task_texts import TaskText, tasks_in
 from emulators.input_limits import read_toml
+from emulators.Medium import Medium
+from emulators.page.captioned_run import captioned_run
+from emulators.page.html_page import page
 from emulators.page.repeated_run import run_again
+from emulators.page.run_data import data_of
 from emulators.runs.config import RunConfig
 from emulators.runs.run import prepared
 from emulators.runs.stepper import without_output
@@ -25,6 +36,7 @@ from emulators.usage_error import UsageError
 
 _MOST_DEVICES = 12
 """Of an example."""
+_TEXT_OF_A_LECTURE = re.compile(r"docs/lectures/\d+\.md")
 
 
 class _Field(msgspec.Struct, forbid_unknown_fields=True):
@@ -51,45 +63,74 @@ class _Controls(msgspec.Struct, forbid_unknown_fields=True):
     other_devices: int = 0
 
 
-class SiteLecture(msgspec.Struct):
-    """A lecture, as site/src/main.ts reads it."""
+class _SiteLecture(msgspec.Struct):
+    """A lecture, as `Lecture` in site/src/course/course.ts."""
 
     number: int
     title: str
     text: str
     file: str
     source: str
-    graded: bool
     algorithm: str
     controls: _Controls
     algorithms: list[str]
     parts: list[str]
+    tasks: list[SiteTask]
+    given: dict[str, str]
+    watch: str
+    hidden: str
 
 
-class Example(NamedTuple):
-    """The run that a site plays before Python is there, with the data of its page."""
+def content_files(
+    numbers: Sequence[int], given: Mapping[str, bytes]
+) -> tuple[dict[str, Any], dict[str, bytes]]:
+    """Return what course.json says of some lectures of a handout, and further files by their paths.
 
-    config: RunConfig
-    data: dict[str, Any]
+    Raises `UsageError`.
+    """
+    files = _pages_and_pictures(numbers, given)
+    entries = []
+    for number in numbers:
+        watch = ""
+        if run := _run_to_watch(number):
+            watch = f"lectures/{number}.html"
+            files[watch] = page(run).encode()
+        lecture = _lecture(number, given, watch)
+        files[f"lectures/{number}.json"] = msgspec.json.encode(lecture)
+        points = sum(case.points for task in lecture.tasks for case in task.cases if not case.bonus)
+        entries.append(
+            {"number": number, "title": lecture.title, "file": lecture.file, "points": points}
+        )
+    title = current_course().title or USUAL_TITLE
+    return {"title": title, "lectures": entries, "names": _names()}, files
 
 
-def site_lecture(number: int, files: Mapping[str, bytes]) -> SiteLecture:
-    """Return a lecture, made of the files of a handout. Raises `UsageError`."""
+def _lecture(number: int, files: Mapping[str, bytes], watch: str) -> _SiteLecture:
     course = current_course()
     lecture = course[number]
-    template = files.get(f"exercises/{lecture.file}.py")
-    source = decode_source(template or b"")
-    text = files.get(_text(number), b"").decode("utf-8-sig", "replace")
-    return SiteLecture(
-        number,
-        lecture.title,
-        text or f"# Lecture {number}: {lecture.title}\n\n{_description(source)}",
-        "" if template is None else f"{lecture.file}.py",
-        source,
-        course.suite(number).is_file(),
-        next(iter(lecture.networks), ""),
-        _controls(course.declaration(number)),
-        *algorithms_and_parts(course, number),
+    template = f"exercises/{lecture.file}.py"
+    source = decode_source(files.get(template, b""))
+    tree = ast.parse(source)
+    text = _decoded(files.get(_text(number), b""))
+    cases, hidden = _cases(number)
+    texts = tasks_in(text)
+    if not texts and not cases:
+        texts = [TaskText("1", lecture.title, text=_description(tree))]
+    algorithms, parts = algorithms_and_parts(course, number)
+    return _SiteLecture(
+        number=number,
+        title=lecture.title,
+        text=text or f"# Lecture {number}: {lecture.title}\n\n{_description(tree)}",
+        file=f"{lecture.file}.py" if template in files else "",
+        source=source,
+        algorithm=next(iter(lecture.networks), ""),
+        controls=_controls(course.declaration(number)),
+        algorithms=algorithms,
+        parts=parts,
+        tasks=site_tasks(texts, cases, tree, first_algorithm(course, number)),
+        given=_given_code(template, _text(number), files),
+        watch=watch,
+        hidden=str(hidden) if hidden.cases else "",
     )
 
 
@@ -97,10 +138,23 @@ def _text(number: int) -> str:
     return f"docs/lectures/{number:02}.md"
 
 
-def _description(source: str) -> str:
+def _decoded(content: bytes) -> str:
+    return content.decode("utf-8-sig", "replace")
+
+
+def _description(template: ast.Module) -> str:
     """Return the docstring of a template without its title, as a block of Markdown."""
-    lines = (ast.get_docstring(ast.parse(source)) or "").splitlines()[1:]
+    lines = (ast.get_docstring(template) or "").partition("\n")[2].strip("\n").splitlines()
     return "\n".join(f"    {line}" for line in lines)
+
+
+def _cases(number: int) -> tuple[list[Case], HiddenCases]:
+    """Return the cases that students get, and what they are told of the others."""
+    suite = current_course().suite(number)
+    cases = cases_in(load_suite(suite)) if suite.is_file() else []
+    hidden = HiddenCases.among(cases)
+    shown = [case for case in cases if not case.hidden]
+    return shown, hidden if hidden.cases else left_out_of(number)
 
 
 def _controls(declaration: Path | None) -> _Controls:
@@ -112,34 +166,86 @@ def _controls(declaration: Path | None) -> _Controls:
         raise UsageError(f"{shown_path(str(file))}: {error}") from None
 
 
-def pictures(numbers: Sequence[int], files: Mapping[str, bytes]) -> dict[str, bytes]:
-    """Return the pictures that the texts of some lectures show, by their paths in the handout."""
-    return {
+def _given_code(template: str, text: str, files: Mapping[str, bytes]) -> dict[str, str]:
+    """Return the files of the course that a template imports or a text links to, by their paths."""
+    homes = [Path(home) for home in current_course().homes]
+    names = [template] if template in files else []
+    for name in names:
+        for imported in imports_of(name, files[name], Path(name), homes):
+            is_of_course = not imported.name.startswith("emulators/") and imported.name in files
+            if is_of_course and not imported.in_passing and imported.name not in names:
+                names.append(imported.name)
+    for path, is_shown in links.targets(text, files.get(text, b"")):
+        if path in files and not is_shown and not path.endswith(".md"):
+            names.append(path)
+    given = {}
+    for name in names:
+        with contextlib.suppress(UnicodeDecodeError):  # nothing to read in an editor
+            given[name] = files[name].decode("utf-8-sig")
+    given.pop(template, None)
+    return given
+
+
+def _pages_and_pictures(numbers: Sequence[int], files: Mapping[str, bytes]) -> dict[str, bytes]:
+    """Return the pages that the texts of lectures link to, and the pictures that all these show."""
+    texts = [name for name in map(_text, numbers) if name in files]
+    linked = {path for name in texts for path, _ in links.targets(name, files[name])}
+    pages = [
+        path
+        for path in sorted(linked)
+        if path in files and path.endswith(".md") and not _TEXT_OF_A_LECTURE.fullmatch(path)
+    ]
+    readable = {name: files[name] for name in (*texts, *pages)}
+    pictures = {
         path: files[path]
-        for name in map(_text, numbers)
-        for path, is_shown in links.targets(name, files.get(name, b""))
+        for name, content in readable.items()
+        for path, is_shown in links.targets(name, content)
         if is_shown and path in files
+    }
+    return {
+        **{f"texts/{name}": links.without_dead_links(name, readable | pictures) for name in pages},
+        **{f"pictures/{name}": content for name, content in pictures.items()},
     }
 
 
-def example(numbers: Sequence[int]) -> Example | None:
-    """Return a run of the first lecture that has one without a failure, or None."""
-    for config in _first_runs(numbers):
+def _run_to_watch(number: int) -> dict[str, Any] | None:
+    """Return the data of the captioned run, or else of a run of the template without a failure."""
+    if story := captioned_run(current_course()[number]):
+        return data_of(story)
+    for config in _first_runs(number):
         with contextlib.suppress(UsageError):  # it needs more devices, or does not load
             with without_output(), prepared(config, quiet=True) as run:
                 failures = run.go().failures
             if not failures:
-                return Example(config, run_again(config)[0])
+                return run_again(config)[0]
     return None
 
 
-def _first_runs(numbers: Sequence[int]) -> Iterator[RunConfig]:
+def _first_runs(number: int) -> Iterator[RunConfig]:
     course = current_course()
-    for number in numbers:
-        if name := first_algorithm(course, number):
-            declared = course[number].algorithm([name])
-            least, most = declared.devices or (USUAL_DEVICES, _MOST_DEVICES)
-            fewest = min(max(least, USUAL_DEVICES), most)
-            kind = "sync" if declared.in_rounds else "async"
-            for devices in range(fewest, _MOST_DEVICES + 1) if declared.requires else [fewest]:
-                yield RunConfig(number, name, kind, devices, seed=7)
+    if name := first_algorithm(course, number):
+        declared = course[number].algorithm([name])
+        least, most = declared.devices or (USUAL_DEVICES, _MOST_DEVICES)
+        fewest = min(max(least, USUAL_DEVICES), most)
+        kind = "sync" if declared.in_rounds else "async"
+        for devices in range(fewest, _MOST_DEVICES + 1) if declared.requires else [fewest]:
+            yield RunConfig(number, name, kind, devices, seed=7)
+
+
+def _names() -> dict[str, list[dict[str, str]]]:
+    """Return the public names of `Device` and `Medium`, for code completion in the editor."""
+
+    def names(owner: type[Any]) -> list[dict[str, str]]:
+        found = []
+        for name, value in inspect.getmembers(owner):
+            if name.startswith("_"):
+                continue
+            sentence = (inspect.getdoc(value) or "").partition("\n\n")[0].replace("\n", " ")
+            arguments = ""
+            if inspect.isfunction(value):
+                given = list(inspect.signature(value).parameters)[1:]
+                arguments = f"({', '.join(given)})"
+            found.append({"label": name, "detail": arguments, "info": sentence})
+        return found
+
+    return {"self": names(Device), "self.medium": names(Medium)}

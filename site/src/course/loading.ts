@@ -1,0 +1,24 @@
+/** Fetches the course, its lectures and the pages that they link to, each once. */
+
+import type { Course, Lecture } from "./course.js";
+
+const fetched = new Map<string, Promise<unknown>>();
+
+/** The content of a file of the site. After a failure, the next call tries again. */
+function load<Content>(address: string, what: string, read: (response: Response) => Promise<Content>): Promise<Content> {
+  if (!fetched.has(address)) {
+    fetched.set(address, fetch(address).then((response) => (response.ok ? read(response) : Promise.reject())).catch(() => {
+      fetched.delete(address);
+      throw new Error(`${what} cannot be loaded. Check your connection, and reload the page.`);
+    }));
+  }
+  return fetched.get(address) as Promise<Content>;
+}
+
+export const loadCourse = (): Promise<Course> => load("course.json", "The course", (response) => response.json());
+
+export const loadLecture = (number: number): Promise<Lecture> =>
+  load(`lectures/${number}.json`, `Lecture ${number}`, (response) => response.json());
+
+/** The Markdown of a page of the manual, by its path in the course. */
+export const loadPage = (path: string): Promise<string> => load(`texts/${path}`, "This page", (response) => response.text());
