@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 from emulators import input_limits
 from emulators.blame import raise_if_ours
 from emulators.check.guard import raise_mistake
+from emulators.cli.caller import caller, hand_over_run, hand_over_verdict
 from emulators.cli.last_line import print_last
 from emulators.cli.listing import print_if_asked
 from emulators.cli.option_types import devices, natural_number, positive_number, seconds
@@ -23,6 +24,7 @@ from emulators.cli.run_options import (
     add_options_of_run,
     check_options_of_many,
 )
+from emulators.cli.suggestions import used_up
 from emulators.errors import listed
 from emulators.explore import budget
 from emulators.explore.answer import (
@@ -85,7 +87,10 @@ def parser() -> Parser:
 
 
 def _add_search(made: Options) -> None:
-    add_budget(made, "real time that it may take (default: 60)", type=seconds, default=_BUDGET)
+    usual = caller().budget or _BUDGET
+    add_budget(
+        made, f"real time that it may take (default: {usual:g})", type=seconds, default=usual
+    )
     made.add_argument("--strategy", default="auto", metavar="NAME", help=", ".join(STRATEGIES))
     made.add_argument("--depth", type=positive_number, metavar="D", help="at most D moves in a row")
     made.add_argument(
@@ -172,15 +177,14 @@ def main(arguments: list[str]) -> int:
     if options.html is not None:
         from emulators.cli.export import with_page
 
-        kept = options.record is not None
-        return with_page(options, options.html, lambda: _explore(arguments, options, kept))
+        return with_page(options, options.html, lambda: _explore(arguments, options))
     return _explore(arguments, options)
 
 
-def _explore(arguments: list[str], options: argparse.Namespace, kept: bool = True) -> int:
+def _explore(arguments: list[str], options: argparse.Namespace) -> int:
     """Search for a violation, print the answer, and return the exit status.
 
-    Without `kept` the recording is temporary, and the answer does not name it.
+    A recording that nobody has typed is temporary, and the answer does not name it.
     """
     most = options.budget if options.schedule is None else None
     with budget.limited(most):
@@ -203,7 +207,9 @@ def _explore(arguments: list[str], options: argparse.Namespace, kept: bool = Tru
         options.checks = typed or [name] * (name in known)
         example.checks = () if name == "deadlock" else tuple(options.checks)
         options.checks = options.checks or [NO_CHECKS] * is_off
-        example.recording = example.recording if kept else None
+        hand_over_run(example.recording, options.exercises, options.checks)
+        example.recording = example.recording if "record" in options.typed else None
+    hand_over_verdict(verdict_line(answer), answer.tone, _hint(answer, options.budget))
     if not options.json:
         for line in (
             *lines(answer, not options.quiet),
@@ -218,6 +224,13 @@ def _explore(arguments: list[str], options: argparse.Namespace, kept: bool = Tru
         print_last(verdict_line(answer), answer.tone)
     write_json(options, as_dict(answer))
     return 1 if example is not None and example.unsaved else status(answer)
+
+
+def _hint(answer: Answer, budget: float) -> str:
+    """Return what to try after a search."""
+    if answer.counterexample is not None:
+        return answer.counterexample.violation.hint
+    return used_up(budget) if answer.ended == "time" else ""
 
 
 def _ask(

@@ -10,6 +10,8 @@ from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 
+from emulators.check.judgement import BAD, GOOD, OPEN
+from emulators.cli.caller import hand_over_verdict
 from emulators.cli.case_crew import Crew
 from emulators.cli.closed_pipe import outlive_reader
 from emulators.cli.option_types import number_of_seeds, path, positive_number, whole_number
@@ -105,7 +107,16 @@ def _grade_one(options: argparse.Namespace) -> int:
         print(FORMS["json"](report).rstrip())
     for form, file in _files(options).items():
         write(report, form, file)
+    hand_over_verdict(terminal.summary(report), _tone(report))
     return report.status
+
+
+def _tone(report: Report) -> str:
+    """Return the tone of a grade: good only if no point is missing, apart from the bonus."""
+    if report.status:
+        return BAD
+    is_full = all(verdict.earns or verdict.case.bonus for verdict in report.verdicts)
+    return GOOD if is_full else OPEN
 
 
 def _files(options: argparse.Namespace) -> dict[str, Path]:

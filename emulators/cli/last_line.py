@@ -11,7 +11,7 @@ from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.trace.console_and_log_files import colored
 
 VERDICT_FILE = "TEACHING_FRAMEWORK_VERDICT"
-"""Variable of the environment: a file for text and tone, which start window and site read."""
+"""Variable of the environment: a file for text and tone, which the start window reads."""
 _COLORS = {GOOD: "green", BAD: "red", OPEN: "yellow"}
 
 

@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from emulators import input_limits
+from emulators.cli.caller import caller, hand_over_verdict
 from emulators.cli.commands import COMMANDS, all_commands
 from emulators.cli.course_option import course_of
 from emulators.course.catalog import current_course
@@ -29,10 +30,14 @@ def main(arguments: Sequence[str] | None = None) -> int:
             sys.stdout.flush()
         return status
     except UsageError as error:
+        caller().refusal = error
         print(f"{PROGRAM}: {_one_line(str(error))}", file=sys.stderr)
         return 2
     except MemoryError:
-        print(f"{PROGRAM}: there is not enough memory for this; try a smaller run", file=sys.stderr)
+        caller().refusal = lack = UsageError(
+            "there is not enough memory for this; try a smaller run"
+        )
+        print(f"{PROGRAM}: {lack}", file=sys.stderr)
         return 2
     except KeyboardInterrupt:
         print("Interrupted", file=sys.stderr)
@@ -60,7 +65,9 @@ def _explain(error: Exception) -> int:
         raise error
     from emulators.blame import fault
 
-    print(fault(error), file=sys.stderr)
+    failure = fault(error)
+    hand_over_verdict(failure.headline, "bad", failure.hint)
+    print(failure, file=sys.stderr)
     return 1
 
 
@@ -140,6 +147,7 @@ def _command(given: list[str], arguments_of_process: bool) -> int:
     if given == ["--help", "all"]:
         given = ["--help"]
     name, *options = ["run", *given] if given[0].startswith("-") else given
+    caller().admit(name)
     if name == "run":
         return _run(options, arguments_of_process)
     described = COMMANDS.get(name) or all_commands().get(name)

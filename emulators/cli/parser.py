@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from itertools import pairwise
 from typing import TYPE_CHECKING, Any, NoReturn
 
+from emulators.cli.caller import caller
 from emulators.cli.closed_pipe import outlive_reader
 from emulators.cli.commands import all_commands
 from emulators.cli.option_types import output_path, path, python_file
@@ -52,6 +53,7 @@ class Parser(argparse.ArgumentParser):
             self._refuse(unknown[0], list(arguments))
         given = [one for one in self._actions if _is_given(one, options)]
         options.typed = {one.dest: _name(one) for one in reversed(given)}
+        caller().adjust(self._command, options)
         if any(one.type is output_path for one in given):
             outlive_reader()
         return options

@@ -13,6 +13,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from emulators.check.election import leader_of
+from emulators.check.judgement import BAD, GOOD
+from emulators.cli.caller import hand_over_run, hand_over_verdict
 from emulators.cli.folded_output import FoldedOutput
 from emulators.cli.options_to_config import config_from, prepare_data
 from emulators.cli.parser import warn_of_ignored
@@ -70,6 +72,7 @@ def _run_in_its_way(options: argparse.Namespace) -> int:
             return _check_determinism(config)
         config = with_promises(config)
         prepare_data(config)
+        hand_over_run(options.replay or options.record, options.exercises, options.checks)
         try:
             if config.type in REAL and recorded is None:
                 from emulators.cli.run_processes import run_real
@@ -269,13 +272,14 @@ def _check_determinism(config: RunConfig) -> int:
     announce(config, None)
     difference = first_difference(config)
     if difference:
-        print(difference)
-        print(
-            "The program brings in decisions of its own: look for the order of a set of objects, "
-            "id(), os.urandom or a real clock"
-        )
+        text = "The program brings in decisions of its own"
+        hint = "look for the order of a set of objects, id(), os.urandom or a real clock"
+        hand_over_verdict(text, BAD, hint)
+        print(f"{difference}\n{text}: {hint}")
         return 1
-    print("Deterministic: two runs with this seed are the same, event for event")
+    text = "Deterministic: two runs with this seed are the same, event for event"
+    hand_over_verdict(text, GOOD)
+    print(text)
     return 0
 
 

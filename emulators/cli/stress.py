@@ -10,13 +10,21 @@ from dataclasses import replace
 from typing import Any
 
 from emulators.check.judgement import BAD, OPEN
+from emulators.cli.caller import hand_over_run, hand_over_verdict
 from emulators.cli.last_line import print_last
 from emulators.cli.listing import print_if_asked
 from emulators.cli.options_to_config import config_from, prepare_data
 from emulators.cli.parser import write_json
 from emulators.cli.signal_handlers import ENDINGS, handling, suspend
-from emulators.cli.stress_options import bounds_from, check_options, models_from, parser
+from emulators.cli.stress_options import (
+    bounds_from,
+    check_options,
+    models_from,
+    parser,
+    usual_budget,
+)
 from emulators.cli.stuck_run import OutputOfOneThread, last_words
+from emulators.cli.suggestions import used_up
 from emulators.course.declaration import FAULTS
 from emulators.errors import SourceLocation
 from emulators.explore.answer import commands
@@ -33,8 +41,6 @@ from emulators.stress.series import Attacker
 from emulators.stress.story import save, story_of
 from emulators.usage_error import UsageError
 
-_BUDGET = 30.0
-"""Real seconds of a search that has no other limit."""
 _SHORTENING = "Making it short"
 _STATUSES = {words.UNBROKEN: 0, words.BROKEN: 1, words.UNKNOWN: 3}
 
@@ -88,7 +94,9 @@ class _Command:
 
     def __init__(self, arguments: list[str], options: argparse.Namespace) -> None:
         self._arguments, self._options = arguments, options
-        self._is_kept = options.record is not None
+        self._is_kept = "record" in options.typed
+        has_limit = options.runs is not None or options.budget is not None
+        self._budget = options.budget if has_limit else usual_budget()
         self._is_brief = options.quiet or options.json
         self._patience, self._stdout = _Patience(), sys.stdout
 
@@ -106,9 +114,7 @@ class _Command:
         self._end(text, BAD, {"verdict": words.BROKEN, "find": None})
 
     def _answer(self, models: Sequence[Model]) -> Answer:
-        options = self._options
-        has_limit = options.runs is not None or options.budget is not None
-        budget = options.budget if has_limit else _BUDGET
+        options, budget = self._options, self._budget
         with self._patience.for_runs("Searching", options.runs, budget) as go_on:
             answer = stress(
                 models,
@@ -136,7 +142,7 @@ class _Command:
         if answer.find is not None:
             result["find"] = self._show(answer.find, self._again(answer))
         elif answer.found is not None:
-            self._say([_NOT_DETERMINISTIC])
+            self._say([f"  try: {_NOT_DETERMINISTIC}"])
         elif answer.tally.runs and not answer.tally.todos:
             self._say(
                 [
@@ -145,8 +151,15 @@ class _Command:
                     f"  {command(*self._again(answer))}",
                 ]
             )
-        self._end(words.last_line(answer), words.tone_of(answer), result)
+        self._end(words.last_line(answer), words.tone_of(answer), result, self._hint(answer))
         return 130 if self._patience.is_over and answer.found is None else _STATUSES[verdict]
+
+    def _hint(self, answer: Answer) -> str:
+        """Return what to try after a search."""
+        if answer.found is not None:
+            return answer.find.run.flaw.violation.hint if answer.find else _NOT_DETERMINISTIC
+        is_complete = answer.tally.todos or answer.tally.runs == self._options.runs
+        return "" if is_complete or self._budget is None else used_up(self._budget)
 
     def _shorten(self) -> int:
         """Make the run of a seed or a recording short, and print it."""
@@ -185,6 +198,8 @@ class _Command:
                 *words.find_lines(find, None if options.quiet else story, options.show_all),
                 sep="\n",
             )
+        if is_saved:
+            hand_over_run(options.record, options.exercises, find.checks)
         if is_saved and self._is_kept:
             self._say(commands(options.record, config.exercises, find.checks))
         else:
@@ -212,7 +227,8 @@ class _Command:
         if not self._is_brief:
             print(*lines, sep="\n", flush=True)
 
-    def _end(self, text: str, tone: str, result: dict[str, Any]) -> None:
+    def _end(self, text: str, tone: str, result: dict[str, Any], hint: str = "") -> None:
+        hand_over_verdict(text, tone, hint)
         is_early = self._patience.is_over
         if is_early:
             print("Interrupted: this is the answer so far", file=sys.stderr)
@@ -222,7 +238,7 @@ class _Command:
 
 
 _NOT_DETERMINISTIC = (
-    "  try: look for the order of a set of objects, id(), os.urandom, a real clock, or a file"
+    "look for the order of a set of objects, id(), os.urandom, a real clock, or a file"
 )
 
 

@@ -8,6 +8,7 @@ from typing import Any
 
 from emulators import input_limits
 from emulators.cli import option_types as types
+from emulators.cli.caller import caller
 from emulators.cli.options_to_config import config_from, prepare_data
 from emulators.cli.parser import Parser, add_budget, warn_of_ignored
 from emulators.cli.run_options import OF_ONE_RUN, add_options_of_run, check_options_of_many
@@ -22,6 +23,11 @@ _IGNORED = ("log", "hosts", "index")
 _OF_SEARCH = ("runs", "budget", "jobs", "cluster")
 _ASSUMED = ("most_crashes", "most_liars", "longest_delay")
 _TYPES = ("async", "sync")
+
+
+def usual_budget() -> float:
+    """Return the real seconds of a search that has no other limit."""
+    return caller().budget or 30.0
 
 
 def parser() -> Parser:
@@ -80,7 +86,9 @@ def parser() -> Parser:
     )
     add("--runs", type=types.positive_number, metavar="N", help="at most N runs")
     add_budget(
-        group, "real time for the search (default: 30, or no limit with --runs)", type=types.seconds
+        group,
+        f"real time for the search (default: {usual_budget():g}, or no limit with --runs)",
+        type=types.seconds,
     )
     add(
         "--jobs",

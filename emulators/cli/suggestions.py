@@ -117,3 +117,8 @@ def _algorithms_in(file: str) -> list[str]:
 
 def _usual(lecture: Lecture, found: list[str]) -> str:
     return next((name for name in found if name in lecture.networks), found[0])
+
+
+def used_up(budget: float) -> str:
+    """Return the hint for a search that has found nothing in so many seconds."""
+    return f"its time of {budget:g} s is used up; with --budget {3 * budget:g} it searches longer"

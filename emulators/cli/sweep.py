@@ -9,7 +9,7 @@ import argparse
 import math
 import statistics
 import sys
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from itertools import product
 from numbers import Real
@@ -18,7 +18,9 @@ from typing import Any
 from emulators import input_limits
 from emulators.blame import raise_if_ours
 from emulators.check.guard import raise_mistake
+from emulators.check.judgement import BAD, OPEN
 from emulators.check.tally import Tally, tally_lines
+from emulators.cli.caller import TableRow, hand_over_table, hand_over_verdict
 from emulators.cli.listing import print_if_asked
 from emulators.cli.option_types import number_of_seeds
 from emulators.cli.options_to_config import config_from, prepare_data
@@ -113,12 +115,13 @@ def main(arguments: list[str]) -> int:
         interrupted = True
     if rows or not interrupted:
         _print(config, seeds, rows, options)
+        _hand_over(config, rows, todos)
     for text in todos:
         print(f"Not implemented yet: {text}", file=sys.stderr)
     if interrupted:
         print(f"Interrupted after {len(rows)} of {len(grid)} rows", file=sys.stderr)
         return 130
-    return 1 if any(row.failed or any(tally.is_bad for tally in row.tallies) for row in rows) else 0
+    return 1 if any(row.is_bad for row in rows) else 0
 
 
 def _measures(asked: str | None, config: RunConfig, point: Point) -> list[str]:
@@ -195,6 +198,21 @@ def _print(config: RunConfig, seeds: int, rows: list[Row], options: argparse.Nam
     failed = sum(row.failed for row in rows)
     if failed:
         print(f"{failed} of {seeds * len(rows)} runs failed", file=sys.stderr)
+
+
+def _hand_over(config: RunConfig, rows: list[Row], todos: Collection[str]) -> None:
+    columns, *cells = _table(rows)
+    tones = [BAD if row.is_bad else OPEN for row in rows]
+    hand_over_table(columns, map(TableRow, cells, tones))
+    failed = sum(row.failed for row in rows)
+    violated = {tally.name: None for row in rows for tally in row.tallies if tally.is_bad}
+    notes = [
+        f"Measured {sum(row.runs for row in rows):,} runs of {config.algorithm}",
+        *([f"{failed:,} of them failed"] if failed else []),
+        *(f"{name} is violated" for name in violated),
+        *(f"not implemented yet: {text}" for text in todos),
+    ]
+    hand_over_verdict("; ".join(notes), BAD if BAD in tones else OPEN)
 
 
 def _as_dict(config: RunConfig, seeds: int, rows: list[Row]) -> dict[str, Any]:
@@ -329,6 +347,11 @@ class Row:
     failed: int = 0
     tallies: Sequence[Tally] = ()
 
+    @property
+    def is_bad(self) -> bool:
+        """Whether one of its runs has failed, or violates a property."""
+        return bool(self.failed) or any(tally.is_bad for tally in self.tallies)
+
     def as_dict(self) -> dict[str, Any]:
         """Return the row as a dictionary for JSON."""
         return {
@@ -344,13 +367,16 @@ class Row:
 
 def table_lines(rows: Sequence[Row]) -> Iterator[str]:
     """Return the table as lines of text with aligned columns."""
-    cells = [_heading(rows[0]), *map(_cells, rows)]
-    if not any(row.published for row in rows):
-        cells = [row[:-1] for row in cells]
+    cells = _table(rows)
     widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
     for row in cells:
         padded = (cell.rjust(width) for cell, width in zip(row, widths, strict=True))
         yield "  ".join(padded).rstrip()
+
+
+def _table(rows: Sequence[Row]) -> list[list[str]]:
+    cells = [_heading(rows[0]), *map(_cells, rows)]
+    return cells if any(row.published for row in rows) else [row[:-1] for row in cells]
 
 
 def _heading(row: Row) -> list[str]:

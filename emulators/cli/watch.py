@@ -9,6 +9,7 @@ import textwrap
 from pathlib import Path
 
 from emulators.cli import run_options
+from emulators.cli.caller import caller, has_caller
 from emulators.cli.display_check import has_window
 from emulators.cli.option_types import output_path, whole_number
 from emulators.cli.options_to_config import config_from, prepare_data
@@ -53,6 +54,8 @@ def main(arguments: list[str]) -> int:
     if options.html:
         _write(options.html, page(data_of(story)).encode())
         confirm(options, f"Written: {options.html}")
+    elif has_caller():
+        caller().run = story
     elif not options.record or options.gui is not None:
         with hidden():
             return _play(story, options.gui)

@@ -8,8 +8,16 @@ from typing import Any
 
 import msgspec
 
+from emulators.picture.packing import packed
+from emulators.picture.story import Story, illustrated
+
 PLAYER = Path(__file__).with_name("player.html")
 """The page without a run, built from `player/`."""
+
+
+def page_of(story: Story) -> str:
+    """Return the HTML page of a story."""
+    return page({"title": story.title, "about": story.about, "story": packed(illustrated(story))})
 
 
 def page(data: dict[str, Any]) -> str:

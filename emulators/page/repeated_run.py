@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -9,7 +11,7 @@ from typing import Any
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import RunConfig
 from emulators.runs.recording_reader import check_damage, read_recording
-from emulators.runs.run import config_of, prepared
+from emulators.runs.run import Result, config_of, prepared
 from emulators.runs.stepper import without_output
 from emulators.runs.unasked import with_promises
 from emulators.simulation.watchdog import rare_garbage_collection
@@ -23,6 +25,14 @@ def run_again(
 
     Data that are not `for_page` serve all other formats.
     """
+    with _repeated(config, recorded, for_page) as (recorder, result):
+        return recorder.data(result), result.departure
+
+
+@contextlib.contextmanager
+def _repeated(
+    config: RunConfig, recorded: Recorded | None, for_page: bool
+) -> Iterator[tuple[RunRecorder, Result]]:
     recorder = RunRecorder(explains=True)
     if not for_page:
         recorder.leave_out_devices()
@@ -32,8 +42,7 @@ def run_again(
         prepared(config, replay=recorded, observers=[recorder], quiet=True) as run,
     ):
         recorder.watch(run.emulator, config.declaration.picture)
-        result = run.go()
-        return recorder.data(result), result.departure
+        yield recorder, run.go()
 
 
 def recorded_data(
@@ -47,13 +56,19 @@ def recorded_data(
 
     Without `checks` it is judged by its promises.
     """
-    recorded = read_recording(recording, exercises)
-    try:
+    with replayed(recording, exercises, checks, for_page=for_page) as (recorder, result):
+        return recorder.data(result), result.departure
+
+
+@contextlib.contextmanager
+def replayed(
+    recording: Path, exercises: Path | None, checks: tuple[str, ...], *, for_page: bool = True
+) -> Iterator[tuple[RunRecorder, Result]]:
+    """Context manager: replay a recording silently; yield what has watched it, and its result."""
+    with contextlib.closing(read_recording(recording, exercises)) as recorded:
         config = config_of(recorded.header, exercises)
         judged = with_promises(replace(config, checks=checks))
-        data, divergence = run_again(judged, recorded, for_page=for_page)
-        if divergence:
+        with _repeated(judged, recorded, for_page) as (recorder, result):
+            yield recorder, result
+        if result.departure:
             check_damage(config, recorded)
-        return data, divergence
-    finally:
-        recorded.close()

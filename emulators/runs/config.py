@@ -22,6 +22,7 @@ from emulators.course.property_registry import choose_properties, declared, prop
 from emulators.course.roles import count_roles_anew, is_system, role_tables, roles_in
 from emulators.Device import Device
 from emulators.errors import (
+    SourceLocation,
     Unresponsive,
     UsageError,
     describe,
@@ -182,6 +183,11 @@ class RunConfig:
             messages=default.messages if self.max_messages is None else self.max_messages,
         )
 
+    def in_steps(self) -> RunConfig:
+        """Return the configuration of the same run, seen step by step."""
+        synchronous = self.synchronous if self.type == "stepping" else self.type == "sync"
+        return replace(self, type="stepping", synchronous=synchronous)
+
     def options(self) -> dict[str, Any]:
         """Return the arguments for the constructor of the emulator."""
         options: dict[str, Any] = {"fifo": self.fifo}
@@ -266,6 +272,14 @@ class UnknownAlgorithm(UsageError):
     """Raised if an exercise file has no class with the name of the algorithm."""
 
 
+class UnloadableFile(UsageError):
+    """Raised if an exercise file cannot be parsed or executed; `place` is the line to blame."""
+
+    def __init__(self, text: str, place: SourceLocation | None = None) -> None:
+        super().__init__(text)
+        self.place = place
+
+
 def check_options(config: RunConfig) -> None:
     """Raise `UsageError` for the mistakes in a configuration that no exercise file can cause."""
     if config.type not in (types := (*EMULATORS, *REAL)):
@@ -306,12 +320,12 @@ def _check_file(config: RunConfig, path: Path, source: bytes) -> None:
     try:
         known = find_algorithms(path)
     except SyntaxError as error:
-        raise UsageError(_syntax(path, error)) from None
+        raise _syntax(path, error) from None
     if config.algorithm not in known and not _is_defined(path, config.algorithm):
         raise UnknownAlgorithm(_unknown(config, known))
 
 
-def _syntax(path: Path, error: SyntaxError) -> str:
+def _syntax(path: Path, error: SyntaxError) -> UnloadableFile:
     text = (error.text or "").strip()
     where = _shown(path) + (f", line {error.lineno}" if error.lineno else "")
     with contextlib.suppress(OSError):
@@ -320,7 +334,8 @@ def _syntax(path: Path, error: SyntaxError) -> str:
         cut = "indented block" in error.msg or not source.endswith(b"\n")
         if (at_end and cut) or "null bytes" in error.msg:
             text += " (here the file ends: is it saved completely?)"
-    return f"{where}: {error.msg}" + (f": {text}" if text else "")
+    place = SourceLocation(_shown(path), error.lineno, "the file") if error.lineno else None
+    return UnloadableFile(f"{where}: {error.msg}" + (f": {text}" if text else ""), place)
 
 
 def _shown(path: Path) -> str:
@@ -447,16 +462,16 @@ def load(config: RunConfig, program: Program | None = None) -> tuple[Loader, Mod
         with watchdog.Watchdog(_Loading()):
             module = loader.load(path.stem)
     except SyntaxError as error:
-        raise UsageError(_syntax(Path(error.filename or path), error)) from None
+        raise _syntax(Path(error.filename or path), error) from None
     except (Exception, SystemExit, Unresponsive) as error:
         place = location_of_error(error)
         where = f"{place}" if place else _shown(path)
         if (package := missing_package(error)) and place:
-            raise UsageError(f"{place.file}, line {place.line}: {package}") from None
+            raise UnloadableFile(f"{place.file}, line {place.line}: {package}", place) from None
         what = f"{describe(error)}{_missing(error)}"
         if place and "input(" in place.source:
             what += "; nobody can answer input() here: write the value into the file"
-        raise UsageError(f"{where}: the file cannot be loaded: {what}") from None
+        raise UnloadableFile(f"{where}: the file cannot be loaded: {what}", place) from None
     _apply_settings(config, loader)
     kind = getattr(module, config.algorithm, None)
     if kind is None:

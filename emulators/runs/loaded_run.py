@@ -14,6 +14,7 @@ from emulators.course.given_code import GivenCode
 from emulators.kernel.decisions import draw_seed
 from emulators.kernel.scheduler import Scheduler, active
 from emulators.network.scenario import byzantine_devices
+from emulators.runs.advice import FirstTodo
 from emulators.runs.config import RunConfig, load, network_of
 from emulators.runs.unasked import PATIENCE, FirstSourceLocations, promised_properties
 from emulators.simulation.simulation import Simulation
@@ -58,7 +59,7 @@ class LoadedRun:
         """
         config = self._config
         is_given = GivenCode(config.lecture).is_given
-        watching = [*observers, *(self._witnesses if source_lines else ())]
+        watching = [*observers, FirstTodo(), *(self._witnesses if source_lines else ())]
         for observer in watching:
             if isinstance(observer, SourceLocations):
                 observer.is_given = is_given

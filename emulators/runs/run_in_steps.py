@@ -34,8 +34,7 @@ def in_steps(
     from emulators.runs.stepper import Stepper
 
     check(config)
-    synchronous = config.synchronous if config.type == "stepping" else config.type == "sync"
-    config, seed = with_seed(replace(config, type="stepping", synchronous=synchronous))
+    config, seed = with_seed(config.in_steps())
 
     def make(
         seed: int, actions: list[Action], observers: list[object], program: Program

@@ -1,0 +1,87 @@
+"""Commands for the page: each is done as on the command line, and answered with data."""
+
+from __future__ import annotations
+
+import tempfile
+from pathlib import Path
+
+from emulators.browser.handles import handle_of
+from emulators.browser.messages import Command, Outcome, Row, Run, Table
+from emulators.browser.site_caller import SiteCaller
+from emulators.browser.verdicts import refusal, verdict_from
+from emulators.check.judgement import BAD, GOOD, OPEN
+from emulators.cli.caller import Caller, Ending, RecordedRun
+from emulators.cli.main import main
+from emulators.page.html_page import page_of
+from emulators.page.repeated_run import replayed
+from emulators.runs.advice import advice_on
+from emulators.runs.verdict import verdict_of
+from emulators.start.progress import Progress
+from emulators.usage_error import UsageError, warn
+
+
+def do(request: Command) -> Outcome:
+    """Do a command, which prints what it always does; return its verdict, run and table."""
+    with tempfile.TemporaryDirectory() as folder:
+        site = SiteCaller(Path(folder))
+        with site.listening():
+            status = _status_of(request.words)
+        if site.refusal is not None:
+            return Outcome(refusal(site.refusal))
+        ending, run = _with_run(site)
+    ending = ending or _without_verdict(status)
+    hint = "; ".join(filter(None, [ending.hint, *site.remarks]))
+    return Outcome(verdict_from(ending._replace(hint=hint), site.score), run, _table(site))
+
+
+def _status_of(words: list[str]) -> int:
+    try:
+        return main(words)
+    except SystemExit as end:  # as after --help
+        if isinstance(end.code, str):
+            print(end.code)
+        return int(bool(end.code))
+
+
+def _without_verdict(status: int) -> Ending:
+    if status:
+        return Ending("The command has not succeeded: the log says why", BAD)
+    return Ending("The answer is in the log", OPEN)
+
+
+def _with_run(site: Caller) -> tuple[Ending | None, Run | None]:
+    """Return how a command has ended, and the run that it has handed over."""
+    ending, run = site.verdict, site.run
+    if run is None:
+        return ending, None
+    if not isinstance(run, RecordedRun):
+        return ending or Ending(f"{run.title}: {run.about}", OPEN), Run(page_of(run))
+    try:
+        with Progress("Drawing the run"):
+            return _replayed(run, ending)
+    except UsageError as error:
+        warn(f"the run cannot be shown: {error}")
+        return ending, None
+
+
+def _replayed(run: RecordedRun, ending: Ending | None) -> tuple[Ending, Run]:
+    """Return the page of a recording. Its replay tells what an `ending` leaves open."""
+    recording, exercises, checks = run
+    with replayed(recording, exercises, tuple(checks)) as (recorder, result):
+        verdict = verdict_of(result)
+        story = recorder.story(result, verdict)
+    ending = ending or Ending(str(verdict), verdict.tone)
+    if result.departure:
+        warn(f"the picture ends early: {result.departure}")
+        return ending, Run(page_of(story))
+    if ending.tone != GOOD:
+        hint, place = advice_on(result.emulator)
+        ending = ending._replace(hint=ending.hint or hint, place=ending.place or place)
+    return ending, Run(page_of(story), None, handle_of(recording, checks, exercises))
+
+
+def _table(site: Caller) -> Table | None:
+    if site.table is None:
+        return None
+    columns, rows = site.table
+    return Table((*columns,), tuple(Row((*row.cells,), row.tone, (*row.command,)) for row in rows))

@@ -1,0 +1,70 @@
+"""Handle of a run: a text with all that is needed to make it again, and to act in it."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+
+import msgspec
+
+from emulators.kernel.decisions import Decision
+from emulators.runs.config import REAL, RunConfig
+from emulators.runs.recording_header import config_of
+from emulators.runs.recording_reader import following
+from emulators.runs.unasked import with_promises
+from emulators.simulation.stepping_emulator import Action
+from emulators.trace.recording import Header, Recorded
+
+
+class Deed(msgspec.Struct, array_like=True):
+    """An action in a run, and the step from which on its picture shows it."""
+
+    action: Action
+    shown: int
+
+
+class Handle(msgspec.Struct):
+    """A run as the `header` of its recording has it, with `deeds` in place of its actions.
+
+    `decisions` are those that come from no seed.
+    """
+
+    header: Header
+    checks: list[str]
+    exercises: str | None
+    decisions: list[Decision]
+    deeds: list[Deed]
+
+    def __str__(self) -> str:
+        return msgspec.json.encode(self).decode()
+
+    def config(self) -> RunConfig:
+        """Return the run in single steps, which goes on where its recording was cut off."""
+        config = config_of(self.header, None if self.exercises is None else Path(self.exercises))
+        in_steps = replace(
+            config.in_steps(),
+            checks=tuple(self.checks),
+            decisions=tuple(self.decisions),
+            actions=tuple(deed.action for deed in self.deeds),
+            steps=None,
+            plan=config.plan and config.plan._replace(moves=None),
+        )
+        return with_promises(in_steps)
+
+
+def handle_of(recording: Path, checks: Sequence[str], exercises: Path | None = None) -> str:
+    """Return the handle of a recorded run, or an empty text if nobody can act in it.
+
+    It is judged by `checks`, or else by its promises. `exercises` is where its program is, if not
+    in the usual place.
+    """
+    with contextlib.closing(Recorded(recording)) as recorded:
+        header = recorded.header
+        config = following(config_of(header, exercises), recorded)
+    if config.type in REAL or config.real_run is not None:
+        return ""
+    deeds = [Deed(action, action.step) for action in config.actions]
+    folder = None if exercises is None else str(exercises)
+    return str(Handle(header, [*checks], folder, [*config.decisions], deeds))

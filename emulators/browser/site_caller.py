@@ -1,0 +1,99 @@
+"""The site as the caller of commands: what it refuses, and how it changes their options."""
+
+from __future__ import annotations
+
+import argparse
+from pathlib import Path
+
+from emulators.cli.caller import Caller
+from emulators.runs.config import REAL
+from emulators.usage_error import UsageError, warn
+
+_EDITOR = "here you write in the editor, and the menu File saves your program"
+_SIMULATED = "here the devices are simulated, with --type sync or async"
+_PICTURE = "here you step through every run in its picture"
+_OWN_WORK = "here grade --lecture N tests your own program"
+_INSTEAD_OF_COMMANDS = {
+    "setup": "here all is ready, and works offline after the first visit",
+    "new": _EDITOR,
+    "handout": _EDITOR,
+    "site": "here you are on one already",
+    "keys": _SIMULATED,
+    "join": _SIMULATED,
+    "export": "here --replay FILE shows a recording",
+}
+_INSTEAD_OF_OPTIONS = {
+    "gui": _PICTURE,
+    "remote": _PICTURE,
+    "hosts": _SIMULATED,
+    "index": _SIMULATED,
+    "cluster": "here all runs are made in your browser, if you leave it out",
+    **dict.fromkeys(("submissions", "gradebook", "results", "decisions", "again"), _OWN_WORK),
+    **dict.fromkeys(("fill", "feedback", "gradescope", "classroom", "classroom50"), _OWN_WORK),
+    **dict.fromkeys(("mutants", "mutant_seeds"), _OWN_WORK),
+}
+"""By the names that options have when they are read."""
+_FILES = ("html", "log", "json_file", "junit")
+"""Options for files that no other command reads."""
+_RECORDING = ("run", "explore", "stress")
+
+
+class SiteCaller(Caller):
+    """Caller for a browser, which has one process, no window, and no files that a student sees.
+
+    Runs are recorded in a `folder`. `remarks` say what has become of the files that were asked for.
+    """
+
+    budget = 20.0
+
+    def __init__(self, folder: Path) -> None:
+        super().__init__()
+        self._folder = folder
+        self.remarks: list[str] = []
+
+    def admit(self, command: str) -> None:
+        """Refuse a command that needs an installation."""
+        if command in _INSTEAD_OF_COMMANDS:
+            raise _needs_installation(f"The command {command}", _INSTEAD_OF_COMMANDS[command])
+
+    def adjust(self, command: str, options: argparse.Namespace) -> None:
+        """Refuse options that need an installation, and let a command record its run."""
+        _refuse(command, options)
+        self._leave_out_files(options)
+        if "jobs" in options:
+            if (options.jobs or 1) > 1:
+                warn("--jobs is ignored in a browser, which has one process")
+            options.jobs = 1
+        if command == "run" and options.type == "stepping":
+            options.type = None
+        if command in _RECORDING and options.record is None:
+            has_its_own = command == "run" and (options.replay or options.check_determinism)
+            options.record = None if has_its_own else self._folder / "run.jsonl"
+
+    def _leave_out_files(self, options: argparse.Namespace) -> None:
+        for name in _FILES:
+            if name in options.typed:
+                setattr(options, name, None)
+                self.remarks.append(
+                    f"{options.typed[name]} has written nothing, because the site cannot give you "
+                    "files"
+                )
+        if "record" in options.typed:
+            self.remarks.append(
+                f"{options.record} is no file on your computer: --replay finds it until you press "
+                "Stop or leave the page"
+            )
+
+
+def _refuse(command: str, options: argparse.Namespace) -> None:
+    if getattr(options, "type", None) in REAL:
+        raise _needs_installation(f"--type {options.type}", _SIMULATED)
+    for name, typed in options.typed.items():
+        if name in _INSTEAD_OF_OPTIONS and getattr(options, name) is not False:
+            raise _needs_installation(typed, _INSTEAD_OF_OPTIONS[name])
+    if command == "watch" and options.record:
+        raise _needs_installation("--record", "here watch plays the run that is stored")
+
+
+def _needs_installation(what: str, instead: str) -> UsageError:
+    return UsageError(f"{what} needs an installation on your computer; {instead}")

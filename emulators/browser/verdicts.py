@@ -1,0 +1,31 @@
+"""Verdicts for the page, from what a command has handed over."""
+
+from __future__ import annotations
+
+from emulators.browser.messages import Place, Verdict
+from emulators.check.judgement import BAD, GOOD, OPEN
+from emulators.cli.caller import Ending
+from emulators.errors import is_library_file
+from emulators.runs.config import UnloadableFile
+from emulators.usage_error import UsageError
+
+_LONGEST = 1200
+"""Characters of a verdict; an exception or an input that it quotes may have any number."""
+
+
+def verdict_from(ending: Ending, score: Ending | None = None) -> Verdict:
+    """Return the verdict of a command, after the score of its run if it has one."""
+    text, tone, hint, place = ending
+    if score is not None:
+        text = f"{score.text.rstrip('.')}. {text}"
+        tone = min(tone, score.tone, key=(BAD, OPEN, GOOD).index)
+    text = text if len(text) <= _LONGEST else f"{text[:_LONGEST]} …"
+    if place is None or is_library_file(place.file):
+        return Verdict(text, tone, hint)
+    return Verdict(text, tone, hint, Place(place.file, place.line))
+
+
+def refusal(error: UsageError) -> Verdict:
+    """Return the verdict on what could not begin."""
+    place = error.place if isinstance(error, UnloadableFile) else None
+    return verdict_from(Ending(" ".join(str(error).split()), BAD, "", place))

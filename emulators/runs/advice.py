@@ -1,0 +1,39 @@
+"""Advice on a run that is not right: what to try, and the line of the program to look at."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from emulators.errors import DEADLOCK, SourceLocation
+from emulators.trace.events import Observer, RawEvent
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+
+class FirstTodo(Observer):
+    """Observer that keeps the `place` of the first part that a run has found missing."""
+
+    place: SourceLocation | None = None
+
+    def on_todo(self, event: RawEvent) -> None:
+        """Note where it is."""
+        _, file, line = event[3]
+        self.place = self.place or SourceLocation(file, line, "")
+
+
+def advice_on(run: Simulation) -> tuple[str, SourceLocation | None]:
+    """Return a hint and a line for what the verdict of a run names first; either may be missing."""
+    if run.todos:
+        seen = (observer.place for observer in run.observers if isinstance(observer, FirstTodo))
+        return "", next(seen, None)
+    waiting = next(filter(None, run.standing.values()), None)
+    if run.failures:
+        first = run.failures[0]
+        return first.hint, waiting if first.problem == DEADLOCK else first.place
+    violations = [*filter(None, (guard.judge.violation for guard in run.properties))]
+    if not violations:
+        return "", None
+    cause = min(violations, key=lambda violation: violation.at_end)
+    _, sending = run.findings.last_sender or (None, None)
+    return cause.hint, (sending or waiting) if cause.at_end else None
