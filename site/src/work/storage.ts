@@ -2,25 +2,32 @@
 
 /** The names in one of the browser's storages that begin with a prefix. Nothing here throws. */
 export class Store {
-  /** Removes something that can be spared, when the storage is full; returns whether there was anything. */
-  makeRoom = (): boolean => false;
+  /** Returns the names whose values give way when the storage is full, in that order. */
+  spare = (): string[] => [];
   /** What the browser has refused, and what it had under that name at the time. */
   readonly #held = new Map<string, { value: string; before: string | null }>();
 
   constructor(private readonly open: () => Storage, private readonly prefix: string) {}
 
   get(key: string): string | null {
-    const value = this.#try((storage) => storage.getItem(this.prefix + key)) ?? null;
+    const value = this.#read(key);
     const held = this.#held.get(key);
     return held?.before === value ? held.value : value;
   }
 
   /** Store a value; return whether it will outlast the page. */
   set(key: string, value: string): boolean {
-    this.#held.delete(key);
-    do if (this.#try((storage) => (storage.setItem(this.prefix + key, value), true))) return true;
-    while (!this.isBlocked && this.makeRoom());
-    this.#held.set(key, { value, before: this.get(key) });
+    if (this.#write(key, value)) return true;
+    const moved: [string, string][] = [];
+    for (const other of this.spare().filter((name) => name !== key && !this.isHeld(name))) {
+      const spared = this.get(other) ?? "";
+      this.remove(other);
+      this.#hold(other, spared);
+      moved.push([other, spared]);
+      if (this.#write(key, value)) return true;
+    }
+    for (const [other, spared] of moved) this.#write(other, spared); // they gave way in vain
+    this.#hold(key, value);
     return false;
   }
 
@@ -37,12 +44,15 @@ export class Store {
 
   /** Whether a value will be gone with the page. */
   isHeld(key: string): boolean {
-    return this.#held.has(key);
+    return this.#held.get(key)?.before === this.#read(key);
   }
 
-  /** Whether the browser gives this page no storage at all. */
+  /** Whether the browser gives this page no storage at all. One that is only full has something in it. */
   get isBlocked(): boolean {
-    return !this.#try((storage) => storage.length > 0 || (storage.setItem(this.prefix, ""), storage.removeItem(this.prefix), true));
+    if (this.#try((storage) => storage.length)) return false;
+    const works = this.#write("probe", "");
+    this.remove("probe");
+    return !works;
   }
 
   /** Hear when another tab changes a value. */
@@ -50,6 +60,22 @@ export class Store {
     addEventListener("storage", (event) => {
       if (event.key === null || event.key === this.prefix + key) changed(this.get(key));
     });
+  }
+
+  #read(key: string): string | null {
+    return this.#try((storage) => storage.getItem(this.prefix + key)) ?? null;
+  }
+
+  #write(key: string, value: string): boolean {
+    return this.#try((storage) => {
+      storage.setItem(this.prefix + key, value);
+      this.#held.delete(key);
+      return true;
+    }) ?? false;
+  }
+
+  #hold(key: string, value: string): void {
+    this.#held.set(key, { value, before: this.#read(key) });
   }
 
   #try<Result>(action: (storage: Storage) => Result): Result | undefined {
@@ -68,8 +94,19 @@ export function prefixOf(address: string): string {
   return `course ${plain.replace(/\/+/g, "/")}#`;
 }
 
+/** Return the object that a stored value describes, with no fields if that is damaged. */
+export function fieldsOf(value: string | null): Record<string, unknown> {
+  try {
+    return { ...JSON.parse(value ?? "") };
+  } catch {
+    return {};
+  }
+}
+
 const PREFIX = prefixOf(globalThis.document?.baseURI ?? "");
 
 export const stored = new Store(() => localStorage, PREFIX);
 /** For one tab. */
 export const forReload = new Store(() => sessionStorage, PREFIX);
+/** Programs by their files, as sites of earlier releases keep them for all courses of a host. They are only read. */
+export const inherited: Pick<Store, "get"> = new Store(() => localStorage, "program:");

@@ -1,46 +1,267 @@
-/** What a student has written: kept in this browser, as a file, or in a link. */
+/** The student's work on the page: the word "saved", the menu File, and the notices about both. */
 
+import { loadCourse } from "../course/loading.js";
 import { make } from "../elements.js";
-import { unpacked } from "./link.js";
-import { stored } from "./storage.js";
+import { atLines, closeDialogs, showTemplate, showToCopy, showVersions, when } from "./dialogs.js";
+import { download, isNamedAfter, read } from "./files.js";
+import { linkTo, programIn } from "./link.js";
+import { menu } from "./menu.js";
+import { Notices, type Choices } from "./notices.js";
+import { Program, storedProgram, type Incident, type Shelf } from "./program.js";
+import { inherited, stored } from "./storage.js";
+import { askToPersist, confirmed, isFramed, isGuest, mayBeSandboxed } from "./surroundings.js";
+import { Refusal } from "./text.js";
+import { Versions } from "./versions.js";
+import "./work.css";
 
+/** The editor. `open` begins an empty history, and `replace` can be undone. */
 export interface Text { readonly text: string; open(text: string): void; replace(text: string): void }
 export interface Template { number: number; file: string; source: string }
 
+const INCIDENTS: Record<Incident, string> = {
+  clash: "Another tab changed this program too. You see its work; this tab's is kept as a version.",
+  inherited: "An older edition of this site has stored another program for this lecture. It is kept as a version.",
+  damaged: "What this browser had stored of this program is damaged. An earlier version may help.",
+  crowded: "The storage is full: your former program is kept only while this page is open.",
+};
+
 export class Work {
-  #lecture: Template = { number: 0, file: "", source: "" };
-  readonly #saved = make("span", { id: "saved" });
+  readonly #shelf: Shelf = { stored, inherited, versions: new Versions(stored) };
+  readonly #programs = new Map<string, Program>();
+  /** The texts that were saved as files. */
+  readonly #downloaded = new Set<string>();
+  readonly #word = make("span", { id: "kept" });
+  readonly #chosen = make("input", { id: "chosen", type: "file", accept: ".py,.txt,text/*", hidden: true });
+  readonly #opener: HTMLElement;
+  readonly #notices: Notices;
+  #lecture = 0;
+  /** The program in the editor; null in a lecture without one. */
+  #program: Program | null = null;
+  #hasAskedToPersist = false;
 
-  constructor(place: HTMLElement, private readonly editor: Text, readonly link: () => URLSearchParams) {
-    const chosen = make("input", { id: "chosen", type: "file", hidden: true });
-    chosen.onchange = async () => {
-      editor.replace(await chosen.files![0]!.text());
-      chosen.value = "";
-    };
-    place.append(this.#saved, make("button", { onclick: () => chosen.click() }, "File ▾"), chosen);
+  constructor(place: HTMLElement, private readonly editor: Text, private readonly link: () => URLSearchParams) {
+    const [opener, list] = menu("File", () => (this.#program ? this.#choices(this.#program) : {}));
+    this.#opener = opener;
+    this.#notices = new Notices(opener);
+    place.append(this.#word, opener, list, this.#chosen);
+    this.#chosen.onchange = () => this.#telling(this.#openFile()).finally(() => { this.#chosen.value = ""; });
+    for (const event of ["focus", "pageshow", "visibilitychange"]) addEventListener(event, () => this.#catchUp());
+    addEventListener("keydown", (event) => {
+      if (event.key?.toLowerCase() !== "s" || !(event.ctrlKey || event.metaKey) || event.altKey || event.shiftKey) return;
+      event.preventDefault();
+      if (this.#program && !event.repeat) this.#answerSave(this.#program);
+    });
   }
 
-  show(lecture: Template): void {
-    this.#lecture = lecture;
-    this.editor.open(this.programOf(lecture.file) ?? lecture.source);
+  /** Open the student's program of a lecture. */
+  show({ number, file, source }: Template): void {
+    closeDialogs();
+    for (const subject of ["answer", "incident"]) this.#notices.hide(subject);
+    if (file && !this.#programs.has(file)) {
+      const program: Program = new Program(this.#shelf, file, source, (incident, version) =>
+        this.#notices.say("incident", INCIDENTS[incident], { Compare: () => this.#showVersions(program, version) }));
+      this.#programs.set(file, program);
+      program.watch(() => program === this.#program && this.#catchUp());
+    }
+    this.#lecture = number;
+    this.#program = this.#programs.get(file) ?? null;
+    this.#program?.catchUp();
+    this.editor.open(this.#program?.text ?? source);
+    this.#showState();
   }
 
+  /** Store what the editor has now. */
   changed(): void {
-    this.#saved.textContent = stored.set(`draft ${this.#lecture.file}`, this.editor.text) ? "saved" : "not saved";
+    if (!this.#program || this.editor.text === this.#program.text) return;
+    this.#notices.hide("answer");
+    this.#program.edit(this.editor.text);
+    this.#showProgram();
   }
 
-  /** Keep the program as an earlier version. */
-  remember(reason: string): void {
-    stored.set(`draft ${this.#lecture.file} ${reason}`, this.editor.text);
+  /** Keep the program as a version that lasts long, for a reason such as "Task 1 passed". */
+  remember(reason: string, text = this.editor.text): void {
+    this.#program?.remember(reason, text);
   }
 
+  /** Return what the student has written of a file; null if there is only its template. */
   programOf(file: string): string | null {
-    return stored.get(`draft ${file}`);
+    return file === this.#program?.file && this.#program.isOwn ? this.#program.text : storedProgram(this.#shelf, file);
   }
 
+  /** Take the program of a link, for the lecture that is shown; return whether it is in the editor now. */
   async takeLink(parameters: URLSearchParams): Promise<boolean> {
-    const program = await unpacked(parameters.get("program") ?? "").catch(() => "");
-    if (program) this.editor.replace(program);
-    return program !== "";
+    const text = await this.#telling(programIn(parameters));
+    const program = this.#program;
+    if (typeof text !== "string") return false;
+    if (!program || Number(parameters.get("lecture") ?? this.#lecture) !== this.#lecture) {
+      this.#notices.say("answer", "The program of this link belongs to a lecture that is not here.",
+        { "Show it": () => showToCopy("The program of the link", "You can copy it from here.", text) });
+      return false;
+    }
+    this.#offer(program, text, "the program of this link", "Before opening a link");
+    return program.text === text;
+  }
+
+  // -- the editor and the storage
+
+  #catchUp(): void {
+    this.#program?.catchUp();
+    this.#showProgram();
+  }
+
+  /** Follow another tab. `replace` lets the page hear of it; `open` then sees to it that Undo cannot take that tab's work back. */
+  #showProgram(): void {
+    if (this.#program && this.editor.text !== this.#program.text) {
+      closeDialogs();
+      this.editor.replace(this.#program.text);
+      this.editor.open(this.#program.text);
+    }
+    this.#showState();
+  }
+
+  /** Make a change of the newest program, which Undo can take back. */
+  #change(program: Program, change: () => void): void {
+    this.#catchUp();
+    this.#notices.hide("answer");
+    change();
+    if (this.editor.text !== program.text) this.editor.replace(program.text);
+    this.#showState();
+  }
+
+  #showState(): void {
+    const program = this.#program;
+    const atRisk = [...this.#programs.values()].filter(({ isAtRisk }) => isAtRisk);
+    const isUnsaved = stored.isBlocked || program?.isAtRisk;
+    this.#opener.hidden = !program;
+    this.#word.textContent = !program ? "" : isUnsaved ? "not saved" : !program.isOwn ? "" : isGuest() ? "saved for now" : "saved";
+    this.#word.className = isUnsaved ? "work-unsaved" : "";
+
+    const ownTab: Choices = isFramed ? { "Open in its own tab": () => this.#openTab() } : {};
+    const save = { "Save as file": () => this.#download(this.#program?.isAtRisk ? this.#program : atRisk[0] ?? this.#program) };
+    if (!program) this.#notices.hide("storage");
+    else if (stored.isBlocked) this.#notices.state("storage", "Nothing is kept here: your work is gone when this page closes.",
+      isFramed ? ownTab : { "Save as file": () => this.#download(this.#program) }, true);
+    else if (atRisk.length) this.#notices.state("storage", `This browser's storage is full, so your changes of ${atRisk.map(({ file }) => file).join(", ")} are not kept.`, save, false);
+    else this.#notices.state("storage", isGuest() ? "Inside another page, it may be that nothing is kept after you close the browser." : "", ownTab, true);
+
+    this.#notices.state("template", program?.hasOffer ? `There is a newer template of ${program.file}.` : "",
+      program ? { "See what changed": () => this.#showTemplate(program), "Keep mine": () => this.#change(program, () => program.decline()) } : {}, false);
+
+    window.onbeforeunload = atRisk.some(({ text }) => !this.#downloaded.has(text)) ? (event) => event.preventDefault() : null;
+    if (program?.isOwn && !this.#hasAskedToPersist) {
+      this.#hasAskedToPersist = true;
+      askToPersist();
+    }
+  }
+
+  // -- the menu
+
+  #choices(program: Program): Choices {
+    this.#catchUp();
+    return {
+      "Save as file": () => this.#download(program),
+      "Open file": () => this.#chosen.click(),
+      "Earlier versions": () => this.#showVersions(program, ""),
+      ...(program.isBehind && { "Newer template": () => this.#showTemplate(program) }),
+      "Copy link": () => this.#copyLink(),
+      ...(isFramed && { "Open in its own tab": () => this.#openTab() }),
+      "Start again": () => this.#startAgain(program),
+    };
+  }
+
+  #answerSave(program: Program): void {
+    this.#catchUp();
+    if (stored.isBlocked || program.isAtRisk || isGuest()) this.#download(program);
+    else this.#notices.say("answer", "Your program is saved in this browser as you type.", { "Save as file": () => this.#download(program) });
+  }
+
+  #download(program: Program | null): void {
+    if (!program) return;
+    download(program.file, program.text);
+    if (mayBeSandboxed) this.#notices.say("answer", "No file? This frame may forbid downloads.",
+      { "Copy the program": () => showToCopy(program.file, `Copy this into a file named ${program.file}.`, program.text) });
+    else this.#downloaded.add(program.text);
+    this.#showState();
+  }
+
+  async #openFile(): Promise<void> {
+    const program = this.#program;
+    const file = this.#chosen.files?.[0];
+    if (!program || !file) return;
+    const [{ text, isGuessed }, { lectures }] = await Promise.all([read(file), loadCourse()]);
+    if (program !== this.#program) return;
+    const other = isNamedAfter(file.name, program.file) ? undefined : lectures.find((lecture) => isNamedAfter(file.name, lecture.file));
+    this.#offer(program, text, file.name, `Before opening ${file.name}`, other && `By its name, ${file.name} belongs to lecture ${other.number}. `);
+    if (isGuessed && program.text === text) this.#notices.say("answer", `${file.name} is not UTF-8 and was read as Western European: look at letters such as é.`);
+  }
+
+  /** Put in a text from outside: at once if nothing is against it, and otherwise after a question. */
+  #offer(program: Program, text: string, name: string, reason: string, doubt = ""): void {
+    this.#catchUp();
+    const replace = () => this.#change(program, () => program.replace(text, reason));
+    if (text === program.text) this.#notices.say("answer", `The editor already has ${name}.`);
+    else if (program.isOwn || doubt) this.#ask(program, `${doubt}Replace your ${program.file} by ${name}?`, "Replace", replace);
+    else replace();
+  }
+
+  #startAgain(program: Program): void {
+    if (!program.isOwn) this.#notices.say("answer", "This is the template already: you have changed nothing.");
+    else this.#ask(program, `Start ${program.file} again from its template?`, "Start again",
+      () => this.#change(program, () => program.renew(program.source, "Before starting again")));
+  }
+
+  /** Do something if the student agrees. Where the browser shows no question, a notice puts it. */
+  #ask(program: Program, question: string, label: string, action: () => void): void {
+    const answer = confirmed(program.isOwn ? `${question}\n\nWhat you have now stays under File, Earlier versions.` : question);
+    if (answer) action();
+    else if (answer === null) this.#notices.say("answer", question, { [label]: action });
+  }
+
+  #showVersions(program: Program, first: string): void {
+    this.#catchUp();
+    showVersions(program, first, ({ text, time, template }) => {
+      this.#change(program, () => program.replace(text, "Before restoring a version", template));
+      this.#notices.say("answer", `The version of ${when(time)} is in the editor.`);
+    });
+  }
+
+  #showTemplate(program: Program): void {
+    this.#catchUp();
+    const renew = (text: string) => this.#change(program, () => program.renew(text, "Before taking the newer template"));
+    showTemplate(program, {
+      merge: ({ text, clashes }) => {
+        renew(text);
+        this.#notices.say("answer", clashes.length ? `Merged, except at ${atLines(clashes)}: there your lines stay.` : "Your changes are in the newer template now.");
+      },
+      restart: () => renew(program.source),
+      decline: () => this.#change(program, () => program.decline()),
+    });
+  }
+
+  #address(): Promise<string | undefined> {
+    return this.#telling(linkTo(location.href, this.link(), this.#program?.isOwn ? this.#program.text : null));
+  }
+
+  async #copyLink(): Promise<void> {
+    const address = await this.#address();
+    if (!address) return;
+    if (await navigator.clipboard?.writeText(address).then(() => true, () => false)) this.#notices.say("answer", "The link is copied, with your program and its options.");
+    else showToCopy("A link to this program", "The browser does not let this page copy it, so copy it from here.", address);
+  }
+
+  async #openTab(): Promise<void> {
+    const address = await this.#address();
+    if (address && !window.open(address)) showToCopy("Open in its own tab", "This frame may not open a tab. Copy this address, which has your program, into a new one.", address);
+  }
+
+  /** Wait for a result; if it is refused, say why. */
+  async #telling<Result>(result: Promise<Result>): Promise<Result | undefined> {
+    try {
+      return await result;
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      this.#notices.say("answer", error.message);
+      return undefined;
+    }
   }
 }
