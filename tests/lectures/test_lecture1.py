@@ -271,7 +271,9 @@ def test_improved_is_optimal(submission):
     )
 
 
-@case("RingGossip", task="1", hint="(index - 1) and (index + 1), both modulo the number of devices")
+@case(
+    "RingGossip", task="1b", hint="(index - 1) and (index + 1), both modulo the number of devices"
+)
 def test_the_ring_is_respected(submission):
     """RingGossip: a device sends to its left and its right neighbor only."""
     runs(submission, devices=(2, 3, 6), seeds=5).satisfy(only_neighbors_talk)
@@ -279,7 +281,7 @@ def test_the_ring_is_respected(submission):
 
 @case(
     "RingGossip",
-    task="1",
+    task="1b",
     needs=[test_the_ring_is_respected],
     hint="news must go on around the ring: who has stopped before they came by?",
 )
@@ -295,7 +297,7 @@ def test_everybody_on_the_ring_knows_everything(submission):
     "ImprovedRingGossip",
     bonus=True,
     points=2,
-    task="3",
+    task="2b",
     needs=[test_everybody_on_the_ring_knows_everything],
     anyway=True,
     hint="what does one message know that goes once around the ring?",

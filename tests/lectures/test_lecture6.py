@@ -261,7 +261,7 @@ def test_only_the_king_is_heard_in_its_round(submission):
 @case(
     "ByzantineKing",
     bonus=True,
-    task="1.3",
+    task="1b",
     hint="device 0 uses lie_to_all, and does not report a decision",
 )
 def test_a_byzantine_king(submission):
@@ -287,7 +287,7 @@ def device_0_lies(run):
     "AsyncKing",
     bonus=True,
     points=2,
-    task="1.5",
+    task="1c",
     hint="say in each message to which phase and round it belongs; keep what comes too early",
 )
 def test_a_king_without_rounds(submission):
