@@ -7,6 +7,7 @@ links             texts whose links all lead somewhere
 front_pages       the files that are written for a handout, such as its README
 template_points   whether a template is a solution, of its lecture or of another
 task_texts        the tasks in the text of a lecture
+template_lines    where in a template the work on a task begins
 site_tasks        tasks with their cases, for a web site
 site_content      what a web site shows of them
 folder            writes the files over those of an earlier handout

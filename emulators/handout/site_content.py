@@ -113,21 +113,23 @@ def _lecture(number: int, files: Mapping[str, bytes], watch: str) -> _SiteLectur
     tree = ast.parse(source)
     text = _decoded(files.get(_text(number), b""))
     cases, hidden = _cases(number)
-    texts = tasks_in(text)
+    description = _description(tree)
+    texts = tasks_in(text.replace("](#", f"]({number:02}.md#"))  # a task is shown without the rest
     if not texts and not cases:
-        texts = [TaskText("1", lecture.title, text=_description(tree))]
+        texts = [TaskText("1", lecture.title, text=description)]
     algorithms, parts = algorithms_and_parts(course, number)
+    first_and_all = [*filter(None, [first_algorithm(course, number)]), *algorithms]
     return _SiteLecture(
         number=number,
         title=lecture.title,
-        text=text or f"# Lecture {number}: {lecture.title}\n\n{_description(tree)}",
+        text=text or f"# Lecture {number}: {lecture.title}\n\n{description}",
         file=f"{lecture.file}.py" if template in files else "",
         source=source,
         algorithm=next(iter(lecture.networks), ""),
         controls=_controls(course.declaration(number)),
         algorithms=algorithms,
         parts=parts,
-        tasks=site_tasks(texts, cases, tree, first_algorithm(course, number)),
+        tasks=[*site_tasks(number, texts, cases, tree, first_and_all, description)],
         given=_given_code(template, _text(number), files),
         watch=watch,
         hidden=str(hidden) if hidden.cases else "",

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import html
+import inspect
 import re
-import textwrap
 from collections.abc import Iterator
 from typing import NamedTuple
 
@@ -15,16 +16,23 @@ _NEXT_SECTION = r"^##? "
 _HEADING = rf"^### +(?:Task +)?{_LABEL}(?P<title>[^\n]*)"
 _ITEM = rf"^{_LABEL}"
 _HINT = r" *<details>\s*<summary>\s*Hint[^<]*</summary>(?P<hint>.*?)</details> *\n?"
-_LEVEL = re.compile(r"\s*\(((?:bonus|easy|medium|hard)\b[^()]*)\)$", re.MULTILINE)
-_BOLD = re.compile(r"\*\*(.+?)\*\*")
+_LEVEL = re.compile(
+    r"\s*\((?=\w)(?P<bonus>bonus(?:, *)?)?(?P<level>easy|medium|hard)?\)$", re.MULTILINE
+)
+_BONUS = re.compile(r"^Bonus: +")
+_OPENING = re.compile(r"\*\*(?P<bold>.+?)\*\*|(?:`[^`]*`|[^`.:?!\n])*")
+_HTML_CODE = re.compile(
+    r"<pre>(?:<code>)?(?P<block>.*?)(?:</code>)?</pre>|<code>(?P<span>.*?)</code>", re.DOTALL
+)
 
 
 class TaskText(NamedTuple):
-    """A task in a text. `label` is its number, such as ``2b``; the other fields are Markdown."""
+    """A task in a text. `label` is its number, such as ``2b``; title, text and hints are Markdown."""
 
     label: str
     title: str
     level: str = ""
+    bonus: bool = False
     text: str = ""
     hints: tuple[str, ...] = ()
 
@@ -35,6 +43,11 @@ def tasks_in(text: str) -> list[TaskText]:
     return [*_under_headings(section)] or [*_in_list(section)]
 
 
+def capitalized(words: str) -> str:
+    """Return some words as the beginning of a sentence; a name such as ``may_stop`` stays."""
+    return re.sub(r"^[a-z]+\b(?![.(]\w)", lambda word: word[0].capitalize(), words)
+
+
 def _section(text: str) -> str:
     for _, rest in _parts(_SECTION, text):
         return rest[: next((end.start() for end in _found(_NEXT_SECTION, rest)), None)]
@@ -43,29 +56,46 @@ def _section(text: str) -> str:
 
 def _under_headings(section: str) -> Iterator[TaskText]:
     for heading, body in _parts(_HEADING, section):
-        yield TaskText(heading["label"], *_with_level(heading["title"].strip()), *_with_hints(body))
+        title, level, is_bonus = _with_level(heading["title"].strip())
+        if _BONUS.match(title):
+            title, is_bonus = capitalized(_BONUS.sub("", title)), True
+        yield TaskText(heading["label"], title, level, is_bonus, *_with_hints(body))
 
 
 def _in_list(section: str) -> Iterator[TaskText]:
+    """Return the items of a list. A title is the bold beginning of its item, or its first words."""
     for item, body in _parts(_ITEM, section):
         text, hints = _with_hints(re.sub(rf"\n {{1,{len(item[0])}}}", "\n", body))
-        text, level = _with_level(text)
-        bold = _BOLD.match(text)
-        yield TaskText(item["label"], bold[1].rstrip(".:") if bold else "", level, text, hints)
+        text, level, is_bonus = _with_level(text)
+        opening = _OPENING.match(text)
+        assert opening is not None
+        title = opening["bold"] or opening[0]
+        if title.endswith("."):  # a sentence of its own, which the text does without
+            text = text[opening.end() :].lstrip()
+        yield TaskText(item["label"], title.rstrip(".:"), level, is_bonus, text, hints)
 
 
-def _with_level(words: str) -> tuple[str, str]:
-    """Return some words without the level that ends one of their lines, and that level."""
-    level = _LEVEL.search(words)
-    return (_LEVEL.sub("", words, 1), level[1]) if level else (words, "")
+def _with_level(words: str) -> tuple[str, str, bool]:
+    """Return some words without a level that ends a line; that level; and whether it says bonus."""
+    if found := _LEVEL.search(words):
+        return _LEVEL.sub("", words, count=1), found["level"] or "", bool(found["bonus"])
+    return words, "", False
 
 
 def _with_hints(body: str) -> tuple[str, tuple[str, ...]]:
     """Return a text without its hints, and those."""
-    hints = [*_found(_HINT, body)]
-    for hint in reversed(hints):
+    found = [*_found(_HINT, body)]
+    for hint in reversed(found):
         body = body[: hint.start()] + body[hint.end() :]
-    return body.strip(), tuple(textwrap.dedent(hint["hint"]).strip() for hint in hints)
+    hints = (_HTML_CODE.sub(_as_markdown, inspect.cleandoc(hint["hint"])) for hint in found)
+    return body.strip("\n").rstrip(), tuple(map(str.strip, hints))
+
+
+def _as_markdown(code: re.Match[str]) -> str:
+    """Return code in HTML as Markdown, which would take the signs in it for its own."""
+    if code["block"] is None:
+        return f"`{html.unescape(code['span'])}`"
+    return "\n```\n" + html.unescape(code["block"]).strip("\n") + "\n```\n"
 
 
 def _parts(start: str, text: str) -> Iterator[tuple[re.Match[str], str]]:

@@ -1,48 +1,74 @@
 /** Commands in a text: their words, and what a button for one says and does. */
 
-/** What the site makes of a command. `lacking` says why it cannot be done here. */
+/** What the site makes of a command: a button, or a few words on why it has none. */
 export type Offer =
-  | { kind: "run"; label: string; words: string[] }
-  | { kind: "watch" | "check"; label: string }
-  | { kind: "none"; lacking: string };
+  | { kind: "run" | "watch" | "check"; label: string; words: string[] }
+  | { kind: "none"; reason: string };
 
 const PROGRAM = /^\s*(?:\$ *)?(?:(?:python3?|py) +)?exercise[_-]runner(?:\.py)? +(.+)$/;
 
-/** The words of a command, as a shell makes them. */
-export function words(command: string): string[] {
-  const found = Array.from(command.matchAll(/#.*|(?:"[^"]*"|'[^']*'|\S)+/g), ([word]) => word);
-  return found.filter((word) => !word.startsWith("#")).map((word) => word.replace(/"([^"]*)"|'([^']*)'/g, "$1$2"));
-}
+const pieces = (command: string) => Array.from(command.matchAll(/#.*|(?:"[^"]*"|'[^']*'|\S)+/g), ([piece]) => piece);
 
-/** What follows the name of the program in a line, if that is a command. */
+/** The words of a command, as a shell makes them. */
+export const words = (command: string): string[] =>
+  pieces(command).filter((piece) => !piece.startsWith("#")).map((piece) => piece.replace(/"([^"]*)"|'([^']*)'/g, "$1$2"));
+
+/** What follows the name of the program in a line; null if the line is no command. */
 export const commandIn = (line: string): string | null => PROGRAM.exec(line)?.[1]?.trim() ?? null;
 
-/** The value of an option; empty if it is not given. */
-type Option = (name: string) => string;
+/** The options of a command with their values, in their order. */
+type Options = [name: string, value: string][];
 
-const INSTALLATION: Offer = { kind: "none", lacking: "needs an installation" };
-const SOLUTIONS: Offer = { kind: "none", lacking: "needs the solutions" };
+const valueOf = (options: Options, name: string) => options.findLast(([given]) => given === name)?.[1] ?? "";
 
-const devices = (option: Option) => (option("devices") ? ` with ${option("devices")} device${option("devices") === "1" ? "" : "s"}` : "");
-
-/** By the first word of a command: the label of its button, or what is offered instead. Others are a lecture's own. */
-const COMMANDS: Record<string, Offer | ((option: Option) => string)> = {
-  run: (option) => (option("type") === "stepping" ? "Play the network" : `Run ${option("algorithm")}`.trim() + devices(option)),
-  explore: () => "Try all orders",
-  stress: () => "Try to break it",
-  sweep: () => "Measure many runs",
-  watch: { kind: "watch", label: "Watch" },
-  grade: { kind: "check", label: "Check all tasks" },
-  export: INSTALLATION, handout: INSTALLATION, join: INSTALLATION, keys: INSTALLATION, new: INSTALLATION, setup: INSTALLATION, site: INSTALLATION,
+/** What tells one run from another, by the option that asks for it. */
+const CIRCUMSTANCES: Record<string, (value: string) => string> = {
+  "--devices": (value) => `${value} device${value === "1" ? "" : "s"}`,
+  "--network": (value) => `the network ${value}`,
+  "--set": (value) => value,
+  "--latency": () => "delays",
+  "--loss": () => "lost messages",
+  "--duplicate": () => "repeated messages",
+  "--crash": () => "a crash",
+  "--cut": () => "a cut link",
+  "--byzantine": () => "a liar",
 };
 
+function labelOfRun(options: Options): string {
+  const type = valueOf(options, "--type");
+  if (type === "stepping") return "Play the network";
+  const circumstances = new Set(options.flatMap(([name, value]) => CIRCUMSTANCES[name]?.(value) ?? []));
+  return [
+    valueOf(options, "--check") ? "Run and check" : "Run", valueOf(options, "--algorithm"), type === "sync" && "in rounds",
+    circumstances.size && `with ${new Intl.ListFormat("en-GB").format(circumstances)}`,
+  ].filter(Boolean).join(" ");
+}
+
+/** The commands that have a button, by their first word. */
+const BUTTONS = new Map<string, { kind: "run" | "watch" | "check"; label(options: Options): string }>([
+  ["run", { kind: "run", label: labelOfRun }],
+  ["explore", { kind: "run", label: () => "Try all orders" }],
+  ["stress", { kind: "run", label: () => "Try to break it" }],
+  ["sweep", { kind: "run", label: (options) => `Measure ${valueOf(options, "--algorithm")}` }],
+  ["watch", { kind: "watch", label: () => "Watch" }],
+  ["grade", { kind: "check", label: () => "Check all tasks" }],
+]);
+/** The commands and options that work with files or processes of a computer. */
+const INSTALLED = new Set(["export", "handout", "join", "keys", "new", "setup", "site", "--course", "--submissions", "--replay", "--type process", "--type zeromq"]);
+
+/** Decide by the words of a command. Its author can deny it a button with a comment `# needs …`. */
 export function offerFor(command: string): Offer {
   const given = words(command).flatMap((word) => /^(--[\w-]+)=(.*)$/.exec(word)?.slice(1) ?? word);
-  const option: Option = (name) => (given.includes(`--${name}`) && given[given.indexOf(`--${name}`) + 1]) || "";
-  if (option("exercises")) return SOLUTIONS;
-  if (option("type") === "process" || option("submissions")) return INSTALLATION;
+  const options = given.flatMap((word, index): Options => (word.startsWith("--") ? [[word, given[index + 1] ?? ""]] : []));
   const name = given[0]?.startsWith("-") === false ? given[0] : "run";
-  const known = Object.hasOwn(COMMANDS, name) ? COMMANDS[name]! : () => `Run ${name}`;
-  if (typeof known !== "function") return known;
-  return { kind: "run", label: known(option), words: given.map((word, index) => (given[index - 1] === "--type" && word === "stepping" ? "async" : word)) };
+  const reason = /^# *(needs .*)/.exec(pieces(command).at(-1) ?? "")?.[1]
+    ?? (valueOf(options, "--exercises") ? "needs the solutions" : undefined)
+    ?? ([name, ...options.flatMap((option) => [option[0], option.join(" ")])].some((word) => INSTALLED.has(word)) ? "needs an installation" : undefined);
+  if (reason) return { kind: "none", reason };
+  const button = BUTTONS.get(name); // any other command is a lecture's own
+  return {
+    kind: button?.kind ?? "run",
+    label: button?.label(options).trim() ?? `Run ${name}`,
+    words: given.map((word, index) => (given[index - 1] === "--type" && word === "stepping" ? "async" : word)),
+  };
 }

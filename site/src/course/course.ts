@@ -11,6 +11,7 @@ export interface Controls { field: Field[]; button: { label: string; command: st
 export interface Case { name: string; sentence: string; points: number; bonus: boolean }
 
 /** A task. `label` is its number in the text, such as `2` or `2b`; `title`, `text` and `hints` are Markdown.
+ * Each case that students get is in exactly one task.
  * `algorithm` is the class to run for it, and `line` where its work begins in the template; 0 if that is not known. */
 export interface Task {
   label: string; title: string; level: string; bonus: boolean; text: string; hints: string[]; cases: Case[]; algorithm: string; line: number;

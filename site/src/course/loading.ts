@@ -1,18 +1,19 @@
 /** Fetches the course, its lectures and the pages that they link to, each once. */
 
+import { addressOf } from "../offline/address.js";
 import type { Course, Lecture } from "./course.js";
 
 const fetched = new Map<string, Promise<unknown>>();
 
 /** The content of a file of the site. After a failure, the next call tries again. */
-function load<Content>(address: string, what: string, read: (response: Response) => Promise<Content>): Promise<Content> {
-  if (!fetched.has(address)) {
-    fetched.set(address, fetch(address).then((response) => (response.ok ? read(response) : Promise.reject())).catch(() => {
-      fetched.delete(address);
+function load<Content>(file: string, what: string, read: (response: Response) => Promise<Content>): Promise<Content> {
+  if (!fetched.has(file)) {
+    fetched.set(file, fetch(addressOf(file)).then((response) => (response.ok ? read(response) : Promise.reject())).catch(() => {
+      fetched.delete(file);
       throw new Error(`${what} cannot be loaded. Check your connection, and reload the page.`);
     }));
   }
-  return fetched.get(address) as Promise<Content>;
+  return fetched.get(file) as Promise<Content>;
 }
 
 export const loadCourse = (): Promise<Course> => load("course.json", "The course", (response) => response.json());
