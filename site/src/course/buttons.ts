@@ -9,13 +9,12 @@ export interface ButtonActions { run(words: string[]): void; check?(): void; wat
 
 export function addButtons(text: DocumentFragment, actions: ButtonActions): void {
   for (const code of text.querySelectorAll("code")) {
-    const command = commandIn(code.textContent ?? "");
-    if (command === null || code.closest("pre, a")) continue;
-    code.replaceWith(make("span", { className: "command" }, ...(commandOf(command, actions) ?? [])));
+    const command = code.closest("pre, a") ? null : commandIn(code.textContent ?? "");
+    if (command) code.replaceWith(make("span", { className: "command" }, ...elementsFor(command, actions)));
   }
   for (const block of text.querySelectorAll("pre")) {
     const lines = (block.textContent ?? "").replace(/ *\\\n */g, " ").trimEnd().split("\n");
-    if (lines.some((line) => commandIn(line) !== null)) block.replaceWith(...partsOf(lines, actions));
+    if (lines.some(commandIn)) block.replaceWith(...partsOf(lines, actions));
   }
 }
 
@@ -24,20 +23,19 @@ function partsOf(lines: string[], actions: ButtonActions): HTMLElement[] {
   const parts: HTMLElement[] = [];
   for (const line of lines) {
     const command = commandIn(line);
-    const shown = command !== null && commandOf(command, actions);
     const last = parts.at(-1);
-    if (shown) parts.push(make("div", { className: actions.inTask ? "command in-task" : "command" }, ...shown));
-    else if (command === null && last?.tagName === "PRE") last.append(`\n${line}`);
-    else if (command === null && line.trim()) parts.push(make("pre", {}, line));
+    if (command) {
+      if (actions.inTask && ["check", "none"].includes(offerFor(command).kind)) continue;
+      parts.push(make("div", { className: actions.inTask ? "command in-task" : "command" }, ...elementsFor(command, actions)));
+    } else if (last?.tagName === "PRE") last.append(`\n${line}`);
+    else if (line.trim()) parts.push(make("pre", {}, line));
   }
   return parts;
 }
 
-/** What stands for a command; null if a task does without it. */
-function commandOf(command: string, actions: ButtonActions): HTMLElement[] | null {
+function elementsFor(command: string, actions: ButtonActions): HTMLElement[] {
   const offer = offerFor(command);
   const print = make("code", {}, command.replace(/\s+#.*$/, ""));
-  if (actions.inTask && (offer.kind === "none" || offer.kind === "check")) return null;
   if (offer.kind === "none") return [print, make("em", {}, `(${offer.reason})`)];
   const { kind, label, words } = offer;
   const onclick = () => (kind !== "run" && actions[kind] ? actions[kind]() : actions.run(words));

@@ -1,7 +1,9 @@
 """Courses to hand out, and what becomes of them, for the tests."""
 
 import io
+import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -113,3 +115,9 @@ def files_of_site(folder):
     files = files_in(folder)
     with zipfile.ZipFile(io.BytesIO(files.pop("framework.zip.xz"))) as archive:
         return files | {name: archive.read(name) for name in archive.namelist()}
+
+
+def lectures_of_site(files):
+    """Return the lectures among the files of a site, in their order."""
+    names = filter(re.compile(r"lectures/\d+\.json").fullmatch, files)
+    return sorted((json.loads(files[name]) for name in names), key=lambda found: found["number"])

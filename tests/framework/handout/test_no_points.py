@@ -4,7 +4,6 @@ A file or a block of a text can count if it defines a class of devices, whatever
 is graded for each lecture in which the grader takes one of them for a task.
 """
 
-import json
 import re
 import shutil
 import textwrap
@@ -23,6 +22,7 @@ from tests.framework.handout.courses import (
     files_in,
     files_of_site,
     hand_out,
+    lectures_of_site,
     without_python,
 )
 from tests.untouched import changed
@@ -44,9 +44,12 @@ def programs(files):
     """Return the Python files and the blocks of texts among some files, by their names."""
     found = {name: content for name, content in files.items() if name.endswith(".py")}
     texts = {name: content.decode() for name, content in files.items() if name.endswith(".md")}
-    for lecture in json.loads(files.get("course.json", "{}")).get("lectures", ()):
+    for lecture in lectures_of_site(files):
         found[f"exercises/{lecture['file']}"] = lecture["source"].encode()
-        texts[f"docs/lectures/{lecture['number']:02}.md"] = lecture["text"]
+        given = lecture["given"].items()
+        found |= {name: source.encode() for name, source in given if name.endswith(".py")}
+        of_tasks = (text for task in lecture["tasks"] for text in (task["text"], *task["hints"]))
+        texts[f"docs/lectures/{lecture['number']:02}.md"] = "\n".join((lecture["text"], *of_tasks))
     for name, text in texts.items():
         for number, parts in enumerate(BLOCK.findall(text)):
             found[f"{name}, block {number}"] = textwrap.dedent("".join(parts)).encode()
@@ -102,6 +105,7 @@ def given(handout, tmp_path_factory):
         without_python(folder / "python", monkeypatch)
         write_site(folder / "site")
     both = (files_in(handout), files_of_site(folder / "site"))
+    assert len(lectures_of_site(both[1])) == len(LECTURES)
     return with_devices({source for files in both for source in programs(files).items()}, folder)
 
 
