@@ -36,15 +36,20 @@ export function storedProgram({ stored, inherited }: Shelf, file: string): strin
   return isUntouched(state) ? null : state.text;
 }
 
-/** Return whether a change drops much of a text. Lines that are only indented or made comments are not dropped. */
-function dropsMuch(before: string, after: string): boolean {
+/** Return what a change removes and what it inserts: the two texts without their common beginning and end. */
+function change(before: string, after: string): [string, string] {
   let start = 0, end = 0;
   const shorter = Math.min(before.length, after.length);
   while (start < shorter && before[start] === after[start]) start++;
   while (start + end < shorter && before.at(-1 - end) === after.at(-1 - end)) end++;
-  const lines = (text: string) => text.slice(start, text.length - end).split("\n").map((line) => line.replace(/^[\s#]+/, ""));
-  const inserted = new Set(lines(after));
-  return lines(before).filter((line) => !inserted.has(line)).join("").length >= Math.min(LARGE_DELETION, Math.max(before.length / 2, 10));
+  return [before.slice(start, before.length - end), after.slice(start, after.length - end)];
+}
+
+/** Return whether a change drops much of a text. Lines that are only indented or made comments are not dropped. */
+function dropsMuch(before: string, after: string): boolean {
+  const [removed, inserted] = change(before, after).map((text) => text.split("\n").map((line) => line.replace(/^[\s#]+/, "")));
+  const staying = new Set(inserted);
+  return removed!.filter((line) => !staying.has(line)).join("").length >= Math.min(LARGE_DELETION, Math.max(before.length / 2, 10));
 }
 
 export class Program {
@@ -56,6 +61,7 @@ export class Program {
   #state: State;
   /** The stored value that this tab has read or written last. */
   #known: string | null = null;
+  #isStored = true;
   /** The text with which the present series of deletions began; null once that is kept. */
   #beforeDeletions: string | null = null;
   #lastVersion = 0;
@@ -79,7 +85,7 @@ export class Program {
 
   /** Whether there is work that would be gone with the page. */
   get isAtRisk(): boolean {
-    return this.isOwn && this.shelf.stored.isHeld(keyOf(this.file));
+    return this.isOwn && !this.#isStored;
   }
 
   get versions(): Version[] {
@@ -110,7 +116,7 @@ export class Program {
   catchUp(): void {
     this.#follow();
     this.#inherit();
-    if (this.isAtRisk) this.#save({});
+    if (!this.#isStored) this.#save({});
   }
 
   /** Take a typed text. If it was typed into an outdated program it becomes a version, and the newer program stays. */
@@ -119,12 +125,12 @@ export class Program {
     this.#follow();
     if (text === this.text) return;
     if (before !== this.text) return this.tell("clash", this.#keep("Typed while another tab had newer work", WORTH.replaced, text));
-    if (this.#beforeDeletions !== null && dropsMuch(this.#beforeDeletions, text)) {
-      this.#keep("Before a large deletion", WORTH.deleted, this.#beforeDeletions);
+    const full = [before, this.#beforeDeletions ?? before].find((earlier) => dropsMuch(earlier, text));
+    if (full !== undefined) {
+      this.#keep("Before a large deletion", WORTH.deleted, full);
       this.#beforeDeletions = null;
-    } else if (dropsMuch(before, text)) this.#keep("Before a large deletion", WORTH.deleted);
-    else if (Date.now() - this.#lastVersion >= TYPING_INTERVAL) this.#keep("While typing", WORTH.typed);
-    if (text.length >= before.length) this.#beforeDeletions = text;
+    } else if (Date.now() - this.#lastVersion >= TYPING_INTERVAL) this.#keep("While typing", WORTH.typed);
+    if (change(before, text)[1]) this.#beforeDeletions = text;
     this.#save({ text, template: this.#templates.get(text) ?? this.#state.template });
   }
 
@@ -164,6 +170,7 @@ export class Program {
     const hasSeenMine = (theirs.clock[this.#tab] ?? 0) >= (this.#state.clock[this.#tab] ?? 0);
     if (!hasSeenMine && this.isOwn && theirs.text !== this.text) this.tell("clash", this.#keep("Changed in two tabs at once", WORTH.replaced));
     this.#known = value;
+    this.#isStored = true;
     this.#state = isUntouched(theirs) ? { ...theirs, text: this.source, template: this.#edition } : theirs;
     this.#beforeDeletions = this.text;
   }
@@ -194,9 +201,9 @@ export class Program {
     return this.shelf.versions.keep({ file: this.file, reason, worth, text, template: this.#state.template });
   }
 
-  #save(change: Partial<State>): void {
+  #save(news: Partial<State>): void {
     const { stored } = this.shelf;
-    const state = { ...this.#state, ...change };
+    const state = { ...this.#state, ...news };
     if (state.text === this.source) state.template = this.#edition;
     if (state.template !== this.#state.template)
       state.passed = state.template === this.#edition ? [...state.passed, this.#state.template] : [];
@@ -204,7 +211,7 @@ export class Program {
     state.clock = Object.fromEntries([...others, [this.#tab, ++this.#changes]]);
     this.#state = state;
     this.#known = JSON.stringify(state);
-    stored.set(keyOf(this.file), this.#known);
+    this.#isStored = stored.set(keyOf(this.file), this.#known);
     if (state.template === this.#edition && this.origin === null) stored.set(`template ${this.#edition}`, this.source);
   }
 }

@@ -16,7 +16,7 @@ import "./work.css";
 
 /** The editor. `open` begins an empty history, and `replace` can be undone. */
 export interface Text { readonly text: string; open(text: string): void; replace(text: string): void }
-export interface Template { number: number; file: string; source: string }
+export interface Template { file: string; source: string }
 
 const INCIDENTS: Record<Incident, string> = {
   clash: "Another tab changed this program too. You see its work; this tab's is kept as a version.",
@@ -34,7 +34,6 @@ export class Work {
   readonly #chosen = make("input", { id: "chosen", type: "file", accept: ".py,.txt,text/*", hidden: true });
   readonly #opener: HTMLElement;
   readonly #notices: Notices;
-  #lecture = 0;
   /** The program in the editor; null in a lecture without one. */
   #program: Program | null = null;
   #hasAskedToPersist = false;
@@ -54,7 +53,7 @@ export class Work {
   }
 
   /** Open the student's program of a lecture. */
-  show({ number, file, source }: Template): void {
+  show({ file, source }: Template): void {
     closeDialogs();
     for (const subject of ["answer", "incident"]) this.#notices.hide(subject);
     if (file && !this.#programs.has(file)) {
@@ -63,7 +62,6 @@ export class Work {
       this.#programs.set(file, program);
       program.watch(() => program === this.#program && this.#catchUp());
     }
-    this.#lecture = number;
     this.#program = this.#programs.get(file) ?? null;
     this.#program?.catchUp();
     this.editor.open(this.#program?.text ?? source);
@@ -93,8 +91,8 @@ export class Work {
     const text = await this.#telling(programIn(parameters));
     const program = this.#program;
     if (typeof text !== "string") return false;
-    if (!program || Number(parameters.get("lecture") ?? this.#lecture) !== this.#lecture) {
-      this.#notices.say("answer", "The program of this link belongs to a lecture that is not here.",
+    if (!program) {
+      this.#notices.say("answer", "This link has a program, but its lecture has none here.",
         { "Show it": () => showToCopy("The program of the link", "You can copy it from here.", text) });
       return false;
     }
@@ -137,7 +135,7 @@ export class Work {
     this.#word.className = isUnsaved ? "work-unsaved" : "";
 
     const ownTab: Choices = isFramed ? { "Open in its own tab": () => this.#openTab() } : {};
-    const save = { "Save as file": () => this.#download(this.#program?.isAtRisk ? this.#program : atRisk[0] ?? this.#program) };
+    const save = { "Save as file": () => atRisk.forEach((unsaved) => this.#download(unsaved)) };
     if (!program) this.#notices.hide("storage");
     else if (stored.isBlocked) this.#notices.state("storage", "Nothing is kept here: your work is gone when this page closes.",
       isFramed ? ownTab : { "Save as file": () => this.#download(this.#program) }, true);

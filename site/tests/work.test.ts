@@ -1,0 +1,404 @@
+/** No work is lost: first the rules, on a storage in memory, and then the page. */
+
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, before, describe, test, type TestContext } from "node:test";
+import { deflateRawSync } from "node:zlib";
+import type { Browser, BrowserContext, Frame, Page } from "playwright-core";
+import { isNamedAfter, read } from "../src/work/files.js";
+import { linkTo, programIn } from "../src/work/link.js";
+import { merged } from "../src/work/merge.js";
+import { Program, storedProgram, type Incident } from "../src/work/program.js";
+import { prefixOf, Store } from "../src/work/storage.js";
+import { Versions } from "../src/work/versions.js";
+import { launch, serve, SITE, type Server } from "./browser.js";
+import { inProject, LAPTOP, Student } from "./student.js";
+
+const FILE = "exercise1.py";
+const TEMPLATE = "import a\n\n\ndef run():\n    todo()\n\n\nLIMIT = 1\n";
+const NEWER = TEMPLATE.replace("LIMIT = 1", "LIMIT = 2");
+const OWN = TEMPLATE.replace("todo()", "mine()");
+const MINUTE = 60_000;
+const long = (word: string) => Array.from({ length: 100 }, (_, line) => `${word}_${line} = 0\n`).join("");
+
+/** A browser's storage with room for so many characters. */
+class Memory {
+  readonly values = new Map<string, string>();
+  constructor(public room = Infinity) {}
+  get length() { return this.values.size; }
+  get used() { return [...this.values.values()].join("").length; }
+  key = (index: number) => [...this.values.keys()][index] ?? null;
+  getItem = (key: string) => this.values.get(key) ?? null;
+  removeItem = (key: string) => void this.values.delete(key);
+  clear = () => this.values.clear();
+  setItem(key: string, value: string) {
+    if (this.used - (this.getItem(key)?.length ?? 0) + value.length > this.room) throw new Error("full");
+    this.values.set(key, value);
+  }
+}
+
+/** Open the program in a tab that hears of nothing by itself. */
+function tab(memory: Memory, source = TEMPLATE) {
+  const stored = new Store(() => memory, prefixOf("http://host/a/"));
+  const shelf = { stored, inherited: new Store(() => memory, "program:"), versions: new Versions(stored) };
+  const told: Incident[] = [];
+  const program = new Program(shelf, FILE, source, (incident) => told.push(incident));
+  program.catchUp();
+  return Object.assign(program, { told, stored: () => storedProgram(shelf, FILE), texts: () => program.versions.map(({ text }) => text) });
+}
+
+function withWork(text = OWN): Memory {
+  const memory = new Memory();
+  tab(memory).edit(text);
+  return memory;
+}
+
+describe("two tabs", () => {
+  test("a key in a sleeping tab leaves the newer work, and becomes a version", () => {
+    const memory = new Memory();
+    const sleeping = tab(memory);
+    tab(memory).edit(OWN);
+    sleeping.edit(` ${TEMPLATE}`);
+    assert.deepEqual([sleeping.text, tab(memory).text, sleeping.texts(), sleeping.told], [OWN, OWN, [` ${TEMPLATE}`], ["clash"]]);
+  });
+
+  test("tabs that take turns are told nothing", () => {
+    const memory = new Memory();
+    const tabs = [tab(memory), tab(memory), tab(memory)];
+    for (const program of [...tabs, ...tabs]) {
+      program.catchUp();
+      program.edit(`${program.text}x`);
+    }
+    assert.deepEqual([tab(memory).text, tabs.flatMap(({ told }) => told)], [`${TEMPLATE}xxxxxx`, []]);
+  });
+
+  test("of two changes at the same moment, the overwritten one becomes a version", () => {
+    const [memory, lagging] = [new Memory(), new Memory()];
+    const first = tab(memory);
+    first.edit(OWN);
+    tab(lagging).edit("# the other\n");
+    for (const [key, value] of lagging.values) memory.setItem(key, value);
+    first.catchUp();
+    assert.deepEqual([first.text, first.texts(), first.told], ["# the other\n", [OWN], ["clash"]]);
+  });
+});
+
+describe("versions", () => {
+  test("a large deletion leaves a version, also when it is made key by key", () => {
+    const program = tab(withWork(long("a")));
+    program.edit(`${long("a")}last`);
+    while (program.text) program.edit(program.text.slice(0, -1));
+    assert.ok(program.texts().includes(`${long("a")}last`));
+    assert.ok(program.texts().length < 4);
+  });
+
+  test("pasting over the program leaves a version, and indenting it does not", () => {
+    const program = tab(withWork(long("a")));
+    const indented = long("a").replace(/^a/gm, "    a");
+    program.edit(indented);
+    program.edit(long("other"));
+    assert.deepEqual(program.versions.filter(({ reason }) => /deletion/.test(reason)).map(({ text }) => text), [indented]);
+  });
+
+  test("a day of typing leaves few versions, recent and old ones, and those with a reason", (context) => {
+    let now = Date.now();
+    context.mock.method(Date, "now", () => now);
+    const program = tab(withWork());
+    program.remember("Task 1 passed", "# passed\n");
+    for (let minute = 0; minute < 600; minute++, now += MINUTE) program.edit(`${program.text}x`);
+    const ages = program.versions.filter(({ reason }) => reason === "While typing").map(({ time }) => (now - time) / MINUTE);
+    assert.ok(ages.length < 20, String(ages));
+    for (const age of [2, 10, 50, 250]) assert.ok(ages.some((other) => age <= other && other < 3 * age), String(ages));
+    assert.ok(program.texts().includes("# passed\n"));
+  });
+
+  test("in a full storage old versions give way to the program, and nothing else does", () => {
+    const memory = new Memory();
+    memory.setItem("another application", long("x"));
+    const program = tab(memory);
+    for (const word of "abcd") program.replace(long(word), "Before");
+    memory.room = memory.used;
+    program.edit(long("d") + long("e"));
+    assert.deepEqual([tab(memory).text, memory.getItem("another application")], [long("d") + long("e"), long("x")]);
+    assert.deepEqual(tab(memory).texts(), [long("c"), long("b")]);
+  });
+
+  test("a program that cannot fit costs no version, and is stored once there is room", () => {
+    const memory = withWork();
+    const program = tab(memory);
+    program.replace(long("a"), "Before");
+    memory.room = memory.used;
+    program.edit(long("a").repeat(9));
+    assert.deepEqual([program.isAtRisk, tab(memory).texts()], [true, [OWN]]);
+    memory.room = Infinity;
+    program.catchUp();
+    assert.deepEqual([program.isAtRisk, tab(memory).text], [false, long("a").repeat(9)]);
+  });
+
+  test("the student hears of it if there is no room for a program that was replaced", () => {
+    const memory = withWork(long("a"));
+    const program = tab(memory);
+    memory.room = memory.used + 100;
+    program.replace(long("b"), "Before");
+    assert.deepEqual([program.told, program.texts()], [["crowded"], [long("a")]]);
+  });
+});
+
+describe("a newer template", () => {
+  test("is simply there if the old one was not changed", () => {
+    const memory = withWork();
+    tab(memory).edit(TEMPLATE);
+    const program = tab(memory, NEWER);
+    assert.deepEqual([program.text, program.hasOffer, program.stored()], [NEWER, false, null]);
+  });
+
+  test("is offered until it is declined, and a still newer one is offered again", () => {
+    const memory = withWork();
+    const program = tab(memory, NEWER);
+    assert.deepEqual([program.text, program.hasOffer, program.origin], [OWN, true, TEMPLATE]);
+    program.decline();
+    assert.deepEqual([tab(memory, NEWER).hasOffer, tab(memory, NEWER).isBehind, tab(memory, `${NEWER}#`).hasOffer], [false, true, true]);
+  });
+
+  test("is offered again when taking it is undone, and an old tab does not offer the old one", () => {
+    const memory = withWork();
+    const program = tab(memory, NEWER);
+    program.renew(merged(OWN, TEMPLATE, NEWER).text, "Before");
+    assert.deepEqual([program.text, program.hasOffer, tab(memory).hasOffer], [NEWER.replace("todo()", "mine()"), false, false]);
+    program.edit(OWN);
+    assert.ok(program.hasOffer);
+  });
+
+  test("leaves the student's lines where both have changed them", () => {
+    assert.deepEqual(merged(OWN, TEMPLATE, NEWER.replace("todo()", "todo(1)")), { text: NEWER.replace("todo()", "mine()"), clashes: [5] });
+  });
+});
+
+describe("what is stored", () => {
+  test("a course is the folder of its address", () => {
+    const same = ["/~a/", "/~a/index.html", "/~a/?x=/b/", "/~a/#lecture=1", "/%7ea//"].map((path) => prefixOf(`http://host${path}`));
+    assert.equal(new Set(same).size, 1);
+    for (const path of ["/", "/~a/b/", "/~ab/"]) assert.ok(!prefixOf(`http://host${path}`).startsWith(same[0]!));
+  });
+
+  test("a program of an earlier release opens, stays stored, and does not come back after starting again", () => {
+    const memory = new Memory();
+    memory.setItem(`program:${FILE}`, OWN);
+    const program = tab(memory, NEWER);
+    assert.deepEqual([program.text, program.hasOffer], [OWN, false]);
+    program.renew(NEWER, "Before");
+    assert.deepEqual([tab(memory, NEWER).text, program.stored(), memory.getItem(`program:${FILE}`)], [NEWER, null, OWN]);
+  });
+
+  test("what an earlier release stores later becomes a version, once", () => {
+    const memory = withWork();
+    memory.setItem(`program:${FILE}`, "# later\n");
+    const program = tab(memory);
+    assert.deepEqual([program.text, program.texts(), program.told, tab(memory).told], [OWN, ["# later\n"], ["inherited"], []]);
+  });
+
+  test("damaged values stop nothing", () => {
+    for (const damage of ["", "{", "null", "7", "[]", '{"text":1}', '{"text":"x","clock":null,"passed":3,"template":{},"time":1e99}']) {
+      const memory = withWork();
+      tab(memory).replace("# more\n", "Before");
+      for (const key of memory.values.keys()) memory.setItem(key, damage);
+      tab(memory, NEWER).edit(OWN);
+      assert.equal(tab(memory, NEWER).text, OWN);
+    }
+  });
+
+  test("an open tab stores its work again when the storage is emptied", () => {
+    const memory = withWork();
+    const program = tab(memory);
+    memory.clear();
+    program.catchUp();
+    assert.equal(tab(memory).text, OWN);
+  });
+});
+
+describe("files and links", () => {
+  const opened = (bytes: Uint8Array) => read(new File([new Uint8Array(bytes)], "own.py"));
+  const taken = (address: string) => programIn(new URLSearchParams(address.split("#")[1]));
+  const oldLink = (text: string | Buffer) => `#lecture=1&program=${deflateRawSync(text).toString("base64url")}`;
+
+  test("a file is read as editors save it", async () => {
+    const text = "# Søren\nx = 1\n";
+    const wide = (start: string) => Buffer.from(start + text.replaceAll("\n", "\r\n"), "utf16le");
+    for (const bytes of [Buffer.from(`\ufeff${text}`), Buffer.from(text.replaceAll("\n", "\r")), wide("\ufeff"), wide("\ufeff").swap16(), wide("")])
+      assert.deepEqual(await opened(bytes), { text, isGuessed: false });
+    assert.deepEqual(await opened(Buffer.from(text, "latin1")), { text, isGuessed: true });
+  });
+
+  test("a coding line is followed, and then says UTF-8", async () => {
+    for (const [coding, letter] of [["latin-1", "ø"], ["iso8859_2", "ř"], ["cp1251", "ш"]])
+      assert.equal((await opened(Buffer.from(`#!/bin/python\n# -*- coding: ${coding} -*-\n"\xf8"`, "latin1"))).text, `#!/bin/python\n# -*- coding: utf-8 -*-\n"${letter}"`);
+  });
+
+  test("a file that is binary, huge, empty or in an unknown encoding is refused", async () => {
+    await assert.rejects(opened(Buffer.from("PK\x03\x04\x14\0\0\0\xff", "latin1")), /not a text file/);
+    await assert.rejects(opened(Buffer.alloc(600_000, "x")), /too large/);
+    await assert.rejects(opened(Buffer.alloc(0)), /empty/);
+    await assert.rejects(opened(Buffer.from("# coding: runes\n\xf8", "latin1")), /as runes/);
+  });
+
+  test("a copy of a file is named after it, and a file with a longer number is not", () => {
+    assert.deepEqual(["Exercise1 (2).py", "exercise1_mine.py", "exercise12.py"].map((name) => isNamedAfter(name, FILE)), [true, true, false]);
+  });
+
+  test("new and old links bring their program", async () => {
+    const text = `${inProject("exercises/exercise5.py")}# ø 🙂`;
+    for (const address of [await linkTo("http://host/", new URLSearchParams(), text), oldLink(text), `${oldLink(text)}).`]) assert.equal(await taken(address), text);
+  });
+
+  test("a link that is cut or changed never brings another program", async () => {
+    const address = await linkTo("http://host/", new URLSearchParams(), OWN);
+    for (let end = address.indexOf("&program"); end < address.length - 2; end++) {
+      await assert.rejects(taken(address.slice(0, end)), /damaged or cut/);
+      assert.equal(await taken(`${address.slice(0, end)}A${address.slice(end + 1)}`).catch(() => OWN), OWN);
+    }
+  });
+
+  test("a link has limits when it is made and when it is opened", async () => {
+    for (const text of [randomBytes(30_000).toString("hex"), "x".repeat(600_000)]) await assert.rejects(linkTo("", new URLSearchParams(), text), /too long/);
+    for (const bytes of [randomBytes(160_000), Buffer.alloc(5_000_000, "x")]) await assert.rejects(taken(oldLink(bytes)), /too long/);
+  });
+});
+
+describe("the page", () => {
+  let browser: Browser, context: BrowserContext, server: Server, elsewhere: Server;
+  const sites: Record<string, string> = {};
+  const pages = mkdtempSync(join(tmpdir(), "pages-"));
+  before(async () => {
+    [browser, server, elsewhere] = await Promise.all([launch(), serve(sites, { "access-control-allow-origin": "*" }), serve({ pages })]);
+    context = await browser.newContext({ viewport: LAPTOP });
+    await context.addInitScript("delete WebAssembly.Suspending; delete Navigator.prototype.serviceWorker");
+  });
+  after(async () => {
+    await browser?.close();
+    server?.close();
+    elsewhere?.close();
+  });
+
+  /** Return the address of lecture 1 in a course that has stored nothing yet. */
+  function newCourse(folder = `course${Object.keys(sites).length}`): string {
+    sites[folder] = SITE;
+    return `${server.address}${folder}/#lecture=1`;
+  }
+  async function visit(running: TestContext, address = newCourse()): Promise<Student> {
+    const student = await Student.visit(context, address, { python: false });
+    running.after(async () => {
+      await student.page.close();
+      assert.deepEqual(student.errors, []);
+    });
+    return student;
+  }
+  const shows = (page: Page | Frame, text: string) => page.waitForSelector(`#editor .cm-content:has-text("${text}")`);
+  const says = (page: Page | Frame, text: string) => page.waitForSelector(`#notices p:has-text("${text}")`);
+  const press = (page: Page | Frame, label: string) => page.click(`:is(.work-menu, #notices, dialog) button:text-is("${label}"):visible >> nth=-1`);
+  async function choose(page: Page | Frame, label: string): Promise<void> {
+    await page.click("#file-menu");
+    await press(page, label);
+  }
+  async function keys(page: Page, ...pressed: string[]): Promise<void> {
+    for (const key of pressed) await page.keyboard.press(key);
+  }
+  async function violations(page: Page): Promise<string[]> {
+    await page.evaluate(readFileSync(createRequire(join(process.cwd(), "x.js")).resolve("axe-core/axe.min.js"), "utf8"));
+    return page.evaluate(`axe.run("#notices, .work-menu, dialog[open]").then(({ violations }) => violations.map(({ id, nodes }) => id + nodes[0].html))`);
+  }
+
+  test("a tab follows another, Undo does not take that back, and another course keeps apart", async (running) => {
+    const address = newCourse();
+    const [older, newer] = [await visit(running, address), await visit(running, address.replace("#", "index.html?x#"))];
+    await newer.write("# an hour of work\n");
+    await older.page.bringToFront();
+    await shows(older.page, "an hour of work");
+    await older.page.click("#editor .cm-content");
+    await keys(older.page, "Control+z", "Control+End", "y");
+    await shows(newer.page, "an hour of worky");
+    assert.doesNotMatch(await (await visit(running)).text("#editor"), /an hour/);
+  });
+
+  test("opening a file asks, can be undone, and leaves a version that the keyboard restores", async (running) => {
+    const student = await visit(running);
+    const { page } = student;
+    const questions: string[] = [];
+    page.on("dialog", (dialog) => questions.push(dialog.message()));
+    await student.write("# first\n");
+    await page.setInputFiles("#chosen", { name: "demo (1).py", mimeType: "text/plain", buffer: Buffer.from("# second\n") });
+    await shows(page, "second");
+    assert.match(questions.join("|"), /^By its name, demo \(1\).py belongs to lecture 0. Replace your exercise1.py[^|]*$/);
+    await page.click("#editor .cm-content");
+    await keys(page, "Control+z");
+    await shows(page, "first");
+    await student.write("# third\n");
+    await page.focus("#file-menu");
+    await keys(page, "Enter", "Escape", "ArrowDown", "ArrowDown", "ArrowDown", "Enter");
+    assert.match(await student.text(".work-listing"), /− # third\+ # first/);
+    assert.deepEqual(await violations(page), []);
+    await page.focus("dialog[open] .main");
+    await keys(page, "Enter");
+    await shows(page, "first");
+    await keys(page, "Control+s");
+    await says(page, "saved in this browser");
+    await student.write("\0\x01\x02");
+    await says(page, "not a text file");
+  });
+
+  test("a newer template is offered and merged", async (running) => {
+    const source = inProject(`exercises/${FILE}`);
+    const memory = new Memory();
+    tab(memory, `${source}OLD = 1\n`).edit(`# mine\n${source}OLD = 1\n`);
+    const { page } = await visit(running, newCourse("a"));
+    await page.evaluate((values) => values.forEach(([key, value]) => localStorage.setItem(key, value)), [...memory.values]);
+    await page.reload();
+    await press(page, "See what changed");
+    assert.match((await page.textContent("del"))!, /OLD = 1/);
+    await press(page, "Merge with my changes");
+    await page.waitForSelector("[data-subject=template]", { state: "detached" });
+    assert.ok((await page.evaluate(() => Object.values(localStorage).join())).includes(`"text":${JSON.stringify(`# mine\n${source}`)}`));
+  });
+
+  test("a full storage is said to be, and leaving the page asks", async (running) => {
+    const student = await visit(running);
+    await student.page.evaluate(() => { Storage.prototype.setItem = () => { throw new DOMException("full", "QuotaExceededError"); }; });
+    await student.write("# mine\n");
+    await says(student.page, "storage is full");
+    assert.equal(await student.text("#kept"), "not saved");
+    assert.ok(await student.page.evaluate(() => !!onbeforeunload));
+  });
+
+  test("in a sandbox work lasts while the page is open, and every button answers", async (running) => {
+    writeFileSync(join(pages, "index.html"), `<iframe sandbox="allow-scripts" width="1300" height="700" src="${newCourse()}"></iframe>`);
+    const page = await context.newPage();
+    running.after(() => page.close());
+    await page.goto(`${elsewhere.address}pages/`);
+    const frame = page.frames()[1]!;
+    await says(frame, "Nothing is kept");
+    await frame.click("#editor .cm-content");
+    await keys(page, "Control+Home", "#", "q", "q");
+    for (const lecture of ["0", "1"]) {
+      await frame.selectOption("#lecture", lecture);
+      await frame.waitForSelector(`body[data-lecture="${lecture}"]`);
+    }
+    await choose(frame, "Save as file");
+    await press(frame, "Copy the program");
+    assert.match(await frame.inputValue("dialog[open] textarea"), /^#qq/);
+    await press(frame, "Close");
+    await press(frame, "Open in its own tab");
+    const address = await frame.inputValue("dialog[open] textarea");
+    await press(frame, "Close");
+    await choose(frame, "Start again");
+    await press(frame, "Start again");
+    await choose(frame, "Start again");
+    await says(frame, "the template already");
+    const own = await visit(running, address);
+    await own.page.click("#editor .cm-content");
+    await keys(own.page, "Control+Home");
+    await shows(own.page, "#qq");
+  });
+});
