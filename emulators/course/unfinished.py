@@ -37,11 +37,24 @@ def open_parts(
     as an earlier template has it. Nothing for a file that does not parse. With `reached`, only the
     methods that begin in these lines.
     """
+    parts = open_lines(file, algorithm, template, reached)
+    return [with_line(words, file, line) for words, line in parts]
+
+
+def with_line(words: str, file: Path, line: int) -> str:
+    """Return what is not implemented yet, with its place behind it."""
+    return f"{words} ({file.name}, line {line})"
+
+
+def open_lines(
+    file: Path, algorithm: str, template: Path | None = None, reached: Container[int] | None = None
+) -> list[tuple[str, int]]:
+    """Return the `open_parts`, each as its words and the number of its line."""
     try:
         wanted = {} if template is None else functions_in(classes_in(template))
         marked = {name for name, made in wanted.items() if _calls_todo(made)}
         return [
-            f"{name} is {state} ({file.name}, line {made.lineno})"
+            (f"{name} is {state}", made.lineno)
             for name, made in used_parts(classes_in(file), algorithm)
             if (state := _state(name, made, marked, _earlier(template or file)))
             and (reached is None or "." not in name or _first_line(made) in reached)

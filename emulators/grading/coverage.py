@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING
 
 from emulators.errors import devices
@@ -15,9 +15,13 @@ _MOST_REASONS = 3
 
 
 class Coverage:
-    """The runs and searches of one case, with the devices and judgements that were left out."""
+    """The runs and searches of one case, with the devices and judgements that were left out.
 
-    def __init__(self) -> None:
+    `on_run` is told each run that is counted.
+    """
+
+    def __init__(self, on_run: Callable[[GradedRun], object] | None = None) -> None:
+        self._on_run = on_run
         self._runs = 0
         self._sizes: set[int] = set()
         self._types: dict[str, None] = {}
@@ -33,6 +37,8 @@ class Coverage:
         self._types[run.config.type] = None
         self._exempt |= dict.fromkeys(run.exempted.items())
         self.add_judgements(run.judged, run.unjudged)
+        if self._on_run is not None:
+            self._on_run(run)
 
     def add_judgements(self, judged: Iterable[str], unjudged: Mapping[str, str]) -> None:
         """Note which judgements have had something to judge, and why others have not."""

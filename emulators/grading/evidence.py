@@ -41,13 +41,12 @@ def evidence(run: GradedRun, context: str, recording: Path | None, page: bool = 
     length, wanted = run.length, recording is not None
     events = _leading_up(run, length)
     witness, played = _Witness(filter(None, events)), None
-    is_costly = run.hangs or run.statistics.sent > MOST_REPEATED
-    if is_costly:
+    if is_costly(run):
         recording = None
     else:
         recording, played = _recorded(run, length if page else None, recording, witness)
     replay = replay_of(recording, run.config) if recording is not None else ""
-    if is_costly or (wanted and not replay):
+    if is_costly(run) or (wanted and not replay):
         replay = _same_run(run.config)
     story = ["The story so far:", *run.story, "The last events:"] if run.story else []
     return Evidence(
@@ -59,6 +58,11 @@ def evidence(run: GradedRun, context: str, recording: Path | None, page: bool = 
         played=played,
         exempt=in_words(run.exempted.items()),
     )
+
+
+def is_costly(run: GradedRun) -> bool:
+    """Return whether it costs too much to repeat a run."""
+    return run.hangs or run.statistics.sent > MOST_REPEATED
 
 
 class _Witness(SourceLocations):

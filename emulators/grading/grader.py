@@ -95,6 +95,7 @@ class Judging:
         self.cases = {case.name: case for case in cases}
         self.submission = submission
         self.known: dict[str, Verdict] = {}
+        self._ahead: dict[str, Verdict] = {}
         self.unchanged = [] if full or submission.seeds else self._find_unchanged()
         with contextlib.suppress(NotPassed):  # each case says why the file cannot be read
             self._find_stand_ins()
@@ -199,8 +200,24 @@ class Judging:
             self.known[case.name] = replace(verdict, seconds=seconds)
         return self.known[case.name]
 
+    def is_tested(self, case: Case) -> bool:
+        """Return whether a case needs no more test: its verdict is known, or kept from `ahead`."""
+        return case.name in self.known or case.name in self._ahead
+
+    def ahead(self, case: Case) -> Verdict:
+        """Test a case before those that it needs, and keep what that says of the program.
+
+        If they pass, it will be its `verdict`. One that could not run is tested again after them.
+        """
+        verdict = self._tested(case)
+        if verdict.outcome in (Outcome.PASSED, Outcome.FAILED, Outcome.NOT_YET_IMPLEMENTED):
+            self._ahead[case.name] = verdict
+        return verdict
+
     def _tested(self, case: Case) -> Verdict:
         """Test a case. Whatever does not pass a brief test gets the verdict of a full one."""
+        if case.name in self._ahead:
+            return self._ahead[case.name]
         if case.given and case.algorithm in self.unchanged:
             verdict = self._judge(case, BriefTest.of(self.submission, self.unchanged))
             if verdict.outcome is Outcome.PASSED:
@@ -211,15 +228,15 @@ class Judging:
         """Return the verdict on a case that needs one which has not passed, or else None."""
         for name in case.needs:
             need = self.verdict(self.cases[name])
-            if need.outcome in _UNTESTED and not need.earns:
-                return Verdict(case, need.outcome, need.happened)  # the cause, not its consequence
+            blocker = need.blocker or name
+            if need.outcome in _UNTESTED and not need.earns:  # the cause, not its consequence
+                return Verdict(case, need.outcome, need.happened, blocker=blocker)
             if not need.earns:
                 tried = self._tested(case) if case.anyway else None
                 if tried and tried.outcome not in _NO_MERIT:
                     return tried
-                return Verdict(
-                    case, Outcome.COULD_NOT_RUN, f"“{need.case.sentence}” has to pass first"
-                )
+                words = f"“{need.case.sentence}” has to pass first"
+                return Verdict(case, Outcome.COULD_NOT_RUN, words, blocker=blocker)
         return None
 
 
@@ -261,13 +278,15 @@ def _verdict(case: Case, submission: Submission) -> Verdict:
             verdict.hint or (case.hint if _fits_hint(verdict) else ""),
             verdict.evidence,
             verdict.details,
+            gist=verdict.gist,
+            place=verdict.place,
         )
     except CannotTell as doubt:
         return _could_not_tell(case, doubt)
     except Unresponsive as error:  # a second time, while the first one is reported
         place = location_of_error(error) if _is_theirs(submission, error) else None
         words = f"{error}" + (f", at {place}" if place else "")
-        return Verdict(case, Outcome.FAILED, words, case.sentence)
+        return Verdict(case, Outcome.FAILED, words, case.sentence, gist=str(error), place=place)
     except Exception as error:
         return _verdict_of_error(case, submission, error)
     return Verdict(case, Outcome.PASSED)
@@ -288,7 +307,8 @@ def _verdict_of_error(case: Case, submission: Submission, error: Exception) -> V
     place = location_of_error(cause)
     if place is not None and _is_theirs(submission, cause):
         words = f"{describe(cause)}, at {place}"
-        return Verdict(case, Outcome.FAILED, words, case.sentence)
+        gist = describe(cause)
+        return Verdict(case, Outcome.FAILED, words, case.sentence, gist=gist, place=place)
     if missing := _missing_attribute(submission, cause):
         return _could_not_tell(case, missing)
     if isinstance(error, PropertyMistake):

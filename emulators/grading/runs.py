@@ -8,15 +8,16 @@ import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from itertools import count, groupby, islice
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.check.property import CannotTell, PropertyMistake, Violation
 from emulators.course.catalog import current_course
 from emulators.course.given_templates import given_template
-from emulators.course.unfinished import UNTOUCHED, open_parts
-from emulators.errors import Failure, UsageError
+from emulators.course.unfinished import UNTOUCHED, open_lines, with_line
+from emulators.errors import Failure, SourceLocation, UsageError, shown_path
 from emulators.former_names import moved_names
 from emulators.grading.coverage import Coverage
 from emulators.grading.evidence import evidence
@@ -31,7 +32,7 @@ from emulators.grading.graded_run import (
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.reached_code import reached_lines
 from emulators.grading.suites import Case
-from emulators.grading.verdict import CouldNotRun, Failed, NotPassed, NotYetImplemented
+from emulators.grading.verdict import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
 from emulators.runs.config import NO_CHECKS, UnknownAlgorithm, exercise_file
 from emulators.runs.run import RunConfig
 from emulators.simulation.adversary import Adversary
@@ -70,7 +71,7 @@ class Runs:
     in the function `judged_apart` does not count: a judgement says more exactly what is wrong.
     The judgements in `always` are asked of every run, after the others. Runs with a `repair` have
     no evidence: no command plays them again. `adversary` makes the one of a run. Without
-    `pages` the evidence cannot be played in a page.
+    `pages` the evidence cannot be played in a page. `evidence_of` is that of `Submission`.
     """
 
     configs: list[RunConfig]
@@ -83,6 +84,7 @@ class Runs:
     coverage: Coverage = field(default_factory=Coverage)
     adversary: Callable[[RunConfig], Adversary] | None = None
     pages: bool = True
+    evidence_of: Callable[[GradedRun, str], Evidence] | None = None
 
     def __len__(self) -> int:
         return len(self.configs)
@@ -119,12 +121,13 @@ class Runs:
             if shortest is not None:
                 is_silent = silent and shortest.violations[0].property not in (FAILS, "effort")
                 why = _silence(shortest) if is_silent else None
-                raise self.blame(shortest, f"{failed} of {same} such runs fail", why)
+                context = f"{failed} of {same} such runs fail"
+                raise self.blame(shortest, context, why, share=(failed, same))
         if silent:
             run.violations.append(_silence(run))
             if missing := _missing(run, [], self.case, self.repair):
-                raise NotYetImplemented("; ".join(missing))
-            raise self.blame(run, "nor in any other run")
+                raise _not_yet(missing)
+            raise self.blame(run, "nor in any other run", share=(len(self), len(self)))
         idle = [reason for name, reason in unjudged.items() if name not in judged]
         if idle and (each or not judged):
             raise CouldNotRun(f"nothing to judge: {idle[0]}")
@@ -142,10 +145,12 @@ class Runs:
         context: str = "the first that fails",
         violation: Violation | None = None,
         shortens: bool = True,
+        share: tuple[int, int] | None = None,
     ) -> Failed:
         """Return the exception `Failed` for a run, with its violation as evidence.
 
         If it `shortens`, that is a short run which fails in the same way, where one is found.
+        `share` has the figures of the `context`: how many runs have failed, and of how many.
         """
         if violation is not None:
             run.violations.insert(0, violation)
@@ -159,12 +164,19 @@ class Runs:
             f"the run also warned: {warning.problem} ({warning.place}): {warning.hint}"
             for warning in run.warnings[:1]
         ]
-        is_shown = self.shown and not self.repair
+        shown = None
+        if self.shown and not self.repair:
+            usually = partial(evidence, recording=self.recording, page=self.pages)
+            shown = replace((self.evidence_of or usually)(run, context), share=share)
+        errors = (event[3] for event in guilty.events if event[0] == "fail")
+        error = next(errors, None) if guilty.property == FAILS else None
         return Failed(
             guilty.reason,
             guilty.sentence,
             "; ".join(filter(None, [guilty.hint or ("" if warned else usual), *warned])),
-            evidence(run, context, self.recording, self.pages) if is_shown else None,
+            shown,
+            gist=error.headline if error else "",
+            place=error.place if error else None,
         )
 
     def _shortened(self, run: GradedRun) -> tuple[GradedRun, str]:
@@ -261,7 +273,7 @@ def _run(
     try:
         run = graded_run(config, judgements, repair=repair, adversary=adversary)
     except UnknownAlgorithm:  # a star import could have brought it
-        raise NotYetImplemented(no_class(exercise_file(config), config.algorithm)) from None
+        raise missing_class(exercise_file(config), config.algorithm) from None
     except PropertyMistake:
         raise
     except UsageError as error:
@@ -277,7 +289,7 @@ def _run(
     run.violations.sort(key=_moment)
     missing = _missing(run, failures, case, repair)
     if missing:
-        raise NotYetImplemented("; ".join(missing))
+        raise _not_yet(missing)
     if run.doubt is not None and not run.violations:
         raise run.doubt
     return run
@@ -315,8 +327,14 @@ def template_of(lecture: int, file: Path) -> Path:
     return given_template(lecture, file) if lecture in course else course.exercises / file.name
 
 
-def no_class(file: Path, name: str, others: Sequence[str] = ()) -> str:
+def missing_class(file: Path, name: str, others: Sequence[str] = ()) -> NotYetImplemented:
     """Return the exception for a class that the exercise file does not have."""
+    gist = f"write the class {name}: {file.name} does not have it yet"
+    return NotYetImplemented(no_class(file, name, others), gist=gist)
+
+
+def no_class(file: Path, name: str, others: Sequence[str] = ()) -> str:
+    """Return in words that the exercise file does not have a class."""
     if file.is_file() and not file.read_bytes().strip():
         return f"{file.name} is empty: was it saved?"
     there = f"; there {'are' if len(others) > 1 else 'is'} {', '.join(others)}" if others else ""
@@ -327,21 +345,41 @@ def no_class(file: Path, name: str, others: Sequence[str] = ()) -> str:
     )
 
 
+class _OpenPart(NamedTuple):
+    """A part of an exercise that is not implemented yet. Its `text` has its `gist` and `place`."""
+
+    text: str
+    gist: str
+    place: SourceLocation | None
+
+    @classmethod
+    def at(cls, gist: str, file: str | Path, line: int) -> _OpenPart:
+        """Return the part in a line of a file."""
+        place = SourceLocation(shown_path(str(file)), line, "the file")
+        return cls(with_line(gist, Path(file), line), gist, place)
+
+
+def _not_yet(parts: Sequence[_OpenPart]) -> NotYetImplemented:
+    """Return the exception for some open parts; it points at the first."""
+    text = "; ".join(part.text for part in parts)
+    return NotYetImplemented(text, gist=parts[0].gist, place=parts[0].place)
+
+
 def _missing(
     run: GradedRun, failures: list[Failure], case: Case | None, repair: Repair | None
-) -> list[str]:
+) -> list[_OpenPart]:
     """Return the parts of the exercise that are not implemented yet, if the case needs them.
 
     An empty method explains a failure only if the run has called it.
     """
     parts = case.parts if case else ()
     todos = [
-        text
-        for text in run.todos
-        if not parts or any(part in text.partition(":")[0] for part in parts)
+        todo
+        for todo in (_OpenPart.at(*event.subject) for event in run.trace.of("todo"))
+        if not parts or any(part in todo.text.partition(":")[0] for part in parts)
     ]
     raised = dict.fromkeys(
-        f"{one.problem} ({one.place})"
+        _OpenPart(f"{one.problem} ({one.place})", one.problem, one.place)
         for one in failures
         if one.problem.startswith("NotImplementedError")
     )
@@ -351,10 +389,10 @@ def _missing(
     path = exercise_file(run.config)
     template = template_of(run.config.lecture, path)
 
-    def needed(reached: set[int] | None = None) -> list[str]:
+    def needed(reached: set[int] | None = None) -> list[_OpenPart]:
         return [
-            text
-            for text in open_parts(path, run.config.algorithm, template, reached)
+            _OpenPart.at(text, path, line)
+            for text, line in open_lines(path, run.config.algorithm, template, reached)
             if not parts or UNTOUCHED in text or any(part in text.split()[0] for part in parts)
         ]
 

@@ -81,6 +81,7 @@ def _evidence(example: Counterexample) -> Evidence:
         recording=recording,
         replay=replay,
         window=f"{replay} --gui" if replay else "",
+        checks=config.checks,
     )
 
 

@@ -132,7 +132,7 @@ class Stress:
         run = self.plain.one(replace(config, checks=()), only(config.checks, flaw))
         context = f"run {found.number} against an adversary fails{shortening}"
         violation = None if run.violations else flaw.violation
-        return self.plain.blame(run, context, violation, shortens=False)
+        return self.plain.blame(run, context, violation, shortens=False, share=(1, found.number))
 
     def _repeated(self, found: Found, messages: int, attacker: Attacker) -> tuple[FailingRun, str]:
         """Return a run that was found, made short if it is shown, and in words what was done."""

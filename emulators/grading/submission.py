@@ -19,12 +19,12 @@ from emulators.errors import UsageError
 from emulators.grading.coverage import Coverage
 from emulators.grading.director import LONGEST_STORY, Director
 from emulators.grading.former_methods import FormerMethods
-from emulators.grading.graded_run import Judgement, graded_run
-from emulators.grading.runs import Runs, no_class, template_of
+from emulators.grading.graded_run import GradedRun, Judgement, graded_run
+from emulators.grading.runs import Runs, missing_class, template_of
 from emulators.grading.stage import Stage
 from emulators.grading.stress_case import Stress
 from emulators.grading.suites import Case
-from emulators.grading.verdict import CouldNotRun, NotPassed, NotYetImplemented
+from emulators.grading.verdict import CouldNotRun, Evidence, NotPassed, NotYetImplemented
 from emulators.network.scenario import Network
 from emulators.runs.config import UnknownAlgorithm, check_options, constant_of, exercise_file
 from emulators.runs.run import RunConfig, check
@@ -70,6 +70,10 @@ class Submission(FormerMethods):
     coverage: Coverage = field(default_factory=Coverage, compare=False, repr=False)
     pages: bool = True
     """Whether the evidence has the data of a page that plays its run."""
+    on_run: Callable[[Case, GradedRun], object] | None = field(default=None, compare=False)
+    """Is told the runs that a case has judged, but for those of a search."""
+    evidence_of: Callable[[GradedRun, str], Evidence] | None = field(default=None, compare=False)
+    """Makes the evidence of a failed run and its context, in place of `evidence.evidence`."""
 
     @property
     def is_original(self) -> bool:
@@ -182,7 +186,8 @@ class Submission(FormerMethods):
 
     def judged_by(self, case: Case) -> Submission:
         """Return a copy of the submission for one case."""
-        return replace(self, case=case, algorithm=case.algorithm, coverage=Coverage())
+        coverage = Coverage(self.on_run and partial(self.on_run, case))
+        return replace(self, case=case, algorithm=case.algorithm, coverage=coverage)
 
     def runs(
         self,
@@ -240,7 +245,8 @@ class Submission(FormerMethods):
         self._check(configs[0])
         runs = Runs(configs, self._recording(), self.case, self.evidence, judged_apart)
         attacker = None if adversary is None else lambda config: adversary()
-        return replace(runs, coverage=self.coverage, adversary=attacker, pages=self.pages)
+        runs = replace(runs, pages=self.pages, evidence_of=self.evidence_of)
+        return replace(runs, coverage=self.coverage, adversary=attacker)
 
     def stress(
         self,
@@ -261,7 +267,7 @@ class Submission(FormerMethods):
         try:
             models = models_of(config, **bounds)
         except UnknownAlgorithm:  # a star import could have brought it
-            raise NotYetImplemented(no_class(self.file, config.algorithm)) from None
+            raise missing_class(self.file, config.algorithm) from None
         except UsageError as error:
             raise CouldNotRun(str(error)) from None
         return Stress(models, self.first - 1, self.seeds or runs, replace(plain, configs=[]))
@@ -356,7 +362,7 @@ class Submission(FormerMethods):
         except UsageError as error:
             if name in known:
                 raise CouldNotRun(str(error)) from None
-            raise NotYetImplemented(no_class(self.file, name, self.others)) from None
+            raise missing_class(self.file, name, self.others) from None
         if base := adds_nothing_to(self.file, name, self.template):
             raise NotYetImplemented(f"{name} adds nothing to {base}, which is given")
 

@@ -10,7 +10,7 @@ from enum import Enum
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from emulators.errors import legible
+from emulators.errors import SourceLocation, legible
 
 if TYPE_CHECKING:
     from emulators.grading.suites import Case
@@ -51,6 +51,8 @@ class Evidence:
     command that runs it again; `window` is the command that opens it in the window. `played` has
     what the page of a run needs to play its last events. `exempt` names the devices that were not
     judged, with the reasons. A stored result has `options`: those of `replay` that name no file.
+    `checks` judge the recording of a search. `share` is how many runs have failed, and of how
+    many, where that was counted.
     """
 
     run: str
@@ -61,6 +63,8 @@ class Evidence:
     played: dict[str, Any] | None = field(default=None, repr=False)
     exempt: str = ""
     options: tuple[str, ...] = ()
+    checks: tuple[str, ...] = field(default=(), compare=False)
+    share: tuple[int, int] | None = field(default=None, compare=False)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "lines", tuple(map(_shown, self.lines)))
@@ -78,6 +82,8 @@ class Verdict:
 
     `happened` is also the reason of whatever is not passed and not failed. `seconds` are real ones.
     `looked_at` says which runs were made, and who or what was not judged in them.
+    `gist` and `place` are those of `NotPassed`. `blocker` names the case that has to pass first:
+    the cause, and not one that is blocked itself.
     """
 
     case: Case
@@ -89,9 +95,12 @@ class Verdict:
     details: tuple[str, ...] = field(default=(), repr=False)
     seconds: float = field(default=0.0, compare=False)
     looked_at: str = ""
+    gist: str = field(default="", compare=False)
+    place: SourceLocation | None = field(default=None, compare=False)
+    blocker: str = field(default="", compare=False)
 
     def __post_init__(self) -> None:
-        for name in ("happened", "expected", "hint", "looked_at"):
+        for name in ("happened", "expected", "hint", "looked_at", "gist"):
             object.__setattr__(self, name, _shown(getattr(self, name)))
         object.__setattr__(self, "details", tuple(map(legible, self.details)))
 
@@ -108,7 +117,11 @@ class Verdict:
 
 
 class NotPassed(Exception):
-    """Base class of exceptions that end a case without success."""
+    """Base class of exceptions that end a case without success.
+
+    `place` is the line that it is about. `gist` is what `happened` without that line and without
+    advice for a command line, if it has these.
+    """
 
     outcome = Outcome.FAILED
 
@@ -119,6 +132,9 @@ class NotPassed(Exception):
         hint: str = "",
         evidence: Evidence | None = None,
         details: tuple[str, ...] = (),
+        *,
+        gist: str = "",
+        place: SourceLocation | None = None,
     ) -> None:
         super().__init__(happened)
         self.happened = happened
@@ -126,6 +142,8 @@ class NotPassed(Exception):
         self.hint = hint
         self.evidence = evidence
         self.details = details
+        self.gist = gist
+        self.place = place
 
 
 class Failed(NotPassed):

@@ -12,6 +12,7 @@ from emulators.check.violation import Violation
 from emulators.course.declaration import NO_LECTURE, Picture
 from emulators.former_names import moved_names
 from emulators.page.event_table import event_table
+from emulators.picture.description import EventRow
 from emulators.picture.failure.findings import findings_of
 from emulators.picture.packing import packed
 from emulators.picture.story import Story, illustrated, story_of
@@ -83,10 +84,14 @@ class RunRecorder(Observer):
         return data_of(self.story(result, verdict, about), self._is_playable)
 
     def data_with(self, wrong: Violation | None) -> dict[str, Any]:
-        """Return the data after the `end`, with a violation found afterwards as the verdict."""
+        """Return the `story_with` a violation as JSON values."""
+        return data_of(self.story_with(wrong), self._is_playable)
+
+    def story_with(self, wrong: Violation | None) -> Story:
+        """Return the story after the `end`, with a violation found afterwards as the verdict."""
         assert self._result is not None
         if wrong is None:
-            return self.data(self._result)
+            return self.story(self._result)
         wrong = replace(wrong, property=wrong.property or "expected")
         judgement = Judgement(wrong.property, wrong.sentence, VIOLATED, wrong.reason, "", wrong)
         reason = wrong.reason.partition("\n")[0]
@@ -94,7 +99,16 @@ class RunRecorder(Observer):
         own = verdict_of(self._result)
         others = [other for other in own.judgements if other.name != wrong.property]
         headline, ending = reason[:1].upper() + reason[1:], own.ending or "The run is over"
-        return self.data(self._result, Verdict(BAD, headline, notes, [judgement, *others], ending))
+        return self.story(self._result, Verdict(BAD, headline, notes, [judgement, *others], ending))
+
+    def name_of(self, file: Path) -> str:
+        """Return what the places of the story call a file, or an empty text if none is in it."""
+        names = self._narrator.looks.files.items()
+        return next((name for name, path in names if Path(path).resolve() == file.resolve()), "")
+
+    def line_of(self, row: EventRow, file: Path) -> int:
+        """Return the line of an event if it is known to be in a file, or else 0."""
+        return row.line if Path(self._narrator.main_file).resolve() == file.resolve() else 0
 
 
 def data_of(story: Story, is_playable: bool = True) -> dict[str, Any]:

@@ -1,0 +1,71 @@
+"""Results of cases: the verdicts of `grade` in the words and figures of a checklist."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from emulators.browser.failed_runs import failed_run
+from emulators.browser.messages import CaseResult, Place
+from emulators.errors import SourceLocation, UsageError, is_library_file
+from emulators.grading.grader import Judging
+from emulators.grading.verdict import Evidence, Outcome, Verdict
+
+OF_COURSE = "This is a fault of the course, and not of your program: tell your instructor."
+_OF_FRAMEWORK = "This is a fault of the framework, and not of your program: tell your instructor."
+_FAULTS = {Outcome.SUITE_ERROR: OF_COURSE, Outcome.FRAMEWORK_ERROR: _OF_FRAMEWORK}
+
+
+def result_of(verdict: Verdict, judging: Judging) -> CaseResult:
+    """Return the result that a verdict is, as yet without a run."""
+    happened = sentence(verdict.gist or verdict.happened)
+    if verdict.earns:
+        return CaseResult("passed", verdict.points, happened, looked_at=verdict.looked_at)
+    if verdict.blocker:
+        happened = f"“{judging.cases[verdict.blocker].sentence}” has to pass first."
+        return CaseResult("blocked", happened=happened, blocker=verdict.blocker)
+    place = _place_of(verdict.place)
+    if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED:
+        hint = "Write this part, and leave no todo in it." if place else sentence(verdict.hint)
+        return CaseResult("to do", happened=happened, hint=hint, place=place)
+    hint = _FAULTS.get(verdict.outcome) or sentence(verdict.hint)
+    if verdict.outcome is not Outcome.FAILED:
+        return CaseResult("could not run", happened=happened, hint=hint, place=place)
+    result = CaseResult("failed", 0, happened, hint, looked_at=verdict.looked_at, place=place)
+    if evidence := verdict.evidence:
+        result.runs = _runs_that_fail(*evidence.share) if evidence.share else ""
+        result.looked_at = verdict.looked_at or evidence.run
+    return result
+
+
+def with_run(result: CaseResult, evidence: Evidence, file: Path) -> CaseResult:
+    """Return a failed result with the run of its evidence, if that can be repeated."""
+    try:
+        run, guilty = failed_run(evidence, file)
+    except UsageError:
+        return result
+    return replace(result, run=run, place=result.place or guilty)
+
+
+def _place_of(location: SourceLocation | None) -> Place | None:
+    """Return a line as the page names it."""
+    return (
+        Place(location.file, location.line)
+        if location and not is_library_file(location.file)
+        else None
+    )
+
+
+def sentence(text: str) -> str:
+    """Return the first line of a text with a full stop, and a capital if it begins with a word."""
+    line = text.strip().partition("\n")[0].rstrip(" :")
+    if line.partition(" ")[0].rstrip(",:").isalpha():
+        line = line[0].upper() + line[1:]
+    return f"{line}." if line and not line.endswith((".", "?", "!", "…")) else line
+
+
+def _runs_that_fail(failed: int, tried: int) -> str:
+    if failed == tried:
+        return f"all {tried} runs fail" if tried > 1 else "1 run fails"
+    return f"{failed} of {tried} runs {'fail' if failed > 1 else 'fails'}"

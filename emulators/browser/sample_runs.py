@@ -1,0 +1,88 @@
+"""Sample runs: small ones that show a student's program at work where no case has failed."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import suppress
+from typing import NamedTuple
+
+from emulators.browser.failed_runs import watched
+from emulators.browser.messages import Run
+from emulators.check.judgement import BAD
+from emulators.grading.graded_run import GradedRun
+from emulators.grading.submission import Submission
+from emulators.grading.suites import Case
+from emulators.page.html_page import page_of
+from emulators.page.run_data import RunRecorder
+from emulators.runs.config import RunConfig, usual_devices
+
+_SMALL = range(3, 6)
+"""Numbers of devices that a picture shows best."""
+_MOST_EVENTS = 200
+"""Of a page: each takes a look at the devices."""
+_MOST_MESSAGES = 1_000
+"""Of a run that is repeated for its picture."""
+_OF_UNFINISHED = 50
+"""Messages after which the run of an unfinished program is stopped."""
+
+
+class _Sample(NamedTuple):
+    """A run that has passed. That of the lowest `rank` is the best to look at."""
+
+    rank: tuple[int, ...]
+    config: RunConfig
+
+
+class SampleRuns:
+    """Keeps the best run to look at of each case, and makes the page of one."""
+
+    def __init__(self) -> None:
+        self._best: dict[str, _Sample] = {}
+
+    def add(self, case: Case, run: GradedRun) -> None:
+        """Take note of a run that a case has judged."""
+        config, sent = run.config, run.statistics.sent
+        if run.violations or run.failures or not 0 < sent <= _MOST_MESSAGES:
+            return
+        is_troubled = config.network is not None or bool(config.attack and not run.story)
+        rank = (config.devices not in _SMALL, len(run.trace) > _MOST_EVENTS, is_troubled, sent)
+        if case.name not in self._best or rank < self._best[case.name].rank:
+            self._best[case.name] = _Sample(rank, config)
+
+    def that_passed(self, cases: Sequence[Case], submission: Submission) -> Run | None:
+        """Return a run of the first algorithm that some passed cases ask a student to write."""
+        first = min(cases, key=lambda case: case.given)
+        name = submission.name_of(first.algorithm)
+        samples = (self._best[case.name] for case in cases if case.name in self._best)
+        own = [sample for sample in samples if sample.config.algorithm == name]
+        best = min(own, key=lambda sample: sample.rank).config if own else None
+        with suppress(Exception):  # a picture is not worth a verdict
+            return _shown(best or _plain(first, submission, _MOST_MESSAGES))
+        return None
+
+    def as_it_is(self, case: Case, submission: Submission) -> Run | None:
+        """Return a run of the unfinished class of a case, if that sends anything."""
+        with suppress(Exception):  # there may be no such class
+            return _shown(_plain(case, submission, _OF_UNFINISHED), may_fail=True)
+        return None
+
+
+def _plain(case: Case, submission: Submission, messages: int) -> RunConfig:
+    """Return a run of the class of a case in a network without trouble."""
+    published = RunConfig(submission.lecture, case.algorithm, exercises=submission.folder)
+    kind = "sync" if published.declared.in_rounds else "async"
+    size = usual_devices(published)
+    runs = submission.runs(
+        case.algorithm, types=[kind], devices=[size], seeds=1, max_messages=messages
+    )
+    return runs.configs[0]
+
+
+def _shown(config: RunConfig, may_fail: bool = False) -> Run | None:
+    """Do a run, and return its page; none if nothing is sent, or if it fails and may not."""
+    recorder = RunRecorder(most=_MOST_EVENTS, explains=True)
+    run, handle = watched(config, recorder)
+    if run.hangs or not run.statistics.sent:
+        return None
+    story = recorder.story_with(None)
+    return Run(page_of(story), None, handle) if may_fail or story.steps[-1].tone != BAD else None
