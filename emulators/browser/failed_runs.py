@@ -17,6 +17,7 @@ from emulators.grading.verdict import Evidence
 from emulators.page.html_page import page_of
 from emulators.page.repeated_run import replayed
 from emulators.page.run_data import RunRecorder
+from emulators.picture.description import EventRow
 from emulators.picture.story import Story
 from emulators.runs.config import RunConfig, exercise_file
 
@@ -68,7 +69,8 @@ def watched(config: RunConfig, recorder: RunRecorder) -> tuple[GradedRun, str]:
 def _guilty_lines(story: Story, recorder: RunRecorder, file: Path) -> Iterator[int]:
     """Return the lines of a file that the failure of a story is about, the best first; 0 is none.
 
-    These are those of its guilty events, and where its guilty devices stand or have stood last.
+    These are those of its guilty events, where its guilty devices stand or have stood last, and
+    for a client that is not in the file, the line that has sent it a wrong result.
     """
     failure = story.steps[-1].failure
     if failure is None:
@@ -81,9 +83,17 @@ def _guilty_lines(story: Story, recorder: RunRecorder, file: Path) -> Iterator[i
         places = (view.place for view in views if view.index == device)
         return next((place.line for place in places if place and place.file == name), 0)
 
+    def line_of(row: EventRow) -> int:
+        return recorder.line_of(row, file) or line_at(row.step, row.device)
+
     guilty = [story.rows[row] for row in reversed(failure.focus.guilty)] if failure.focus else []
-    lines = {row: recorder.line_of(row, file) or line_at(row.step, row.device) for row in guilty}
-    yield from (lines[row] for row in guilty if row.device in failure.devices)
+    yield from (line_of(row) for row in guilty if row.device in failure.devices)
     yield from (line_at(failure.step, device) for device in failure.devices)
-    yield from lines.values()
+    yield from map(line_of, guilty)
     yield from (line_at(step, device) for step in steps for device in failure.devices)
+    for result in [row for row in guilty if row.kind == "respond"][:1]:
+        earlier = (row for row in story.rows[: result.row] if row.device == result.device)
+        last = [row.message for row in earlier if row.kind == "receive"][-1:]
+        yield from (
+            line_of(row) for row in story.rows if row.kind == "send" and row.message in last
+        )
