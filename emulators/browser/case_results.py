@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from pathlib import Path
 
 from msgspec.structs import replace
 
 from emulators.browser.failed_runs import failed_run
 from emulators.browser.messages import CaseResult, Place
-from emulators.errors import SourceLocation, UsageError, is_library_file
+from emulators.errors import SourceLocation, is_library_file
 from emulators.grading.grader import Judging
 from emulators.grading.verdict import Evidence, Outcome, Verdict
 
 OF_COURSE = "This is a fault of the course, and not of your program: tell your instructor."
 _OF_FRAMEWORK = "This is a fault of the framework, and not of your program: tell your instructor."
+_OF_RUN = "Step back through the run to see what has led to it."
 _FAULTS = {Outcome.SUITE_ERROR: OF_COURSE, Outcome.FRAMEWORK_ERROR: _OF_FRAMEWORK}
 
 
@@ -27,7 +29,7 @@ def result_of(verdict: Verdict, judging: Judging) -> CaseResult:
         return CaseResult("blocked", happened=happened, blocker=verdict.blocker)
     place = _place_of(verdict.place)
     if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED:
-        hint = "Write this part, and leave no todo in it." if place else sentence(verdict.hint)
+        hint = _how_to_go_on(verdict, judging.submission.others)
         return CaseResult("to do", happened=happened, hint=hint, place=place)
     hint = _FAULTS.get(verdict.outcome) or sentence(verdict.hint)
     if verdict.outcome is not Outcome.FAILED:
@@ -42,10 +44,11 @@ def result_of(verdict: Verdict, judging: Judging) -> CaseResult:
 def with_run(result: CaseResult, evidence: Evidence, file: Path) -> CaseResult:
     """Return a failed result with the run of its evidence, if that can be repeated."""
     try:
-        run, guilty = failed_run(evidence, file)
-    except UsageError:
+        run, guilty = failed_run(evidence, result.happened, file)
+    except Exception:  # a picture is not worth a verdict
         return result
-    return replace(result, run=run, place=result.place or guilty)
+    hint = result.hint or (_OF_RUN if run else "")
+    return replace(result, hint=hint, run=run, place=result.place or guilty)
 
 
 def _place_of(location: SourceLocation | None) -> Place | None:
@@ -63,6 +66,20 @@ def sentence(text: str) -> str:
     if line.partition(" ")[0].rstrip(",:").isalpha():
         line = line[0].upper() + line[1:]
     return f"{line}." if line and not line.endswith((".", "?", "!", "…")) else line
+
+
+def _how_to_go_on(verdict: Verdict, others: Sequence[str]) -> str:
+    """Return the hint for what is to do; that of its case is about a failure.
+
+    `others` are the classes of the student that stand for none that is missing.
+    """
+    if verdict.place:
+        return "Write this part, and leave no todo in it."
+    if verdict.hint not in ("", verdict.case.hint):
+        return sentence(verdict.hint)
+    if others:
+        return f"If {' or '.join(others)} is meant for this, call it {verdict.case.algorithm}."
+    return ""
 
 
 def _runs_that_fail(failed: int, tried: int) -> str:

@@ -39,8 +39,11 @@ def evidence_of(run: GradedRun, context: str) -> Evidence:
     return _Repeatable(words, config=run.config, violation=run.violations[0], length=run.length)
 
 
-def failed_run(evidence: Evidence, file: Path) -> tuple[Run | None, Place | None]:
-    """Return the run that some evidence is about, and the line of its failure in a file."""
+def failed_run(evidence: Evidence, happened: str, file: Path) -> tuple[Run | None, Place | None]:
+    """Return the run that some evidence is about, and the line of its failure in a file.
+
+    What has `happened` is its verdict where no single run shows that, but only a search.
+    """
     if isinstance(evidence, _Repeatable):
         played = min(evidence.length, MOST_PLAYED)
         recorder = RunRecorder(evidence.length - played, played)
@@ -49,6 +52,8 @@ def failed_run(evidence: Evidence, file: Path) -> tuple[Run | None, Place | None
     elif evidence.recording is not None:  # a search has found it
         with replayed(evidence.recording, file.parent, evidence.checks) as (recorder, result):
             story = recorder.story(result)
+            if story.steps[-1].failure is None:
+                story = recorder.story_with(Violation("", "", happened, at_end=True))
         handle = handle_of(evidence.recording, evidence.checks)
     else:
         return None, None

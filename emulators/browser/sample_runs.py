@@ -18,11 +18,11 @@ from emulators.runs.config import RunConfig, usual_devices
 
 _SMALL = range(3, 6)
 """Numbers of devices that a picture shows best."""
-_MOST_EVENTS = 200
+_MOST_EVENTS = 150
 """Of a page: each takes a look at the devices."""
 _MOST_MESSAGES = 1_000
 """Of a run that is repeated for its picture."""
-_OF_UNFINISHED = 50
+_OF_UNFINISHED = 30
 """Messages after which the run of an unfinished program is stopped."""
 
 
@@ -38,6 +38,7 @@ class SampleRuns:
 
     def __init__(self) -> None:
         self._best: dict[str, _Sample] = {}
+        self._last: tuple[RunConfig, Run | None] | None = None
 
     def add(self, case: Case, run: GradedRun) -> None:
         """Take note of a run that a case has judged."""
@@ -57,14 +58,19 @@ class SampleRuns:
         own = [sample for sample in samples if sample.config.algorithm == name]
         best = min(own, key=lambda sample: sample.rank).config if own else None
         with suppress(Exception):  # a picture is not worth a verdict
-            return _shown(best or _plain(first, submission, _MOST_MESSAGES))
+            return self._shown(best or _plain(first, submission, _MOST_MESSAGES))
         return None
 
     def as_it_is(self, case: Case, submission: Submission) -> Run | None:
         """Return a run of the unfinished class of a case, if that sends anything."""
         with suppress(Exception):  # there may be no such class
-            return _shown(_plain(case, submission, _OF_UNFINISHED), may_fail=True)
+            return self._shown(_plain(case, submission, _OF_UNFINISHED), may_fail=True)
         return None
+
+    def _shown(self, config: RunConfig, may_fail: bool = False) -> Run | None:
+        if self._last is None or self._last[0] != config:
+            self._last = config, _shown(config, may_fail)
+        return self._last[1]
 
 
 def _plain(case: Case, submission: Submission, messages: int) -> RunConfig:
@@ -78,7 +84,7 @@ def _plain(case: Case, submission: Submission, messages: int) -> RunConfig:
     return runs.configs[0]
 
 
-def _shown(config: RunConfig, may_fail: bool = False) -> Run | None:
+def _shown(config: RunConfig, may_fail: bool) -> Run | None:
     """Do a run, and return its page; none if nothing is sent, or if it fails and may not."""
     recorder = RunRecorder(most=_MOST_EVENTS, explains=True)
     run, handle = watched(config, recorder)

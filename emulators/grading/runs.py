@@ -175,7 +175,7 @@ class Runs:
             guilty.sentence,
             "; ".join(filter(None, [guilty.hint or ("" if warned else usual), *warned])),
             shown,
-            gist=error.headline if error else "",
+            gist=_gist_of(error) if error else "",
             place=error.place if error else None,
         )
 
@@ -428,6 +428,11 @@ def _counts(failure: Failure, run: GradedRun, judged_apart: str) -> bool:
     if judged_apart and failure.raised_in == judged_apart:
         return False
     return failure.fatal and not failure.problem.startswith(_DEADLOCK)
+
+
+def _gist_of(failure: Failure) -> str:
+    who = "the run" if failure.device is None else f"device {failure.device}"
+    return failure.summary or f"{who} fails: {failure.problem}"
 
 
 def _as_violation(failure: Failure, run: GradedRun) -> Violation:
