@@ -204,10 +204,12 @@ def test_what_cannot_be_checked_gets_a_verdict(write, lecture, words):
     assert (words in verdict["text"], verdict["tone"]) == (True, "open")
 
 
-def assert_points_of_grade(lecture):
+def assert_points_of_grade(lecture, algorithm=""):
     """Check the cases from the last to the first, so that many are tried before their needs."""
-    checked = check(*[case.name for case in reversed(suite(lecture))], lecture=lecture)
-    report = json.loads(command("grade", "--lecture", lecture, "--jobs", 1, "--json").out)
+    cases = [case.name for case in suite(lecture) if algorithm in ("", case.algorithm)]
+    checked = check(*reversed(cases), lecture=lecture)
+    only = ["--algorithm", algorithm] if algorithm else []
+    report = json.loads(command("grade", "--lecture", lecture, "--jobs", 1, "--json", *only).out)
     points = {case["name"]: case["points"] for case in report["cases"]}
     assert {name: result["points"] for name, result in checked.results.items()} == points
     return checked
@@ -230,11 +232,12 @@ def test_template_and_reference_get_the_points_of_grade(exercises, file):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", ["left_without_modulo", "stops_one_short"])
+@pytest.mark.parametrize("name", ["left_without_modulo", "stops_one_short", "tells_itself_too"])
 def test_a_mutant_gets_the_points_of_grade_and_a_run_with_a_line(exercises, name):
     mutant = next(mutant for mutant in mutants(1) if mutant.name == name)
     mutant.write(exercises)
-    result = assert_points_of_grade(1).results[mutant.caught_by[0]]
+    case = next(case for case in suite(1) if case.name == mutant.caught_by[0])
+    result = assert_points_of_grade(1, case.algorithm).results[case.name]
     lines = Path(result["place"]["file"]).read_text("utf-8").splitlines()
     assert "self.medium." in lines[result["place"]["line"] - 1]
     assert result["run"]["step"] > 0
