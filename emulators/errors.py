@@ -15,11 +15,13 @@ from types import CodeType, FrameType, TracebackType
 from typing import Any
 
 from emulators.start.course_folders import declaration_folders
-from emulators.start.file_locations import COURSE
+from emulators.start.file_locations import COURSE, IN_BROWSER
 from emulators.usage_error import UsageError as UsageError  # noqa: PLC0414  (a published name)
 
 _OWN = os.path.dirname(os.path.abspath(__file__)) + os.sep
-_LIBRARY = os.path.abspath(sysconfig.get_paths()["stdlib"]) + os.sep
+_STANDARD = os.path.dirname(linecache.__file__) if IN_BROWSER else sysconfig.get_paths()["stdlib"]
+_LIBRARY = os.path.abspath(_STANDARD) + os.sep
+"""The folder of the standard library; in a browser it is an archive unknown to `sysconfig`."""
 _SITE = ("site-packages", "dist-packages")
 _PORT = re.compile(r"\b\w*Port\.(?=(send|receive|wait_for_next_round)\()")
 """How Python names the methods of a medium during a run."""
@@ -327,6 +329,11 @@ def missing_package(error: BaseException) -> str:
     name = (getattr(error, "name", "") or "").partition(".")[0]
     if not isinstance(error, ModuleNotFoundError) or name in ("", "emulators"):
         return ""
+    if IN_BROWSER:
+        return (
+            f"there is no module {name!r} in the browser. try: check its spelling, or do without "
+            "it: the browser has the framework and most of Python's own modules, and no others"
+        )
     from emulators.start.virtualenv import pip_install, shown
 
     return (

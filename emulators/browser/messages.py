@@ -99,6 +99,25 @@ class CaseNews(Struct, tag_field="kind", tag="case"):
     result: CaseResult | None = None
 
 
+class ProgressNews(Struct, tag_field="kind", tag="progress"):
+    """News of how far a job is; `share` is from 0 to 1, if that is known."""
+
+    text: str
+    share: float | None
+
+
+class IfStopped(Struct, tag_field="kind", tag="if stopped"):
+    """News of the verdict that Stop would deserve from now on."""
+
+    verdict: Verdict | None
+
+
+class Ended(Struct, tag_field="kind", tag="ended"):
+    """News that this Python cannot go on, and has to be replaced."""
+
+    verdict: Verdict
+
+
 class Outcome(Struct):
     """The answer to a request."""
 

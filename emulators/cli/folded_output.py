@@ -57,14 +57,21 @@ class FoldedOutput:
         if self._ended:
             return
         self._show_round(over=True)
+        self.catch_up()
+        self._ended = True
+
+    def catch_up(self) -> None:
+        """Print the lines that were held back, because the run seems to go no further."""
+        self._show_round()
         self._show_repetition()
         if self._begun:
             self._put(self._begun)
-        self._ended = True
         if self._left_out:
             lines = "1 more line" if self._left_out == 1 else f"{self._left_out:,} more lines"
             self._stream.write(f"\t… {lines} (--show-all shows everything)\n")
         self._stream.writelines(f"{line}\n" for line in self._later)
+        self._begun, self._left_out = "", 0
+        self._later.clear()
 
     def _take(self, line: str) -> None:
         if _ROUND.search(line):

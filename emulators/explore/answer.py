@@ -21,7 +21,7 @@ from emulators.errors import Failure, SourceLocation, listed
 from emulators.explore.schedule_notation import Schedule
 from emulators.kernel.decisions import Decision
 from emulators.runs.run import RunConfig
-from emulators.start.file_locations import command
+from emulators.start.file_locations import IN_BROWSER, command
 
 HOLDS = "holds in every schedule"
 BOUNDED = "holds within bounds"
@@ -329,7 +329,8 @@ def commands(recording: Path, exercises: Path, checks: Sequence[str] = ()) -> It
     )
     yield "See it again:"
     yield f"  {typed}"
-    yield f"  {typed} --type stepping   (in steps, backwards too)"
+    if not IN_BROWSER:
+        yield f"  {typed} --type stepping   (in steps, backwards too)"
 
 
 def as_dict(answer: Answer) -> dict[str, Any]:

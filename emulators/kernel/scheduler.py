@@ -6,7 +6,6 @@ by a serial number, never by accident. What the tasks are for is not known here.
 
 from __future__ import annotations
 
-import sys
 from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -24,7 +23,7 @@ from emulators.kernel.coroutines import (
 from emulators.kernel.decisions import DecisionSource, ReplayDiverged
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.this_thread import in_this_thread
-from emulators.kernel.time_units import ticks
+from emulators.kernel.time_units import NEVER, ticks
 
 _new = object.__new__
 _MOST_KILLS = 3
@@ -128,7 +127,7 @@ class Scheduler:
         """The clocks of the owners that do not have the true time."""
         self.switch_directly_timed = False
         self.switch_directly_ready = False
-        self.deadline = sys.maxsize
+        self.deadline = NEVER
         self.current: Resumable | None = None
         self.callback_owner: Any = None
         self.ready: deque[Resumable] = deque()

@@ -13,6 +13,7 @@ import errno
 import ipaddress
 import logging
 import socket
+import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from time import monotonic
@@ -73,6 +74,8 @@ def import_zmq() -> Any:
         import zmq
     except ImportError as error:
         text = "a distributed monitor needs pyzmq; install it with: pip install pyzmq"
+        if sys.platform == "emscripten":
+            text = "a distributed monitor needs real sockets, which the browser does not have"
         raise MonitorError(text) from error
     return zmq
 

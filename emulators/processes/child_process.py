@@ -25,6 +25,7 @@ import msgspec
 
 from emulators.errors import Failure
 from emulators.start.bootstrap import CHILD
+from emulators.start.file_locations import IN_BROWSER
 from emulators.stdlib.loader import PROJECT
 
 _HEAD = 4
@@ -369,6 +370,8 @@ def how_it_ended(status: int) -> str:
 
 def cores() -> int:
     """Return the number of processor cores that this process may use."""
+    if IN_BROWSER:  # it starts no processes
+        return 1
     affinity = getattr(os, "sched_getaffinity", None)
     return len(affinity(0)) if affinity else os.cpu_count() or 1
 

@@ -6,13 +6,12 @@ the same faults, in the same order, give the same run.
 
 from __future__ import annotations
 
-import sys
 from collections import Counter, defaultdict, deque
 from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from emulators.kernel.time_units import ROUND, ticks
+from emulators.kernel.time_units import NEVER, ROUND, ticks
 from emulators.network.attack import Attack, Cue, Fault, MessageName
 from emulators.network.message_parts import with_part
 from emulators.simulation import cues
@@ -166,7 +165,7 @@ class AttackInjector:
     def _begin(self, number: int, end: Callable[[], object] | None = None) -> None:
         self._began[number] = self._scheduler.now
         if self._attack.healed is not None and self.faults[number].kind not in _HARMLESS:
-            self._settled = sys.maxsize
+            self._settled = NEVER
         if end is not None:
             self._ends[number] = end
             self._plan_end(number)

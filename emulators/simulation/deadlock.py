@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import io
 import pickle
-import sys
 from collections.abc import Callable, Iterator, Mapping
 from types import (
     BuiltinFunctionType,
@@ -22,7 +21,7 @@ from emulators.errors import DEADLOCK, Failure, SourceLocation, is_framework_fil
 from emulators.errors import devices as named
 from emulators.kernel.coroutines import Coroutine
 from emulators.kernel.scheduler import Scheduler, Task
-from emulators.kernel.time_units import ticks
+from emulators.kernel.time_units import NEVER, ticks
 from emulators.Medium import Medium
 from emulators.simulation.suspicious_lines import hidden_errors
 
@@ -55,11 +54,11 @@ class DeadlockDetector:
         self._progress = (0, 0)
         self._interval = QUIET
         self._before: tuple[int, bytes] | None = None
-        self.next = QUIET if run.looks_for_deadlock else sys.maxsize
+        self.next = QUIET if run.looks_for_deadlock else NEVER
 
     def plan_look(self) -> None:
         """Schedule `look` for the moment when no device is running."""
-        self.next = sys.maxsize
+        self.next = NEVER
         self._run.scheduler.call_at(self._run.scheduler.now, self.look)
 
     def look(self) -> bool:
@@ -69,7 +68,7 @@ class DeadlockDetector:
         """
         run = self._run
         if not run.looks_for_deadlock or run.servers.are_alone:
-            self.next = sys.maxsize
+            self.next = NEVER
             return False
         if not self._all_repeat():
             return False
@@ -134,7 +133,7 @@ class DeadlockDetector:
             all(serial > before[0] for _, serial, _ in scheduler.timers)
             and self._state(before[0]) == before
         ):
-            self.next = sys.maxsize
+            self.next = NEVER
             return True
         self.next = scheduler.now + (_TWO_WAITS if self._before else self._interval)
         return False

@@ -6,13 +6,12 @@ the run; moments are timers of its scheduler or, where they count rounds, the be
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Callable
 from functools import partial
 from heapq import heapify, heappop, heappush
 from typing import TYPE_CHECKING, Any
 
-from emulators.kernel.time_units import ROUND
+from emulators.kernel.time_units import NEVER, ROUND
 from emulators.network.byzantine import Byzantine, Liar
 from emulators.network.checked_fields import DeviceChoice, Time, in_ticks, is_in_rounds
 from emulators.network.faults import Corruption, Crash, Partition, Pause
@@ -371,7 +370,7 @@ class FaultInjector:
         simulation = self.simulation
         simulation.lifecycle.returning += back is not None
         simulation.lifecycle.crash(port)
-        until = sys.maxsize if back is None else back()
+        until = NEVER if back is None else back()
         if not keeps_inbox:
             self._down[port.index] = until
             self.barriers = True

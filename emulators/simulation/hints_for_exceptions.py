@@ -29,7 +29,7 @@ from emulators.simulation.hints_for_names import (
     hint_for_name,
     is_misspelt_constructor,
 )
-from emulators.start.file_locations import PROJECT
+from emulators.start.file_locations import IN_BROWSER, PROJECT
 
 _SELF_FIRST = "write self as the first parameter of the method, as in: def {}(self{}):"
 
@@ -48,9 +48,20 @@ def _of_surroundings(error: BaseException) -> str:
         return f"rename {hidden}: Python has a module of that name"
     if package := missing_package(error):
         return package.partition("try: ")[2]
+    if IN_BROWSER and (limit := _of_browser(error)):
+        return limit
     name = error.filename if isinstance(error, FileNotFoundError) else None
     if isinstance(name, str) and not os.path.isabs(name) and Path(PROJECT, name).exists():
         return f"start the run in the folder of the project, where {name} is"
+    return ""
+
+
+def _of_browser(error: BaseException) -> str:
+    """Return a hint for a limit that is lower in a browser than elsewhere."""
+    if isinstance(error, MemoryError):
+        return "keep less: in the browser a program has about 1 GB of memory"
+    if isinstance(error, OverflowError) and re.search(r"\bC \w|index-sized", str(error)):
+        return "stay below 2**31 here: Python in the browser has 32 bits for lengths and indices"
     return ""
 
 

@@ -1,7 +1,7 @@
 """Watchdog: a real thread beside a run that interrupts endless loops of student code.
 
-It looks at the progress of the run now and then. Where there are no threads (a browser) nothing is
-watched. Devices that wait for ever are found in deadlock.py.
+It looks at the progress of the run now and then. Where there are no threads (a browser) a signal
+handler calls `look_here` instead. Devices that wait for ever are found in deadlock.py.
 """
 
 from __future__ import annotations
@@ -27,9 +27,10 @@ from emulators.errors import (
     location_of_frame,
 )
 from emulators.simulation.memory import MOST_GROWTH, growth_of_memory
+from emulators.start.file_locations import IN_BROWSER
 
-PATIENCE = 3.5
-"""Real seconds without progress after which student code is interrupted."""
+PATIENCE = 7.0 if IN_BROWSER else 3.5
+"""Real seconds without progress after which student code is interrupted; a browser is slower."""
 _LEAST_CPU = 1.75
 """Seconds of processor time within them: a machine under load gets more patience …"""
 _MOST_PATIENCE = 10.0
@@ -38,7 +39,8 @@ _LOOK = 0.25
 _NO_LOOK = 15.0
 """Real seconds after which the process ends, with a trace of where it stands, when not even this
 thread gets to look: a call into C, such as ``sum(range(10**13))``, may hold the interpreter."""
-_MOST_INTERRUPTS = 4
+MOST_INTERRUPTS = 4
+"""Interrupts that a loop may catch before it counts as one that cannot be interrupted."""
 _MOST_IDLE = 4
 """Looks without a run after which the thread ends."""
 _ASKING = ("emulators.stdlib.loader", "pdb", "bdb", "cmd", "code", "pydevd", "_pydevd", "debugpy")
@@ -71,6 +73,22 @@ def strictly(on_look: Callable[[], object] | None = None) -> Iterator[Callable[[
             yield growth
         finally:
             _growth, _on_look = before
+
+
+def forget_loops() -> None:
+    """Forget which loops were endless, because the program may have been edited."""
+    _endless.clear()
+
+
+def look_here() -> float:
+    """Let the watchdogs look from within the thread that they watch; raises `Unresponsive`.
+
+    Returns for how many seconds the innermost run has made no progress.
+    """
+    seconds = 0.0
+    for watchdog in [*_lookout.watchdogs]:
+        seconds = watchdog.look()
+    return seconds
 
 
 def _calls(frame: FrameType | None) -> _Calls:
@@ -130,8 +148,8 @@ class Watchdog:
         _lookout.stop()
         _lookout.go_on()
 
-    def look(self) -> None:
-        """Interrupt the run if it has made no progress for too long."""
+    def look(self) -> float:
+        """Interrupt the run if it has made no progress for too long; return these seconds."""
         now = self._run.progress()
         if now != self._progress or _asks_a_person(frame_of_thread(self._watched)):
             self._progress, self._interrupts = now, 0
@@ -139,7 +157,7 @@ class Watchdog:
             self._seen.clear()
             if (on_look := _on_look) is not None:
                 on_look()
-            return
+            return 0.0
         elapsed, cpu = time.monotonic() - self._since, time.process_time() - self._cpu
         is_late = (elapsed >= PATIENCE and cpu >= _LEAST_CPU) or elapsed >= _MOST_PATIENCE
         if (growth := _growth) is not None and (calls := _calls(frame_of_thread(self._watched))):
@@ -149,13 +167,16 @@ class Watchdog:
             is_late = is_late or (calls in _endless and cpu >= _LOOK / 2)
         if is_late:
             self._interrupt()
+        return elapsed
 
     def _interrupt(self) -> None:
         place = location_of_frame(frame_of_thread(self._watched))
         if place is None or not self._inside or (self._interrupts and is_library_file(place.file)):
             return  # the framework itself is at work, perhaps on the report
         self._interrupts += 1
-        if self._interrupts > _MOST_INTERRUPTS:
+        if self._watched == threading.get_ident():
+            raise Unresponsive
+        if self._interrupts > MOST_INTERRUPTS:
             _give_up(place)
         with _lookout.lock:
             if self._inside and self._progress is not None:  # else another step has begun
@@ -180,11 +201,12 @@ class _Lookout:
 
     def add(self, watchdog: Watchdog) -> None:
         """Let a watchdog look from now on. The caller has the lock."""
-        if sys.platform != "emscripten":
-            self.watchdogs[watchdog] = None
-            self._start()
+        self.watchdogs[watchdog] = None
+        self._start()
 
     def _start(self) -> None:
+        if IN_BROWSER:
+            return
         self._idle = 0
         if not self._has_alarm and on_unresponsive is not None:
             self._set_alarm()
@@ -267,6 +289,8 @@ def frame_of_thread(thread: int) -> FrameType | None:
     Python 3.11 may collect garbage while it holds the lock of all threads for this, and a finalizer
     can then block the process for ever. So the collector is off for the moment.
     """
+    if thread == threading.get_ident():  # in a browser each stack of it counts as a thread
+        return sys._getframe(1)
     was_enabled = gc.isenabled()
     gc.disable()
     try:

@@ -24,6 +24,8 @@ COURSE_VARIABLE = "TEACHING_FRAMEWORK_COURSE"
 SCRIPT = "exercise_runner.py"
 PROGRAM = "exercise-runner" if INSTALLED else SCRIPT
 """The name of the program, for its usage and in front of its errors."""
+IN_BROWSER = sys.platform == "emscripten"
+"""Whether this is the web site: it has no terminal and no window, and nothing can be installed."""
 
 
 def project() -> str:
@@ -54,6 +56,8 @@ def command(*arguments: object) -> str:
     if course and any(str(word).startswith("--") and word != "--help" for word in arguments):
         first = 0 if str(arguments[0]).startswith("-") else 1
         arguments = (*arguments[:first], "--course", _nearby(course), *arguments[first:])
+    if IN_BROWSER:  # its line for commands takes what follows the name of the program
+        return command_line(arguments)
     if INSTALLED:
         return command_line([PROGRAM, *arguments])
     script = SCRIPT if os.path.exists(SCRIPT) else os.path.join(ORIGINALS, SCRIPT)

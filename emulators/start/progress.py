@@ -12,6 +12,7 @@ from emulators.start.status_line import showing
 Item = TypeVar("Item")
 _BAR = 12
 """Characters of a bar."""
+_begun: list[Progress] = []
 
 
 class Progress:
@@ -37,6 +38,8 @@ class Progress:
 
     def __enter__(self) -> Progress:  # noqa: PYI034  (Self is younger than Python 3.10)
         self._shown.enter_context(showing(self.__str__))
+        _begun.append(self)
+        self._shown.callback(_begun.remove, self)
         return self
 
     def __exit__(self, *problem: object) -> None:
@@ -46,18 +49,33 @@ class Progress:
         """Count pieces that are done."""
         self.n += count
 
+    @property
+    def share(self) -> float | None:
+        """How much of the total or of the budget is used up, from 0 to 1; None without either."""
+        ends = ((self.n, self.total), (time.monotonic() - self._began, self._budget))
+        return max((min(1.0, used / most) for used, most in ends if most), default=None)
+
     def __str__(self) -> str:
+        return self.in_words(with_bar=True)
+
+    def in_words(self, with_bar: bool = False) -> str:
+        """Return what the work is, how far it is, and how long it has taken."""
         done, total, elapsed = self.n, self.total, time.monotonic() - self._began
         count, clock = f"{done:,} {self._unit}" if done else "", _clock(elapsed)
         if total:
             bar = "#" * (_BAR * min(done, total) // total)
-            count = f"[{bar:-<{_BAR}}] {done:,} of {total:,} {self._unit}"
+            count = f"[{bar:-<{_BAR}}] " * with_bar + f"{done:,} of {total:,} {self._unit}"
         if self._budget is not None and elapsed < self._budget:
             clock += f" of at most {_clock(self._budget)}"
         elif total and 0 < done < total and elapsed >= 1:
             clock += f", about {_clock(elapsed * min(total / done - 1, 1e9) + 1)} left"
         words = ", ".join(filter(None, (count.strip(), self.details())))
         return f"{self.title}{': ' if words else ''}{words} ({clock})"
+
+
+def present_work() -> Progress | None:
+    """Return the work that was begun last and still goes on."""
+    return _begun[-1] if _begun else None
 
 
 def counted(title: str, items: Collection[Item], unit: str = "") -> Iterator[Item]:

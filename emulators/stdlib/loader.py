@@ -10,7 +10,7 @@ import builtins
 import io
 import os
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, redirect_stderr, redirect_stdout, suppress
 from functools import cache, lru_cache, partial
 from importlib.util import (
@@ -24,7 +24,7 @@ from types import CodeType, ModuleType
 from typing import Any, TextIO
 
 from emulators.EmulatorStub import active_emulator
-from emulators.errors import is_library_file
+from emulators.errors import is_library_file, location_of_frame
 from emulators.kernel.coroutines import Killed
 from emulators.start import file_locations as place
 from emulators.start.course_folders import homes
@@ -32,6 +32,7 @@ from emulators.stdlib import FROM_SOURCE, UNAVAILABLE, StandInModules
 from emulators.stdlib.generated_code import generated_code_kept
 from emulators.stdlib.given_programs import give_stand_ins
 from emulators.stdlib.namesakes import joined_module
+from emulators.stdlib.wide_hash import wide_hash
 
 PROJECT = Path(place.PROJECT).resolve()
 """The folder that contains ``exercises``."""
@@ -39,6 +40,8 @@ _PACKAGE = "exercises"
 _DECLARATIONS = "lectures."
 _lazily = getattr(builtins, "__lazy_import__", None)
 """Python's own function, which only the code of a module can call."""
+on_import: Callable[[str], object] | None = None
+"""Called with the name of each module that a program imports, and that all runs share."""
 
 
 Program = dict[Path, CodeType]
@@ -127,6 +130,8 @@ class Loader:
         module = self._find(name, importer)
         if module is None:
             module = builtins.__import__(name, names, inner_names, fromlist, 0)
+            if on_import is not None:
+                on_import(name)
             if name.startswith(_DECLARATIONS):
                 for imported in (name, *(f"{name}.{part}" for part in fromlist or ())):
                     give_stand_ins(sys.modules.get(imported))
@@ -209,6 +214,10 @@ class Loader:
         """Return the replacement for a module of the standard library, or None if it needs none."""
         if name in self._stand_ins:
             return self._stand_ins[name]
+        if name == "pdb" and place.IN_BROWSER:
+            debugger = ModuleType(name)
+            vars(debugger).update(set_trace=debug)
+            return debugger
         if name not in FROM_SOURCE and not name.startswith("concurrent.futures."):
             return None
         spec = find_spec(name)
@@ -329,6 +338,12 @@ def debug(*arguments: Any, **options: Any) -> None:
     """
     if isinstance(sys.stdin, io.StringIO):
         return
+    if place.IN_BROWSER:
+        print(
+            f"{location_of_frame(sys._getframe())}: the browser has no debugger, so the program "
+            "goes on; print() what you want to see, or step through the picture of the run"
+        )
+        return
     if sys.breakpointhook is not sys.__breakpointhook__ or os.environ.get("PYTHONBREAKPOINT"):
         breakpoint(*arguments, **options)  # noqa: T100
         return
@@ -421,7 +436,7 @@ def deterministic_hash(value: Any) -> int:
         from hashlib import blake2b
 
         digest = blake2b(value, digest_size=8).digest()
-        return hash(int.from_bytes(digest, "big", signed=True))
+        return wide_hash(int.from_bytes(digest, "big", signed=True))
     if type(value) in (tuple, frozenset):
-        return hash(type(value)(map(deterministic_hash, value)))
-    return hash(value)
+        return wide_hash(type(value)(map(deterministic_hash, value)))
+    return wide_hash(value)

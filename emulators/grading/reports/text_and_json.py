@@ -12,6 +12,7 @@ from emulators.course.earlier_templates import ORIGINAL, OURS
 from emulators.grading.grader import Report
 from emulators.grading.suites import left_out_of
 from emulators.grading.verdict import Evidence, Outcome, Verdict
+from emulators.start.file_locations import IN_BROWSER
 from emulators.trace.console_and_log_files import colored
 
 _WIDTH = 96
@@ -36,6 +37,7 @@ def details(verdict: Verdict) -> Iterator[str]:
         yield from (f"      {text}" for text in evidence.lines)
         if evidence.replay:
             yield f"    again:     {evidence.replay}"
+        if evidence.replay and not IN_BROWSER:
             yield f"    to watch:  {evidence.window}"
     yield from (f"      {text}" for part in verdict.details for text in part.splitlines())
 

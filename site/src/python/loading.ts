@@ -17,7 +17,10 @@ export interface Pyodide {
   runPython(source: string): any;
   runPythonAsync(source: string): Promise<any>;
   unpackArchive(bytes: ArrayBuffer, format: string, options: { extractDir: string }): void;
-  toPy(value: unknown): unknown;
+  setStdout(stream: { write(bytes: Uint8Array): number }): void;
+  setStderr(stream: { write(bytes: Uint8Array): number }): void;
+  setInterruptBuffer(signals: { 0: number }): void;
+  _api: { on_fatal?: (error: unknown) => void };
 }
 
 export const COURSE = "/course";

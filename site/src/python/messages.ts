@@ -47,10 +47,12 @@ export type News =
 export interface Outcome { verdict: Verdict | null; run: Run | null; table: Table | null }
 
 /** What the worker says to the page, beside news. `if stopped` is the verdict that Stop would deserve from now on.
- * A worker that has `ended` can do no further job. */
+ * A worker that has `ended`, or that `isSpent`, can do no further job. */
 export type Report =
-  | News
+  | Exclude<News, { kind: "output" }>
+  | { kind: "printed"; text: string }
+  | { kind: "alive" }
   | { kind: "ready" }
   | { kind: "if stopped"; verdict: Verdict | null }
-  | { kind: "done"; outcome: Outcome }
+  | { kind: "done"; outcome: Outcome; isSpent: boolean }
   | { kind: "ended"; verdict: Verdict };

@@ -1,15 +1,20 @@
 /** Python, as the page sees it: one job at a time, which can be stopped. */
 
+import { Lines } from "./printing.js";
 import type { Job, News, Outcome, Report, Verdict } from "./messages.js";
 
 export type State = "loading" | "ready" | "broken";
 
 /** A job that has no outcome yet. */
-interface Work { job: Job; hear(news: News): void; end(outcome: Outcome): void; ifStopped: Verdict | null }
+interface Work { job: Job; hear(news: News): void; end(outcome: Outcome): void; lines: Lines; ifStopped: Verdict | null }
 
 /** A job that takes so many milliseconds gets a successor for its worker, so that nobody waits after Stop. */
 const LONG = 6000;
 const STOPPED: Verdict = { text: "Stopped", tone: "open", hint: "", place: null };
+/** Python's pulse stops while a function in C works. So many milliseconds without it are no ordinary work. */
+const SILENT = 3000;
+const STOPPED_IN_C: Verdict = { ...STOPPED, text: "Stopped in a single operation that took long; its line cannot be told",
+  hint: "look for a huge number in a call or a power, as in sum(range(10**13))" };
 
 export const isSupported = (): boolean => "Suspending" in WebAssembly;
 
@@ -22,6 +27,7 @@ export class Python {
   #ready = new WeakSet<Worker>();
   #work: Work | null = null;
   #timer = 0;
+  #lastHeard = 0;
 
   constructor(private readonly changed: (state: State, words: string) => void) {
     this.#worker = this.#start();
@@ -36,7 +42,7 @@ export class Python {
   ask(job: Job, hear: (news: News) => void): Promise<Outcome> {
     this.stop();
     return new Promise((end) => {
-      this.#work = { job, hear, end, ifStopped: null };
+      this.#work = { job, hear, end, lines: new Lines((lines) => hear({ kind: "output", lines })), ifStopped: null };
       if (!this.#worker) this.#replaceWorker();
       else if (this.#isReady) this.#begin(this.#work);
     });
@@ -45,7 +51,8 @@ export class Python {
   /** End the job, whatever it does. If it has begun, its worker ends with it. */
   stop(): void {
     if (!this.#work) return;
-    this.#end(only(this.#work.ifStopped ?? STOPPED));
+    const isSilent = this.#isReady && performance.now() - this.#lastHeard > SILENT;
+    this.#end(only(isSilent ? STOPPED_IN_C : (this.#work.ifStopped ?? STOPPED)));
     if (this.#isReady) this.#replaceWorker();
   }
 
@@ -55,11 +62,13 @@ export class Python {
 
   #begin(work: Work): void {
     this.#worker?.postMessage(work.job);
+    this.#lastHeard = performance.now();
     this.#timer = window.setTimeout(() => (this.#spare ??= this.#start()), LONG);
   }
 
   #end(outcome: Outcome): void {
     window.clearTimeout(this.#timer);
+    this.#work?.lines.end();
     this.#work?.end(outcome);
     this.#work = null;
   }
@@ -93,11 +102,20 @@ export class Python {
       this.#spare = null;
     }
     if (worker !== this.#worker) return;
-    if (report.kind === "ready") this.#goOn();
-    else if (report.kind === "ended") this.#lose(report.verdict);
-    else if (report.kind === "done") this.#end(report.outcome);
-    else if (report.kind !== "if stopped") this.#work?.hear(report);
-    else if (this.#work) this.#work.ifStopped = report.verdict;
+    this.#lastHeard = performance.now();
+    switch (report.kind) {
+      case "ready": return this.#goOn();
+      case "ended": return this.#lose(report.verdict);
+      case "printed": return this.#work?.lines.add(report.text);
+      case "progress":
+      case "case": return this.#work?.hear(report);
+      case "if stopped":
+        if (this.#work) this.#work.ifStopped = report.verdict;
+        return;
+      case "done":
+        this.#end(report.outcome);
+        if (report.isSpent) this.#replaceWorker();
+    }
   }
 
   /** Go on without a worker that has ended: with a new one, unless it could not even be loaded. */

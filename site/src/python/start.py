@@ -1,31 +1,36 @@
-"""Entry point of the command line in the worker of the page."""
+"""The start of Python in the worker of the page, which gives it the text of `GREENLET`."""
 
-import json
-import linecache
+import importlib
 import os
+import signal
 import sys
+import types
 
 os.chdir("/course")
 sys.path.insert(0, "/course")
-open("exercise_runner.py", "w").close()  # so that messages name it without its folder
+signal.signal(signal.SIGALRM, lambda number, frame: None)  # a pulse just before or after a job
 
-from greenlet import greenlet  # noqa: E402
+# Its frames lie under those of every device: with this name they count as the framework's.
+greenlet = sys.modules["greenlet"] = types.ModuleType("greenlet")
+greenlet.__file__ = "/course/emulators/browser/greenlet.py"
+exec(compile(globals()["GREENLET"], greenlet.__file__, "exec"), vars(greenlet))
 
+from emulators.browser.jobs import work as work  # noqa: E402, PLC0414  (the worker calls it)
+from emulators.browser.limits import adapt_library  # noqa: E402
 from emulators.kernel.coroutines import GreenletCoroutine  # noqa: E402
 
-GreenletCoroutine.frames = greenlet.frames
+GreenletCoroutine.frames = greenlet.greenlet.frames
+adapt_library()
+importlib.import_module("emulators.cli.run")
+
+_LATER = [
+    *("page.run_data", "page.html_page", "browser.commands", "grading.suites", "grading.runs"),
+    *("grading.grader", "browser.checklist", "browser.playing"),
+]
+"""Modules that the first run and the first check need, in steps that keep no job waiting."""
 
 
-def main(request, files, tell):
-    """Write some files, do a request, and return its outcome."""
-    from emulators.browser import answer
-
-    for path, text in json.loads(files).items():
-        with open(path, "w", encoding="utf-8") as file:
-            file.write(text)
-    linecache.clearcache()
-    try:
-        return answer(request, tell)
-    finally:
-        sys.stdout.flush()
-        sys.stderr.flush()
+def import_more():
+    """Import one of the modules that will be needed; return whether there are more."""
+    importlib.import_module(f"emulators.{_LATER.pop(0)}")
+    return bool(_LATER)

@@ -1,75 +1,101 @@
-/** Python in a worker: loads it once, then does one command after another. */
+/** Python in a worker: loads it once, then does one job after another. */
 
-import { XzReadableStream } from "xz-decompress";
 import greenlet from "./greenlet.py";
+import { COURSE, loadPython } from "./loading.js";
+import { isBloated, limitMemory, releaseReserve } from "./memory.js";
+import type { Job, Place, Report, Verdict } from "./messages.js";
+import { Printer } from "./printing.js";
 import start from "./start.py";
-import type { Job, Report } from "./messages.js";
 
-interface Python {
-  FS: {
-    mkdirTree(path: string): void;
-    writeFile(path: string, text: string): void;
-    readFile(path: string, how: { encoding: "utf8" }): string;
-    unlink(path: string): void;
-    analyzePath(path: string): { exists: boolean };
+/** The signal that Python gets every so many milliseconds; its handler is in `emulators/browser/pulse.py`. */
+const SIGALRM = 14;
+const PULSE = 250;
+
+const say = (report: Report) => postMessage(report);
+const bad = (text: string, hint = "", place: Place | null = null): Verdict => ({ text, tone: "bad", hint, place });
+
+/** The job that is being done. */
+let present: { job: Job; printer: Printer; nextPulse: number } | null = null;
+/** The call stack that Python writes when it dies, the innermost call first. It is null before. */
+let lastWords: string | null = null;
+
+/** Python reads element 0 between its instructions, and takes a number other than 0 for a signal. */
+const signals = {
+  get 0(): number {
+    releaseReserve();
+    if (!present || Date.now() < present.nextPulse) return 0;
+    present.nextPulse = Date.now() + PULSE;
+    present.printer.flush();
+    say({ kind: "alive" });
+    return SIGALRM;
+  },
+  set 0(_: number) {},
+};
+
+function stream(): { write(bytes: Uint8Array): number } {
+  const decoder = new TextDecoder();
+  return {
+    write(bytes) {
+      const text = decoder.decode(bytes, { stream: true });
+      if (lastWords === null) present?.printer.write(text);
+      else lastWords += text;
+      return bytes.length;
+    },
   };
-  globals: { get(name: string): { callPromising(...given: unknown[]): Promise<string> } };
-  runPythonAsync(source: string): Promise<unknown>;
-  unpackArchive(bytes: ArrayBuffer, format: string, options: { extractDir: string }): void;
-  toPy(value: unknown): unknown;
 }
 
-const COURSE = "/course";
-const say = (report: Report) => postMessage(report);
+/** Return the innermost line of a program in Python's last words. */
+function lastPlace(): Place | null {
+  const places = Array.from((lastWords ?? "").matchAll(/File "(.*)", line (\d+)/g),
+    ([, file, line]) => ({ file: file!.replace(`${COURSE}/`, ""), line: Number(line) }));
+  return places.find(({ file }) => file.startsWith("exercises/") || file in (present?.job.files ?? {})) ?? null;
+}
 
-/** Fetch what is stored compressed, so that any web server will do. */
-const fetchPlain = self.fetch;
-self.fetch = async (input, options) => {
-  const url = input instanceof Request ? input.url : String(input);
-  const type = url.endsWith(".wasm") ? "application/wasm" : url.endsWith(".zip") ? "application/zip" : "";
-  if (!type) return fetchPlain(input, options);
-  const response = await fetchPlain(`${url}.xz`, options);
-  if (!response.ok || !response.body) throw new Error(`${url} is missing (${response.status})`);
-  return new Response(new XzReadableStream(response.body), { headers: { "content-type": type } });
-};
+/** Return what to say about an error that has ended Python in a job. */
+function verdictOf(error: unknown): Verdict {
+  const place = lastPlace();
+  const where = place ? ` in line ${place.line} of ${place.file.split("/").pop()}` : "";
+  const isOverflow = error instanceof RangeError || (error instanceof Error && error.name === "InternalError");
+  return isOverflow
+    ? bad(`Python ended${where}: the recursion is too deep for the browser`, "let the recursion end sooner, or write a loop", place)
+    : bad(`Python ended${where}: ${String(error).trim().split("\n").pop()}`, "", place);
+}
 
-let lines: string[] = [];
-let said = 0;
-let silent = true;
-const flush = () => {
-  if (lines.length) say({ kind: "output", lines });
-  lines = [];
-  said = performance.now();
-};
-const print = (line: string) => {
-  if (silent) return;
-  lines.push(line);
-  if (lines.length > 500 || performance.now() - said > 50) flush();
-};
+function end(verdict: Verdict): void {
+  present?.printer.end();
+  say({ kind: "ended", verdict });
+}
 
 async function load(): Promise<(job: Job) => Promise<void>> {
-  const here = new URL("./", import.meta.url).href;
-  const framework = fetch(`${here}framework.zip`).then((response) => response.arrayBuffer());
-  const { loadPyodide } = await import(`${here}pyodide.mjs`);
-  const python: Python = await loadPyodide({ indexURL: here, stdout: print, stderr: print, stdin: () => null,
-    env: { HOME: COURSE, PYTHONHASHSEED: "0" } });
-  python.FS.mkdirTree(COURSE);
-  python.unpackArchive(await framework, "zip", { extractDir: COURSE });
-  python.FS.writeFile(`${COURSE}/greenlet.py`, greenlet);
+  limitMemory();
+  const python = await loadPython({ stdin: () => null, env: { HOME: COURSE, PYTHONHASHSEED: "0" } });
+  python.setStdout(stream());
+  python.setStderr(stream());
+  python.globals.set("GREENLET", greenlet);
   await python.runPythonAsync(start);
-  const main = python.globals.get("main");
-  return async ({ request, files }) => {
-    silent = false;
-    const outcome = await main.callPromising(JSON.stringify(request), JSON.stringify(files), (news: string) => say(JSON.parse(news)));
-    flush();
-    say({ kind: "done", outcome: JSON.parse(outcome) });
+  const [work, importMore] = ["work", "import_more"].map((name) => python.globals.get(name));
+  python.setInterruptBuffer(signals);
+  // Pyodide reports a fatal error on the console, then writes the call stack, then calls this. No promise may ever tell.
+  const complain = console.error;
+  console.error = (...words: unknown[]) => {
+    if (String(words[0]).includes("fatal error")) lastWords ??= "";
+    complain(...words);
+  };
+  python._api.on_fatal = (error) => end(verdictOf(error));
+  const warmUp = () => (present || importMore()) && setTimeout(warmUp, present ? PULSE : 10);
+  setTimeout(warmUp, PULSE);
+
+  return async (job) => {
+    const printer = new Printer((text) => say({ kind: "printed", text }));
+    present = { job, printer, nextPulse: Date.now() + PULSE };
+    const tell = (news: string) => say(JSON.parse(news));
+    const outcome = await work.callPromising(JSON.stringify(job.request), JSON.stringify(job.files), tell);
+    printer.end();
+    present = null;
+    say({ kind: "done", outcome: JSON.parse(outcome), isSpent: isBloated() });
   };
 }
 
-const ended = (error: unknown) => {
-  flush();
-  say({ kind: "ended", verdict: { text: `Python has ended: ${error}`, tone: "bad", hint: "", place: null } });
-};
 const loaded = load();
-loaded.then(() => say({ kind: "ready" }), ended);
-onmessage = ({ data }: MessageEvent<Job>) => loaded.then((work) => work(data)).catch(ended);
+loaded.then(() => say({ kind: "ready" }), (error) => end(bad(`Python cannot be loaded: ${error.message ?? error}`, "look at your connection, then try again")));
+onmessage = ({ data }: MessageEvent<Job>) => loaded.then((work) => work(data)).catch((error) => end(verdictOf(error)));

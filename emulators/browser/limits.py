@@ -1,0 +1,54 @@
+"""Limits of Python in a browser: what it lacks is refused in words, or made up for."""
+
+from __future__ import annotations
+
+import _thread
+import os
+import random
+import socket
+import subprocess
+from collections.abc import Callable, Sized
+from typing import NoReturn
+
+from emulators.errors import StudentError
+
+_LACKING = (
+    (
+        "the browser has no real sockets",
+        "send messages with self.medium.send",
+        [(socket.socket, "__init__"), (socket, "getaddrinfo")],
+    ),
+    (
+        "the browser starts no processes",
+        "do the work in the device itself, or in a threading.Thread",
+        [(subprocess.Popen, "__init__"), (os, "fork"), (os, "system")],
+    ),
+    (
+        "the browser has no real threads",
+        "use threading.Thread: in a run it is simulated",
+        [(_thread, "start_new_thread")],
+    ),
+)
+"""The problem, what to try, and the functions that are refused."""
+
+
+def adapt_library() -> None:
+    """Change the standard library of this Python, for good."""
+    for problem, hint, functions in _LACKING:
+        for owner, name in functions:
+            setattr(owner, name, _refusal(problem, hint))
+    vars(random)["len"] = _length  # so that it draws from range(2**32) as it does elsewhere
+
+
+def _refusal(problem: str, hint: str) -> Callable[..., NoReturn]:
+    def refuse(*arguments: object, **options: object) -> NoReturn:
+        raise StudentError(problem, hint)
+
+    return refuse
+
+
+def _length(values: Sized) -> int:
+    """Return the length of a sequence, also of a range for which 32 bits are too few."""
+    if isinstance(values, range):
+        return max(0, -((values.start - values.stop) // values.step))
+    return len(values)
