@@ -1,5 +1,6 @@
 /** Python, as the page sees it: one job at a time, which can be stopped. */
 
+import { workerAddress } from "../offline/address.js";
 import { Lines } from "./printing.js";
 import type { Job, News, Outcome, Report, Verdict } from "./messages.js";
 
@@ -88,7 +89,7 @@ export class Python {
   }
 
   #start(): Worker {
-    const worker = new Worker("worker.js", { type: "module" });
+    const worker = new Worker(workerAddress("worker.js"), { type: "module" });
     worker.onmessage = ({ data }: MessageEvent<Report>) => this.#hear(worker, data);
     worker.onerror = (event) => this.#hear(worker, { kind: "ended", verdict: {
       text: `Python has ended: ${event.message || "its files cannot be fetched"}`, tone: "bad", hint: "", place: null } });
