@@ -16,6 +16,7 @@ from emulators.browser.pulse import Pulse
 from emulators.browser.requests import answer
 from emulators.check.judgement import BAD
 from emulators.cli.signal_handlers import handling
+from emulators.simulation.watchdog import strictly
 
 PULSE = "SIGALRM"
 """The signal that the worker sends a few times a second."""
@@ -26,7 +27,8 @@ def work(request: str, files: str, tell: Callable[[str], object]) -> str:
     try:
         put_files(msgspec.json.decode(files, type=dict[str, str]))
         pulse = Pulse(lambda news: tell(_json(news)))
-        with _new_streams(), tidied_up(), handling({PULSE: pulse}):
+        # Strictly, so that nobody waits twice for one loop: in the next device, or for the picture.
+        with _new_streams(), tidied_up(), strictly(), handling({PULSE: pulse}):
             return answer(request, tell)
     except MemoryError:
         verdict = Verdict("The browser has not enough memory for this", BAD, "try a smaller run")

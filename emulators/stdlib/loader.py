@@ -22,6 +22,7 @@ from importlib.util import (
 from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Any, TextIO
+from zipimport import zipimporter
 
 from emulators.EmulatorStub import active_emulator
 from emulators.errors import is_library_file, location_of_frame
@@ -224,7 +225,10 @@ class Loader:
         if spec is None or spec.origin is None or not spec.origin.endswith(".py"):
             return None
         package = spec.submodule_search_locations is not None
-        module = self._load(Path(spec.origin), name, package)
+        path = Path(spec.origin)
+        if isinstance(spec.loader, zipimporter):  # as in a browser
+            self._program.setdefault(path, _unzipped(spec.loader, name))
+        module = self._load(path, name, package)
         if name == "concurrent.futures._base":
             module.LOGGER.addFilter(_is_worth_logging)
         if name == "concurrent":
@@ -319,6 +323,11 @@ def compile_file(path: Path) -> CodeType:
 @lru_cache(maxsize=256)
 def _compiled(path: Path, changed: int, size: int) -> CodeType:
     return compile(path.read_bytes(), str(path), "exec", dont_inherit=True)
+
+
+@cache
+def _unzipped(archive: zipimporter, name: str) -> CodeType:
+    return archive.get_code(name)
 
 
 # -- built-in functions that exercise files get
