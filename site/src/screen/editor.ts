@@ -1,29 +1,28 @@
-/** The editor: Python, with the framework's names and the errors at their lines. */
+/** The editor: Python, with the framework's names and a mark at the line that a run is at. */
 
 import { autocompletion, type Completion, type CompletionContext } from "@codemirror/autocomplete";
-import { indentWithTab } from "@codemirror/commands";
+import { indentWithTab, isolateHistory } from "@codemirror/commands";
 import { globalCompletion, localCompletionSource, python, pythonLanguage } from "@codemirror/lang-python";
 import { HighlightStyle, indentUnit, syntaxHighlighting } from "@codemirror/language";
-import { setDiagnostics } from "@codemirror/lint";
 import { EditorState } from "@codemirror/state";
 import { EditorView, keymap } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
 import { basicSetup } from "codemirror";
-
-/** The framework's names by what stands before the dot: `self`, `self.medium`, or nothing. */
-export type Names = Record<string, { label: string; detail: string; info: string }[]>;
+import type { Names } from "../course/course.js";
+import { hangingIndent, markedLine, setMark, type LineMark } from "./editor_lines.js";
 
 const colours = HighlightStyle.define([
-  { tag: [tags.keyword, tags.self], color: "var(--accent)" },
+  { tag: [tags.keyword, tags.self], color: "var(--accent)", fontWeight: "600" },
   { tag: [tags.string, tags.number, tags.bool, tags.null], color: "var(--good)" },
   { tag: [tags.comment], color: "var(--soft)", fontStyle: "italic" },
   { tag: [tags.definition(tags.variableName), tags.className], fontWeight: "600" },
 ]);
 const look = EditorView.theme({
   "&": { color: "var(--ink)", backgroundColor: "var(--card)" },
-  ".cm-content": { caretColor: "var(--ink)", fontFamily: "ui-monospace, monospace" },
-  ".cm-gutters": { backgroundColor: "var(--card)", color: "var(--soft)", borderColor: "var(--line)" },
-  ".cm-activeLine, .cm-activeLineGutter": { backgroundColor: "color-mix(in srgb, var(--accent) 9%, transparent)" },
+  ".cm-scroller": { fontFamily: "var(--code)", lineHeight: "1.45" },
+  ".cm-content": { caretColor: "var(--ink)" },
+  ".cm-gutters": { backgroundColor: "var(--card)", color: "var(--soft)", border: "0" },
+  ".cm-activeLine, .cm-activeLineGutter": { backgroundColor: "color-mix(in srgb, var(--accent) 6%, transparent)" },
   ".cm-cursor": { borderLeftColor: "var(--ink)" },
   "&.cm-focused .cm-selectionBackground, .cm-selectionBackground": {
     backgroundColor: "color-mix(in srgb, var(--accent) 30%, transparent) !important" },
@@ -43,18 +42,20 @@ const completions = (names: Names) => (context: CompletionContext) => {
   return options.length ? { from: before.to - (before.text.length - (owner ? owner.length + 1 : 0)), options } : null;
 };
 
+const reading = [basicSetup, python(), indentUnit.of("    "), look, syntaxHighlighting(colours), EditorView.lineWrapping, hangingIndent];
+
 export class Editor {
   readonly #view: EditorView;
   readonly #extensions;
 
-  constructor(place: HTMLElement, names: Names, changed: (text: string) => void, run: () => void) {
+  constructor(place: HTMLElement, names: Names, changed: () => void) {
     this.#extensions = [
-      keymap.of([{ key: "Mod-Enter", run: () => { run(); return true; } }, indentWithTab]),
-      basicSetup, python(), indentUnit.of("    "), look, syntaxHighlighting(colours),
+      keymap.of([{ key: "Mod-Enter", run: () => true }, indentWithTab]), // the page takes Ctrl+Enter
+      reading, markedLine,
       autocompletion({ override: [completions(names), localCompletionSource, globalCompletion] }),
       pythonLanguage.data.of({ closeBrackets: { brackets: ["(", "[", "{", "'", '"'] } }),
-      EditorView.contentAttributes.of({ "aria-label": "Program", tabindex: "0" }),
-      EditorView.updateListener.of((update) => { if (update.docChanged) changed(this.text); }),
+      EditorView.contentAttributes.of({ "aria-label": "Program. To leave it, press Escape and then Tab", tabindex: "0" }),
+      EditorView.updateListener.of((update) => { if (update.docChanged) changed(); }),
     ];
     this.#view = new EditorView({ parent: place });
   }
@@ -68,14 +69,54 @@ export class Editor {
     this.#view.setState(EditorState.create({ doc: text, extensions: this.#extensions }));
   }
 
-  /** Underline the lines in which something went wrong, and show the first. */
-  mark(errors: { line: number; message: string }[]): void {
-    const lines = this.#view.state.doc;
-    const found = errors.filter(({ line }) => line >= 1 && line <= lines.lines).map(({ line, message }) => {
-      const { from, to, text } = lines.line(line);
-      return { from: from + (text.length - text.trimStart().length), to, severity: "error" as const, message };
+  /** Show another program, as one change that can be undone. The cursor stays where the texts are equal. */
+  replace(text: string): void {
+    const [before, after] = [this.text, this.#view.state.toText(text).toString()];
+    const most = Math.min(before.length, after.length);
+    let [head, tail] = [0, 0];
+    while (head < most && before[head] === after[head]) head++;
+    while (tail < most - head && before.at(-1 - tail) === after.at(-1 - tail)) tail++;
+    this.#view.dispatch({
+      changes: { from: head, to: before.length - tail, insert: after.slice(head, after.length - tail) },
+      annotations: isolateHistory.of("full"),
     });
-    this.#view.dispatch(setDiagnostics(this.#view.state, found));
-    if (found[0]) this.#view.dispatch({ selection: { anchor: found[0].from }, effects: EditorView.scrollIntoView(found[0].from, { y: "center" }) });
+  }
+
+  /** Put the cursor into a line, and show that line. */
+  goTo(line: number): void {
+    const { to } = this.#view.state.doc.line(line);
+    this.#view.dispatch({ selection: { anchor: to }, effects: EditorView.scrollIntoView(to, { y: "center" }) });
+  }
+
+  /** Mark a line, or none. Only the editor scrolls to it, and not the page. */
+  mark(mark: LineMark | null): void {
+    const view = this.#view;
+    view.dispatch({ effects: setMark.of(mark) });
+    if (!mark) return;
+    const position = view.state.doc.line(mark.line).from;
+    const show = (tries: number) => view.requestMeasure({
+      read: () => view.lineBlockAt(Math.min(position, view.state.doc.length)),
+      write: ({ top, bottom }) => {
+        const { scrollTop, clientHeight } = view.scrollDOM;
+        if (top >= scrollTop && bottom + 8 <= scrollTop + clientHeight) return;
+        view.scrollDOM.scrollTop = Math.min(top, (top + bottom - clientHeight) / 2);
+        if (tries) requestAnimationFrame(() => show(tries - 1)); // the heights of wrapped lines are estimates until they are drawn
+      },
+    });
+    show(3);
+  }
+}
+
+/** A file that can only be read. */
+export class Viewer {
+  readonly #view: EditorView;
+
+  constructor(place: HTMLElement) {
+    this.#view = new EditorView({ parent: place });
+  }
+
+  open(text: string): void {
+    const attributes = EditorView.contentAttributes.of({ "aria-label": "Given code", tabindex: "0" });
+    this.#view.setState(EditorState.create({ doc: text, extensions: [reading, EditorState.readOnly.of(true), attributes] }));
   }
 }

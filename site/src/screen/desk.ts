@@ -1,0 +1,139 @@
+/** The desk: asks Python for runs and checks, and shows its answers in report, picture and editor. */
+
+import type { Course, Lecture } from "../course/course.js";
+import { get, make } from "../elements.js";
+import type { Action, Job, News, Outcome, Request, Run, Verdict } from "../python/messages.js";
+import { isSupported, Python } from "../python/python.js";
+import type { Code, Mark } from "./code.js";
+import { Log } from "./log.js";
+import { say, showTable, showWorking } from "./report.js";
+import { Stage } from "./stage.js";
+import { revealRun, unfold } from "./views.js";
+
+export type Files = Job["files"];
+
+const NO_PYTHON = "This browser cannot run programs. Chrome and Edge can, and so can Firefox from 153 and Safari from 27.";
+
+export class Desk {
+  /** The card with the code, once it is loaded. */
+  code: Code | undefined;
+  readonly #python: Python | null;
+  readonly #log = new Log();
+  readonly #stage: Stage;
+  #lecture!: Lecture;
+  /** The student's run in the picture, with the files that made it; null while that shows the example. */
+  #shown: { run: Run; files: Files } | null = null;
+  /** The mark of a verdict that has no run: the older run in the picture does not take it away. */
+  #kept: Mark | null = null;
+  #isBusy = false;
+
+  constructor(private readonly course: Course) {
+    this.#stage = new Stage(get("stage"), {
+      moved: (mark) => { if (this.#shown) this.#mark(mark ?? this.#kept, this.#shown.files); },
+      act: (step, action) => this.#act(step, action),
+    });
+    const changed = (state: string, words: string) => {
+      document.body.dataset.python = state;
+      get("python").textContent = words;
+    };
+    this.#python = isSupported() ? new Python(changed) : null;
+    if (!this.#python) changed("none", NO_PYTHON);
+    get("stop").onclick = () => this.#python?.stop();
+  }
+
+  /** The student's files as they are now. */
+  get files(): Files {
+    const { code } = this;
+    return Object.fromEntries(this.course.lectures.flatMap(({ file }) => {
+      const program = file === this.#lecture.file ? code?.text : code?.work.programOf(file);
+      return file && typeof program === "string" ? [[`exercises/${file}`, program]] : [];
+    }));
+  }
+
+  show(lecture: Lecture): void {
+    this.#lecture = lecture;
+    this.#log.begin([]);
+    this.watch();
+  }
+
+  /** Play the example of the lecture. */
+  watch(): void {
+    const { watch } = this.#lecture;
+    this.#shown = null;
+    this.#mark(null, {});
+    showTable(null, () => undefined);
+    get("stage").style.visibility = watch ? "" : "hidden";
+    if (!watch) return say("Your runs will be shown here.", null);
+    say("An example.", null, [], "Your own runs will take its place.");
+    this.#stage.watch(watch, true);
+  }
+
+  /** Return whether Python can take a request; if not, say why. */
+  isFree(): boolean {
+    revealRun();
+    if (!this.#python) say("Your program cannot run here.", "open", ["You can still read, write and save it, and watch the example."]);
+    else if (this.#isBusy) say("Python is still at work.", "open", ["Wait for it, or press Stop."]);
+    return this.#python !== null && !this.#isBusy;
+  }
+
+  /** Ask Python, which `isFree`. The outcome is null if the student has gone to another lecture meanwhile. */
+  async ask(request: Request, files: Files, title: string, hear: (news: News) => void = () => undefined): Promise<Outcome | null> {
+    const lecture = this.#lecture;
+    this.#isBusy = this.#stage.busy = true;
+    say(`${title} …`, null);
+    showWorking(document.body.dataset.python === "loading" ? "It begins as soon as Python is loaded" : "");
+    if (request.kind !== "act") this.#log.begin(request.kind === "command" ? request.words : []);
+    const outcome = await this.#python!.ask({ request, files }, (news) => {
+      if (news.kind === "output" && lecture === this.#lecture) this.#log.add(news.lines);
+      if (news.kind === "progress" && request.kind !== "check") showWorking(news.text, news.share);
+      hear(news);
+    });
+    this.#isBusy = this.#stage.busy = false;
+    showWorking(null);
+    return lecture === this.#lecture ? outcome : null;
+  }
+
+  /** Do a command. The table stays if the command is that of one of its rows. */
+  async do(words: string[], isOfRow = false): Promise<void> {
+    if (!words.length || !this.isFree()) return;
+    const { files } = this;
+    const title = { explore: "Trying all orders", stress: "Trying to break it" }[words[0]!] ?? "Running";
+    this.#mark(null, files);
+    const outcome = await this.ask({ kind: "command", words }, files, title);
+    if (!outcome) return;
+    if (!isOfRow) showTable(outcome.table, (command) => this.do(command, true));
+    if (!outcome.verdict && !outcome.run && !outcome.table) unfold("log", true);
+    this.tell(outcome, files);
+  }
+
+  /** Show an outcome that some files have had. */
+  tell({ verdict, run }: Outcome, files: Files): void {
+    const { text, tone, hint, place }: Verdict = verdict ?? { text: "Done.", tone: "open", hint: "", place: null };
+    const aside = this.draw(run, place && { place, note: tone === "bad" ? "it goes wrong here" : "it is about this line", isFailure: tone === "bad" }, files);
+    say(text, verdict && tone, [hint, aside]);
+  }
+
+  /** Show a run, if there is one, and mark a line; return words that say what else the picture shows. */
+  draw(run: Run | null, mark: Mark | null, files: Files): Node | string {
+    this.#kept = null;
+    if (run) {
+      this.#shown = { run, files };
+      get("stage").style.visibility = "";
+      this.#stage.show(run);
+    } else this.#kept = mark;
+    this.#mark(mark, files);
+    if (run || !(this.#shown || this.#lecture.watch)) return "";
+    return make("span", { className: "aside" }, this.#shown ? "The picture shows an earlier run." : "The picture still shows the example.");
+  }
+
+  async #act(step: number, action: Action): Promise<void> {
+    if (!this.#shown || !this.isFree()) return;
+    const { run: { handle }, files } = this.#shown;
+    const outcome = await this.ask({ kind: "act", handle, step, action }, files, "Going on from there");
+    if (outcome) this.tell(outcome, files);
+  }
+
+  #mark(mark: Mark | null, files: Files): void {
+    this.code?.mark(mark, files[`exercises/${this.#lecture.file}`] ?? "");
+  }
+}

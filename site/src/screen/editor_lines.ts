@@ -1,0 +1,60 @@
+/** How the editor draws lines: a wrapped line keeps its indentation, and a marked one has a note below it. */
+
+import { StateEffect, StateField, type EditorState } from "@codemirror/state";
+import { Decoration, EditorView, ViewPlugin, WidgetType, type DecorationSet } from "@codemirror/view";
+import { make } from "../elements.js";
+
+export interface LineMark { line: number; note: string; isFailure: boolean }
+
+/** The most characters by which the rest of a wrapped line is indented: a phone has few. */
+const DEEPEST = 14;
+const indentOf = (text: string) => Math.min(DEEPEST, text.length - text.trimStart().length);
+
+function indents({ state, viewport }: EditorView): DecorationSet {
+  const found = [];
+  for (let position = viewport.from; position <= viewport.to;) {
+    const { from, to, text } = state.doc.lineAt(position);
+    const width = indentOf(text) + 2;
+    found.push(Decoration.line({ attributes: { style: `padding-left: calc(${width}ch + 4px); text-indent: -${width}ch` } }).range(from));
+    position = to + 1;
+  }
+  return Decoration.set(found);
+}
+
+export const hangingIndent = ViewPlugin.define((view) => ({
+  lines: indents(view),
+  update({ docChanged, viewportChanged }) {
+    if (docChanged || viewportChanged) this.lines = indents(view);
+  },
+}), { decorations: ({ lines }) => lines });
+
+class Note extends WidgetType {
+  constructor(private readonly mark: LineMark, private readonly indent: number) {
+    super();
+  }
+
+  toDOM(): HTMLElement {
+    const note = make("div", { className: this.mark.isFailure ? "line-note failure" : "line-note" }, `↑ ${this.mark.note}`);
+    note.style.paddingLeft = `calc(${this.indent}ch + 4px)`;
+    return note;
+  }
+}
+
+function decorated(state: EditorState, mark: LineMark | null): DecorationSet {
+  if (!mark) return Decoration.none;
+  const { from, to, text } = state.doc.line(mark.line);
+  const note = Decoration.widget({ widget: new Note(mark, indentOf(text)), block: true, side: 1 });
+  return Decoration.set([Decoration.line({ class: "marked-line" }).range(from), ...mark.note ? [note.range(to)] : []]);
+}
+
+export const setMark = StateEffect.define<LineMark | null>();
+
+/** The marked line. An edit takes the mark away: what it says may no longer be true. */
+export const markedLine = StateField.define<DecorationSet>({
+  create: () => Decoration.none,
+  update(before, { effects, state, docChanged }) {
+    const effect = effects.find((found) => found.is(setMark));
+    return effect ? decorated(state, effect.value) : docChanged ? Decoration.none : before;
+  },
+  provide: (field) => EditorView.decorations.from(field),
+});

@@ -1,0 +1,48 @@
+/** The words above the picture: the last verdict with its advice, how far Python is, and a table of figures. */
+
+import { get, make } from "../elements.js";
+import type { Table, Tone } from "../python/messages.js";
+import "./report.css";
+
+const SIGNS = { good: "✓", bad: "✗", open: "○" };
+
+/** Say something, in the colour and with the sign of its tone. A `remark` follows it in grey. */
+export function say(text: string | Node, tone: Tone | null, advice: (string | Node)[] = [], remark = ""): void {
+  get("verdict").replaceChildren(make("b", {}, text), " ", make("span", {}, remark));
+  get("verdict").dataset.tone = tone ?? "";
+  get("verdict").dataset.sign = tone ? SIGNS[tone] : "";
+  get("advice").replaceChildren(...advice.filter(Boolean).flatMap((part) => [part, " "]));
+  get("next-task").hidden = true;
+  get("said").scrollTop = 0;
+}
+
+/** Offer a button beside what was said. */
+export function offer(label: string, action: () => void): void {
+  Object.assign(get("next-task"), { hidden: false, textContent: label, onclick: action });
+}
+
+/** Show what Python is doing, and which share of it is done if that is known; or with null that it is idle. */
+export function showWorking(text: string | null, share: number | null = null): void {
+  const [main, stop] = [get("main"), get("stop")];
+  const hasFocus = document.activeElement === main || document.activeElement === stop;
+  get("working").hidden = stop.hidden = text === null;
+  main.hidden = text !== null;
+  if (hasFocus) (text === null ? main : stop).focus({ preventScroll: true });
+  get("doing").textContent = text;
+  if (share === null) get("share").removeAttribute("value");
+  else get<HTMLProgressElement>("share").value = share;
+}
+
+export function showTable(table: Table | null, run: (words: string[]) => void): void {
+  get("table").hidden = !table;
+  if (!table) return get("table").replaceChildren();
+  const rows = table.rows.map(({ cells: [first = "", ...others], tone, command }) => {
+    const name = `${SIGNS[tone]} ${first}`;
+    const head = command.length ? make("button", { className: "plain", title: "Show a run of it", onclick: () => run(command) }, name) : name;
+    const row = make("tr", {}, make("th", { scope: "row" }, head), ...others.map((cell) => make("td", {}, cell)));
+    row.dataset.tone = tone;
+    return row;
+  });
+  const head = make("tr", {}, ...table.columns.map((column) => make("th", { scope: "col" }, column)));
+  get("table").replaceChildren(make("table", {}, make("thead", {}, head), make("tbody", {}, ...rows)));
+}

@@ -1,0 +1,83 @@
+/** The card of one task: its text, its hints one by one, and its checklist. */
+
+import type { Case, Task } from "../course/course.js";
+import { inline, rendered, type TextActions } from "../course/text.js";
+import { get, make } from "../elements.js";
+import type { Known, Progress } from "./progress.js";
+import "./task_card.css";
+
+/** What is going on with the cases: those that wait for their turn, the one being tested, and the one whose result is shown. */
+export interface Activity { waiting: Set<string>; testing: string; opened: string; runs(name: string): string }
+
+const SIGNS = { passed: "✓", failed: "✗", "to do": "○", blocked: "○", "could not run": "!" };
+
+export function foldText(isFolded: boolean): void {
+  get("fold").setAttribute("aria-expanded", String(!isFolded));
+  get("task-text").hidden = isFolded;
+}
+
+/** Show the words of a task, and a row for each case. `showChecklist` fills these. */
+export function showTask(task: Task, progress: Progress, actions: TextActions, open: (own: Case) => void, ticked: () => void): void {
+  const level = [task.bonus && !/bonus/i.test(task.title) ? "bonus" : "", task.level].filter(Boolean).join(", ");
+  get("task-title").replaceChildren(`${task.label}. `, inline(task.title), " ", make("small", {}, level));
+  get("task-text").replaceChildren(rendered(task.text, actions));
+  get("task-text").scrollTop = 0;
+  foldText(false);
+  offerHint(task, 0, actions);
+  const tick = make("input", { type: "checkbox", checked: progress.isDone(task), onchange: () => {
+    progress.tick(task, tick.checked);
+    ticked();
+  } });
+  const rows = task.cases.map((own) => make("button", { onclick: () => open(own) },
+    make("span", { className: "sign", ariaHidden: "true" }), make("span", { className: "sentence" }, inline(own.sentence)), make("small")));
+  const own = make("label", {}, tick, make("span", { className: "sentence" }, "I have done this."), make("small", {}, "no program checks it"));
+  get("checklist").replaceChildren(...(rows.length ? rows : [own]).map((row) => make("li", {}, row)));
+}
+
+/** Let the button give the next hint of a task, of which so many are shown; after the last it hides them. */
+function offerHint(task: Task, shown: number, actions: TextActions): void {
+  const { hints } = task;
+  const text = get("task-text");
+  get("hint").hidden = !hints.length;
+  get("hint").textContent = shown === hints.length ? "Hide hints" : hints.length > 1 ? `Hint ${shown + 1} of ${hints.length}` : "Hint";
+  get("hint").onclick = () => {
+    if (shown === hints.length) {
+      for (const hint of text.querySelectorAll(".hint")) hint.remove();
+      return offerHint(task, 0, actions);
+    }
+    const hint = make("div", { className: "hint", role: "status" }, make("b", {}, `Hint ${shown + 1}`), rendered(hints[shown]!, actions));
+    foldText(false);
+    text.append(hint);
+    text.scrollTop = hint.offsetTop - 4;
+    offerHint(task, shown + 1, actions);
+  };
+}
+
+/** Show what is known of the cases of a task, for the program with some fingerprint. */
+export function showChecklist(task: Task, progress: Progress, activity: Activity, program: string): void {
+  const { known } = progress;
+  const remark = (name: string, { state, blocker }: Known) => {
+    const first = progress.taskOf(blocker);
+    if (state === "blocked") return first === task ? "not checked yet" : first ? `needs task ${first.label}` : "given code is broken";
+    return state === "failed" ? activity.runs(name) || "fails" : state === "to do" ? "not written yet" : state;
+  };
+  get("checklist").querySelectorAll("button").forEach((row, index) => {
+    const { name } = task.cases[index]!;
+    const isTested = activity.testing === name;
+    const result = isTested || activity.waiting.has(name) ? undefined : known[name];
+    const isOld = result !== undefined && result.program !== program && result.state !== "blocked";
+    row.dataset.state = isTested ? "testing" : result?.state ?? "unknown";
+    row.classList.toggle("old", isOld);
+    row.setAttribute("aria-current", String(activity.opened === name));
+    row.querySelector(".sign")!.textContent = isTested ? "" : result ? SIGNS[result.state] : "○";
+    row.querySelector("small")!.textContent = isTested ? "checking …" : activity.waiting.has(name) ? "waits" : !result ? "not checked yet" :
+      isOld ? `${result.state} before your edit` : remark(name, result);
+  });
+}
+
+/** Scroll the checklist, and nothing else, to the row whose result is shown. */
+export function showOpenedRow(): void {
+  const list = get("checklist");
+  const row = list.querySelector<HTMLElement>("[aria-current=true]");
+  if (row) list.scrollTop = Math.min(row.offsetTop, Math.max(list.scrollTop, row.offsetTop + row.offsetHeight - list.clientHeight));
+}

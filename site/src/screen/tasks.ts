@@ -1,0 +1,156 @@
+/** The tasks of a lecture: one is at hand, is checked, and shows why a check fails. */
+
+import type { Case, Lecture, Task } from "../course/course.js";
+import { inline, type TextActions } from "../course/text.js";
+import { get } from "../elements.js";
+import type { CaseResult, Outcome } from "../python/messages.js";
+import type { Desk, Files } from "./desk.js";
+import { fingerprint, Progress } from "./progress.js";
+import { offer, say, showTable, showWorking } from "./report.js";
+import { listTasks, showTaskBar } from "./task_bar.js";
+import { foldText, showChecklist, showOpenedRow, showTask, type Activity } from "./task_card.js";
+import { isPhone, revealRun } from "./views.js";
+
+export interface TaskEvents { chosen(task: Task): void; progressed(): void }
+
+const sentence = (text: string) => text && `${text[0]!.toUpperCase()}${text.slice(1)}${/[.?!:]$/.test(text) ? "" : "."}`;
+
+export class Tasks {
+  task!: Task;
+  readonly #progress: Progress;
+  /** The results since the page was opened, with the files that had them. */
+  readonly #results = new Map<string, { result: CaseResult; files: Files }>();
+  readonly #activity: Activity = { waiting: new Set(), testing: "", opened: "", runs: (name) => this.#results.get(name)?.result.runs ?? "" };
+  /** Whether the page shows this lecture: a check goes on when the student leaves. */
+  isShown = false;
+
+  constructor(readonly lecture: Lecture, private readonly desk: Desk, private readonly actions: TextActions, private readonly events: TaskEvents) {
+    this.#progress = new Progress(lecture);
+  }
+
+  /** Show the task with a label, or else the one that the student was at. */
+  show(label: string | null): void {
+    this.isShown = true;
+    this.#activity.opened = "";
+    listTasks(this.lecture.tasks, (task) => this.choose(task));
+    this.choose(this.lecture.tasks.find((task) => task.label === label) ?? this.#progress.task);
+  }
+
+  choose(task: Task): void {
+    this.task = task;
+    this.#progress.choose(task);
+    showTask(task, this.#progress, this.actions, (own) => this.#open(own), () => this.refresh());
+    get("main").textContent = task.cases.length ? "Check my program" : "Run my program";
+    get("next-task").hidden = true;
+    this.refresh();
+    this.events.chosen(task);
+  }
+
+  /** Show the progress, as it is for the program in the editor. */
+  refresh(): void {
+    if (!this.isShown) return;
+    const program = fingerprint(this.desk.code?.text ?? "");
+    showTaskBar(this.#progress, this.task, program);
+    showChecklist(this.task, this.#progress, this.#activity, program);
+  }
+
+  checkAll(): Promise<void> {
+    return this.check(this.#progress.cases);
+  }
+
+  /** Check some cases. Each row shows its result as soon as that is known, and the first that fails shows its run. */
+  async check(cases: Case[] = this.task.cases): Promise<void> {
+    if (!this.desk.isFree()) return;
+    const [{ files }, activity, task] = [this.desk, this.#activity, this.task];
+    const names = cases.map(({ name }) => name);
+    const wasDone = this.#progress.isDone(task);
+    const told: string[] = [];
+    Object.assign(activity, { waiting: new Set(names), opened: "" });
+    showTable(null, () => undefined);
+    if (isPhone()) {
+      foldText(true);
+      scrollTo(0, 0);
+    }
+    this.refresh();
+    const title = cases === task.cases ? `Checking task ${task.label}` : cases.length > 1 ? "Checking all tasks" : "Checking";
+    const outcome = await this.desk.ask({ kind: "check", lecture: this.lecture.number, cases: names }, files, title, (news) => {
+      if (news.kind !== "case") return;
+      const { name, result } = news;
+      activity.testing = result ? "" : name;
+      if (result) {
+        told.push(name);
+        this.#enter(name, result, files);
+        if (result.state === "failed" && !activity.opened && this.isShown) this.#explain(name);
+      } else showWorking(this.#about(name, names), 1 - activity.waiting.size / names.length);
+      this.refresh();
+    });
+    Object.assign(activity, { waiting: new Set(), testing: "" });
+    if (outcome) this.#conclude(outcome, [...new Set(told)], names, files);
+    if (outcome && !wasDone && this.#progress.isDone(task)) this.desk.code?.work.remember(`Task ${task.label} passed`);
+    this.refresh();
+  }
+
+  #enter(name: string, result: CaseResult, files: Files): void {
+    this.#activity.waiting.delete(name);
+    this.#results.set(name, { result, files });
+    this.#progress.enter(name, result, files[`exercises/${this.lecture.file}`] ?? "");
+    this.events.progressed();
+  }
+
+  #case(name: string): Case | undefined {
+    return this.#progress.cases.find((own) => own.name === name);
+  }
+
+  /** Return words for a case that is being tested on the way to some. */
+  #about(name: string, asked: string[]): string {
+    const [own, task] = [this.#case(name), this.#progress.taskOf(name)];
+    if (!own || !task) return "First the given code";
+    return `${asked.includes(name) ? "Task" : "First task"} ${task.label}: ${inline(own.sentence).textContent}`;
+  }
+
+  /** Say how a check has ended: what fails first, or else what Python says of the whole. */
+  #conclude(outcome: Outcome, told: string[], asked: string[], files: Files): void {
+    const first = (state: CaseResult["state"]) => told.find((name) => this.#results.get(name)!.result.state === state);
+    const isWhole = asked.every((name) => told.includes(name));
+    const wrong = first("failed") ?? first("could not run") ?? first("to do") ?? first("blocked");
+    if (wrong && isWhole && !outcome.verdict) {
+      if (this.#activity.opened !== wrong) this.#explain(wrong, outcome.run);
+      return;
+    }
+    this.#activity.opened = "";
+    this.desk.tell(outcome, files);
+    const { tasks } = this.lecture;
+    const next = tasks[tasks.indexOf(this.task) + 1];
+    if (next && isWhole && !wrong && asked.length === this.task.cases.length) offer(`Next: task ${next.label}`, () => {
+      this.choose(next);
+      get("task-text").focus();
+    });
+  }
+
+  /** Do what a click on a row does: show the result of its case, or check if there is none for this program. */
+  #open({ name }: Case): void {
+    const known = this.#results.get(name);
+    if (!known || this.#activity.waiting.has(name)) return void this.check();
+    revealRun();
+    this.#explain(this.#results.has(known.result.blocker) ? known.result.blocker : name);
+    this.refresh();
+  }
+
+  /** Show the result of a case, with its run or else another one of the same program. */
+  #explain(name: string, otherRun: Outcome["run"] = null): void {
+    const { result: { state, happened, hint, runs, lookedAt, place, run }, files } = this.#results.get(name)!;
+    const [own, task] = [this.#case(name), this.#progress.taskOf(name)];
+    const title = inline(own?.sentence ?? "The given code works as it did.");
+    if (task && task !== this.task) title.prepend(`Task ${task.label}: `);
+    this.#activity.opened = name;
+    const isOld = files[`exercises/${this.lecture.file}`] !== this.desk.code?.text ? "This was before your last edit." : "";
+    if (state === "passed") return say(title, "good", [sentence(lookedAt && `checked: ${lookedAt}`), sentence(happened)], isOld);
+    const mark = place && { place, note: state === "to do" ? "this is still to do" : "it goes wrong here", isFailure: state !== "to do" };
+    const aside = this.desk.draw(run ?? otherRun, mark, files);
+    const remark = [run && runs && `${sentence(runs).slice(0, -1)}; the picture shows one.`, isOld].filter(Boolean).join(" ");
+    const advice = [run && hint ? "" : sentence(happened), sentence(hint && `hint: ${hint}`), aside];
+    say(title, state === "to do" || state === "blocked" ? "open" : "bad", advice, remark);
+    this.refresh();
+    showOpenedRow();
+  }
+}
