@@ -46,7 +46,7 @@ const withCode = (action: () => unknown) => (event?: Event) => {
 const run = (command: string[]) => withCode(() => desk.do(command))();
 const options = new Options(run);
 
-const actions: TextActions = {
+const actions = {
   run,
   check: withCode(() => tasks?.checkAll()),
   watch() {
@@ -57,7 +57,7 @@ const actions: TextActions = {
   hasFile: (path) => path === `exercises/${tasks?.lecture.file}` || path in (tasks?.lecture.given ?? {}),
   hasLecture: (number) => course.lectures.some((entry) => entry.number === number),
   inTask: false,
-};
+} satisfies TextActions;
 
 /** Show a lecture: its text, tasks and example at once, and its program when the editor is there. */
 async function open(number: number, label: string | null): Promise<Code> {

@@ -4,7 +4,7 @@
 export type Names = Record<string, { label: string; detail: string; info: string }[]>;
 
 /** A number that students choose: the value of a constant, a number of devices, or both. */
-export interface Field { label: string; range: [number, number]; value: number; constant: string; devices: boolean }
+export interface Field { label: string; range: [number, number]; value: number; constant: string; devices: boolean; names: string[] }
 export interface Controls { field: Field[]; button: { label: string; command: string; purpose: string }[]; other_devices: number }
 
 /** A case of a suite. `sentence` is Markdown. */
