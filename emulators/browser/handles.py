@@ -40,9 +40,13 @@ class Handle(msgspec.Struct):
     def __str__(self) -> str:
         return msgspec.json.encode(self).decode()
 
+    def original(self) -> RunConfig:
+        """Return the run as it was recorded."""
+        return config_of(self.header, None if self.exercises is None else Path(self.exercises))
+
     def config(self) -> RunConfig:
         """Return the run in single steps, which goes on where its recording was cut off."""
-        config = config_of(self.header, None if self.exercises is None else Path(self.exercises))
+        config = self.original()
         in_steps = replace(
             config.in_steps(),
             checks=tuple(self.checks),

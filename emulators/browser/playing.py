@@ -3,45 +3,123 @@
 from __future__ import annotations
 
 import argparse
+from collections.abc import Sequence
 
 import msgspec
 
+from emulators.browser.assumptions import broken_assumptions
 from emulators.browser.handles import Deed, Handle, handle_of
 from emulators.browser.messages import Act, Outcome, Run
 from emulators.browser.verdicts import refusal, verdict_from
+from emulators.check.judgement import BAD
 from emulators.cli.caller import Caller
 from emulators.cli.options_to_config import prepare_data
 from emulators.cli.run_summary import print_all
 from emulators.page.html_page import page_of
-from emulators.page.run_data import RunRecorder
-from emulators.runs.prepared_run import prepared
-from emulators.simulation import stepping_emulator as stepping
+from emulators.page.run_data import RunRecorder, about_run
+from emulators.picture.description import EventRow
+from emulators.runs.prepared_run import Result, prepared
+from emulators.simulation.stepping_emulator import LINK, Action, SteppingEmulator
+from emulators.start.progress import Progress
 from emulators.usage_error import UsageError
 
 __all__ = ["act", "handle_of"]
 
+_OVER = "the run is over; go back before you act"
+
 
 def act(request: Act) -> Outcome:
-    """Repeat a run up to a step, do something there, and let it go on to its end."""
-    handle = msgspec.json.decode(request.handle, type=Handle)
-    step, action = request.step, request.action
-    handle.deeds = [deed for deed in handle.deeds if deed.shown <= step]
-    first, *others = action.subjects
-    subject = first * stepping.LINK + others[0] if others else first
-    kind = "deliver" if action.kind == "pick" and handle.config().plan else action.kind
-    deed = Deed(stepping.Action(step, kind, subject), step)
-    handle.deeds.append(deed)
-    config, recorder, listener = handle.config(), RunRecorder(explains=True), Caller()
+    """Repeat a run up to a step, do something there, and let it go on to its end.
+
+    What is impossible gets a verdict that says why, and no run.
+    """
     try:
-        prepare_data(config)
-        with prepared(config, observers=[recorder], quiet=True) as run, listener.listening():
-            recorder.watch(run.emulator, config.declaration.picture)
-            result = run.go()
-            story = recorder.story(result)
-            print_all(result, argparse.Namespace(json_file=None, replay=None))
+        with Progress("Running"):
+            return _Turn(request).played()
     except UsageError as error:
-        return Outcome(refusal(error))
-    assert listener.verdict is not None
-    return Outcome(
-        verdict_from(listener.verdict, listener.score), Run(page_of(story), step, str(handle))
-    )
+        verdict = refusal(error)
+        verdict.text = f"That cannot be done at step {request.step:,}: {verdict.text}"
+        return Outcome(verdict)
+
+
+class _Turn:
+    """One action of a student, and the run that comes of it. Raises `UsageError`."""
+
+    def __init__(self, request: Act) -> None:
+        try:
+            self._handle = handle = msgspec.json.decode(request.handle, type=Handle)
+        except msgspec.DecodeError:
+            raise UsageError("this run can only be watched") from None
+        self._step, self._asked = request.step, request.action
+        self._deed = Deed(self._action(), self._step)
+        handle.deeds = [*(deed for deed in handle.deeds if deed.shown <= self._step), self._deed]
+        self._recorder = RunRecorder(explains=True)
+        self._first_row: int | None = None
+
+    def _action(self) -> Action:
+        kind, subjects = self._asked.kind, self._asked.subjects
+        if len(subjects) != (2 if kind == "cut" else 1) or self._step < 0:
+            raise UsageError("there is no such step, message, device or link")
+        if kind == "cut":
+            return Action(self._step, kind, subjects[0] * LINK + subjects[1])
+        is_scheduled = self._handle.original().plan is not None
+        return Action(self._step, "deliver" if kind == "pick" and is_scheduled else kind, *subjects)
+
+    def played(self) -> Outcome:
+        """Do the run; return it with what was done, and how it ends now."""
+        config, listener = self._handle.config(), Caller()
+        prepare_data(config)
+        with prepared(config, observers=[self._recorder], quiet=True) as run:
+            emulator = run.emulator
+            assert isinstance(emulator, SteppingEmulator)
+            emulator.before_planned = lambda action: self._before(action, emulator)
+            self._recorder.watch(emulator, config.declaration.picture)
+            result = run.go()
+            if self._first_row is None or not self._recorder.rows[self._first_row :]:
+                raise UsageError(_OVER)
+            about = about_run(self._handle.original(), result.seed)
+            story = self._recorder.story(result, about=about)
+            with listener.listening():
+                print_all(result, argparse.Namespace(json_file=None, replay=None))
+        done, opening = self._effect(story.rows[self._first_row :])
+        assert listener.verdict is not None
+        verdict = verdict_from(listener.verdict, listener.score)
+        verdict.text = f"{done}. {verdict.text}{self._excuse(verdict.tone, result, story.rows)}"
+        return Outcome(verdict, Run(page_of(story), opening, str(self._handle)))
+
+    def _before(self, action: Action, emulator: SteppingEmulator) -> None:
+        """Note where the events of the new action begin."""
+        if action is not self._deed.action:
+            return
+        if emulator.ended:
+            raise UsageError(_OVER)
+        if action.kind == "cut":
+            first, second = self._asked.subjects
+            if first not in emulator.ports or second not in emulator.neighbors(first):
+                raise UsageError(f"there is no link between devices {first} and {second}")
+        self._first_row = len(self._recorder.rows)
+
+    def _effect(self, rows: Sequence[EventRow]) -> tuple[str, int]:
+        """Return in words what was done, and the step that shows it; `rows` begin with it."""
+        kind, subjects, first = self._asked.kind, self._asked.subjects, rows[0]
+        self._deed.shown = first.step
+        if kind == "cut":
+            verb = "mended" if first.kind == "heal" else "cut"
+            low, high = sorted(subjects)
+            return f"You {verb} the link between devices {low} and {high}", first.step
+        if kind in ("crash", "restart"):
+            return f"You {kind}ed device {subjects[0]}", first.step
+        message = f"“{first.text}” from device {first.source} to device {first.destination}"
+        if kind == "drop":
+            return f"You lost {message}", first.step
+        self._deed.shown = max(first.step, self._step + 1)  # another pick here takes its place
+        for row in rows:
+            if (row.kind, row.message) == ("receive", first.message):
+                return f"You picked {message}", row.step
+        return f"You picked {message}, which never takes it", first.step
+
+    @staticmethod
+    def _excuse(tone: str, result: Result, rows: Sequence[EventRow]) -> str:
+        """Return the end of a bad verdict: what the program may assume, and this run breaks."""
+        broken = "; and that ".join(broken_assumptions(result, rows)) if tone == BAD else ""
+        return f"; {result.config.algorithm} may assume that {broken}" if broken else ""

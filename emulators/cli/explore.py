@@ -227,10 +227,12 @@ def _explore(arguments: list[str], options: argparse.Namespace) -> int:
 
 
 def _hint(answer: Answer, budget: float) -> str:
-    """Return what to try after a search."""
+    """Return what to try after a search, or else its bounds."""
     if answer.counterexample is not None:
         return answer.counterexample.violation.hint
-    return used_up(budget) if answer.ended == "time" else ""
+    if answer.ended == "time":
+        return used_up(budget)
+    return "" if answer.verdict == UNKNOWN else "; ".join(answer.because)
 
 
 def _ask(

@@ -151,7 +151,11 @@ class _Command:
                     f"  {command(*self._again(answer))}",
                 ]
             )
-        self._end(words.last_line(answer), words.tone_of(answer), result, self._hint(answer))
+        text, tone = words.last_line(answer), words.tone_of(answer)
+        self._end(text, tone, result)
+        if verdict == words.UNBROKEN:
+            text += f" Tried: {_scope(models)}."
+        hand_over_verdict(text, tone, self._hint(answer))
         return 130 if self._patience.is_over and answer.found is None else _STATUSES[verdict]
 
     def _hint(self, answer: Answer) -> str:
@@ -227,8 +231,8 @@ class _Command:
         if not self._is_brief:
             print(*lines, sep="\n", flush=True)
 
-    def _end(self, text: str, tone: str, result: dict[str, Any], hint: str = "") -> None:
-        hand_over_verdict(text, tone, hint)
+    def _end(self, text: str, tone: str, result: dict[str, Any]) -> None:
+        hand_over_verdict(text, tone)
         is_early = self._patience.is_over
         if is_early:
             print("Interrupted: this is the answer so far", file=sys.stderr)
@@ -244,13 +248,19 @@ _NOT_DETERMINISTIC = (
 
 def _heading(models: Sequence[Model], options: argparse.Namespace) -> Iterator[str]:
     """Return what is going to be tried, and what is missing for that."""
+    config = models[0].config
+    yield f"{config.heading}: {_scope(models)}"
+    if not models[0].faults and options.faults is None:
+        yield f"{config.algorithm} is not declared to survive any fault; --faults names some"
+    if not config.checks:
+        yield f"{config.algorithm} promises nothing; --check names properties"
+
+
+def _scope(models: Sequence[Model]) -> str:
+    """Return in words how many devices are tried, and against which faults."""
     config, allowed = models[0].config, models[0].faults
     sizes = words.span(model.config.devices for model in models)
     rounds = " in rounds" * (config.type == "sync")
     faults = ", ".join(fault for fault in FAULTS if fault in allowed)
     against = f"against {faults}" if faults else "without faults"
-    yield f"{config.heading}: {sizes} devices{rounds}, {against}"
-    if not faults and options.faults is None:
-        yield f"{config.algorithm} is not declared to survive any fault; --faults names some"
-    if not config.checks:
-        yield f"{config.algorithm} promises nothing; --check names properties"
+    return f"{sizes} devices{rounds}, {against}"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import cache
 from pathlib import Path
@@ -17,7 +18,7 @@ from emulators.picture.failure.findings import findings_of
 from emulators.picture.packing import packed
 from emulators.picture.story import Story, illustrated, story_of
 from emulators.picture.telling.narrator import Narrator
-from emulators.runs.config import OWN_CLOCKS
+from emulators.runs.config import OWN_CLOCKS, RunConfig
 from emulators.runs.run import Result
 from emulators.runs.verdict import Verdict, verdict_of
 from emulators.simulation.simulation import Simulation
@@ -42,6 +43,11 @@ class RunRecorder(Observer):
         narrator.closely = lambda number: len(narrator.steps) <= MOST_SEEN
         self._result: Result | None = None
         self._is_playable = True
+
+    @property
+    def rows(self) -> Sequence[EventRow]:
+        """The events so far."""
+        return self._narrator.rows
 
     def watch(self, emulator: Simulation, picture: Picture | None = None) -> None:
         """Take note of the devices before they begin; `picture` is that of their lecture."""
@@ -75,7 +81,8 @@ class RunRecorder(Observer):
             note = f"{narrator.left_out} later events are left out"
             verdict = replace(verdict, notes=[*verdict.notes, note])
         findings = findings_of(result, narrator, verdict)
-        return story_of(result.config.algorithm, about or _about(result), narrator, findings)
+        about = about or about_run(result.config, result.seed)
+        return story_of(result.config.algorithm, about, narrator, findings)
 
     def data(
         self, result: Result, verdict: Verdict | None = None, about: str = ""
@@ -127,12 +134,12 @@ def data_of(story: Story, is_playable: bool = True) -> dict[str, Any]:
     }
 
 
-def _about(result: Result) -> str:
-    config = result.config
+def about_run(config: RunConfig, seed: int) -> str:
+    """Return in a few words which run a page shows."""
     is_script = config.lecture == NO_LECTURE and not config.exercises.is_file()
     title = "" if is_script else f"{config.declaration.title}, "
     kind = OWN_CLOCKS if config.has_own_clocks else f"{config.type} network"
-    return f"{title}{config.devices} devices, {kind}, seed {result.seed}"
+    return f"{title}{config.devices} devices, {kind}, seed {seed}"
 
 
 if not TYPE_CHECKING:  # new code imports them from where they are

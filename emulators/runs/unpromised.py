@@ -62,7 +62,7 @@ def _faults(config: RunConfig, actions: set[str], counted: Statistics) -> Iterat
         "delay": counted.rounds and (is_slow or network.pauses),
         "partition": "cut" in actions or (counted.partitions and network.partitions),
         "crash": counted.crashes and crashes,
-        "restart": counted.restarts and (crashes or plan.restarts),
+        "restart": counted.restarts and (crashes or plan.restarts or "restart" in actions),
         "byzantine": counted.corrupted,
     }
     return (fault for fault, has_happened in found.items() if has_happened)

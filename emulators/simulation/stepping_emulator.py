@@ -60,9 +60,9 @@ class PendingMessage:
 class SteppingEmulator(Simulation):
     """Runs devices step by step: each message sent or received is a step.
 
-    `actions` are done when their steps come. `run` goes to the end, or `steps` steps far;
-    `advance` goes to a step. `synchronous` chooses the timing at the beginning; `timing` makes the
-    asynchronous one.
+    `actions` are done when their steps come, each after a call of `before_planned`. `run` goes to
+    the end, or `steps` steps far; `advance` goes to a step. `synchronous` chooses the timing at the
+    beginning; `timing` makes the asynchronous one.
     """
 
     name = "stepping"
@@ -85,6 +85,7 @@ class SteppingEmulator(Simulation):
         self.steps = 0
         self.target: float = float("inf")
         self.stop_condition: Callable[[], bool] | None = None
+        self.before_planned: Callable[[Action], object] = lambda action: None
         self.ended = False
         self._picked_for: Port | None = None
         self._held = 0
@@ -238,6 +239,7 @@ class SteppingEmulator(Simulation):
     def _act_as_planned(self) -> None:
         while self._planned and self._planned[0].step <= self.steps:
             action = self._planned.pop(0)
+            self.before_planned(action)
             self.carry_out(action.kind, action.subject)
             self._events.person_acted(self.steps)
 

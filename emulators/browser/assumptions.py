@@ -1,0 +1,111 @@
+"""Assumptions of an algorithm that a student's actions have broken: the bounds of its faults.
+
+Faults that it is not meant to survive at all are named by the verdict of every run.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+
+from emulators.errors import devices
+from emulators.kernel.time_units import seconds, ticks
+from emulators.picture.description import EventRow
+from emulators.runs.prepared_run import Result
+from emulators.simulation.stepping_emulator import LINK
+from emulators.stress.model import Model, models_of
+
+_FAULTS = {"drop": "loss", "crash": "crash", "restart": "restart", "cut": "partition"}
+"""The fault that each action is."""
+
+
+def broken_assumptions(result: Result, rows: Sequence[EventRow]) -> Iterator[str]:
+    """Return in words what the algorithm may assume, and is not true of the run with these rows."""
+    config = result.config
+    (model,) = models_of(config, devices=[config.devices], constants={})
+    kinds = {action.kind for action in config.actions}
+    if channel := _overtaken(result, rows):
+        yield "messages from device {} to device {} keep their order".format(*channel)
+    is_timed = config.declared.in_rounds or model.longest_delay is not None
+    if is_timed and ("pick" in kinds or config.plan is not None):
+        yield "no message is held back for another"
+    survived = {kind for kind in kinds if _FAULTS.get(kind) in model.faults}
+    if survived:
+        yield from _of_faults(model, survived, result, rows)
+
+
+def _overtaken(result: Result, rows: Sequence[EventRow]) -> tuple[int, int] | None:
+    """Return a FIFO channel on which a picked message was received before an earlier one."""
+    picked = {row.message for row in rows if row.kind == "pick"}
+    in_transit: dict[tuple[int, int], list[int]] = defaultdict(list)
+    for row in rows:
+        if row.source is None or row.destination is None:
+            continue
+        channel = row.source, row.destination
+        waiting = in_transit[channel]
+        if row.kind == "send":
+            waiting.append(row.message)
+        elif row.kind in ("receive", "lose") and row.message in waiting:
+            is_early = row.kind == "receive" and row.message in picked and row.message != waiting[0]
+            if is_early and result.emulator.keeps_order(*channel):
+                return channel
+            waiting.remove(row.message)
+    return None
+
+
+def _of_faults(
+    model: Model, kinds: set[str], result: Result, rows: Sequence[EventRow]
+) -> Iterator[str]:
+    """Return the bounds that actions of some `kinds`, which the algorithm survives, go beyond."""
+    actions = [action for action in result.config.actions if action.kind in kinds]
+    hit = [
+        divmod(action.subject, LINK) if action.kind == "cut" else (action.subject,)
+        for action in actions
+        if action.kind != "drop"
+    ]
+    if any({*ends}.isdisjoint(model.victims) for ends in hit):
+        who = f"only {devices(model.victims)}" if model.victims else "no device"
+        yield f"{who} can crash or be cut off"
+    if kinds & {"crash", "restart"} and _most_down(rows) > model.most_crashes:
+        yield f"at most {model.most_crashes} of the devices can be down at a time"
+    losses = sum(action.kind == "drop" for action in actions)
+    if model.most_losses is not None and losses > model.most_losses:
+        yield f"at most {model.most_losses} of the messages can be lost"
+    outages = [*_outages(rows, result.emulator.scheduler.now)]
+    if model.longest_outage is not None and max(outages, default=0) > ticks(model.longest_outage):
+        yield f"a cut link, or a device that restarts, is back within {model.longest_outage:g} s"
+    elif "cut" in kinds and sum((row.kind == "partition") - (row.kind == "heal") for row in rows):
+        yield "a cut link is mended at some time"
+    last = max(action.step for action in actions)
+    time = max((row.time for row in rows if row.step <= last), default=0)
+    if model.faults_until is not None and seconds(time) > model.faults_until:
+        yield f"no fault begins after {model.faults_until:g} s"
+
+
+def _most_down(rows: Sequence[EventRow]) -> int:
+    """Return how many devices were down at one time, at most."""
+    down: set[int | None] = set()
+    most = 0
+    for row in rows:
+        if row.kind == "crash":
+            down.add(row.device)
+        elif row.kind == "restart":
+            down.discard(row.device)
+        most = max(most, len(down))
+    return most
+
+
+def _outages(rows: Sequence[EventRow], end: int) -> Iterator[int]:
+    """Return in ticks how long the network was not whole, and devices were down that came back."""
+    crashed: dict[int | None, int] = {}
+    cuts: list[int] = []
+    for row in rows:
+        if row.kind == "crash":
+            crashed[row.device] = row.time
+        elif row.kind == "restart":
+            yield row.time - crashed.pop(row.device, row.time)
+        elif row.kind == "partition":
+            cuts.append(row.time)
+        elif row.kind == "heal" and cuts:
+            yield row.time - cuts.pop()
+    yield from (end - time for time in cuts)
