@@ -1,40 +1,65 @@
-/** Service worker: keeps all files of the site, so that it works without a network. */
+/** Service worker: answers from the stored edition, so that the site works without a network. */
 
-interface WorkerEvent {
+import { addressOf, ROOT } from "./address.js";
+import { releasedFile, removeReleased } from "./released.js";
+import { fetchAnew } from "./server.js";
+import { isOutOfDate, keepOnly, kept, type Stored, stored, storeNewest } from "./store.js";
+
+interface WorkerEvent extends MessageEvent<string> {
   waitUntil(work: Promise<unknown>): void;
   request: Request;
   respondWith(response: Promise<Response>): void;
 }
 
 const worker = self as unknown as {
-  location: Location;
   addEventListener(kind: string, handler: (event: WorkerEvent) => void): void;
   skipWaiting(): Promise<void>;
-  clients: { claim(): Promise<void> };
+  clients: { claim(): Promise<void>; matchAll(options: { includeUncontrolled: boolean }): Promise<{ url: string }[]> };
 };
 
-/** The address that registers this worker names the version of the site. */
-const version = new URL(worker.location.href).search;
+const PAGE = "index.html";
 
-worker.addEventListener("install", (event) => event.waitUntil((async () => {
-  const files: string[] = await (await fetch("files.json", { cache: "no-cache" })).json();
-  await (await caches.open(version)).addAll(files);
-  await worker.skipWaiting();
-})()));
+/** Return the file that an address names, if it is in the folder of the site. */
+function fileAt(address: string): string | null {
+  const path = address.split(/[?#]/)[0]!;
+  return path.startsWith(ROOT) ? path.slice(ROOT.length) || PAGE : null;
+}
 
-worker.addEventListener("activate", (event) => event.waitUntil((async () => {
-  for (const name of await caches.keys()) if (name !== version) await caches.delete(name);
-  await worker.clients.claim();
-})()));
+/** Store the newest edition, if it can be had whole, and then go on. Two service workers take turns. */
+function store<Result>(then: (newest: Stored) => Promise<Result>): Promise<Result | null> {
+  return navigator.locks.request(ROOT, () => storeNewest().then(then)).catch(() => null);
+}
+
+/** Return the page of the stored edition, or else the server's. */
+async function page(request: Request): Promise<Response> {
+  const state = await stored();
+  const own = state && await kept(addressOf(PAGE, state.edition));
+  if (own && !isOutOfDate(state)) return own;
+  // The last try lets the server answer as it likes, with a login for example.
+  return fetchAnew(PAGE).catch(async () => own ?? await releasedFile(ROOT) ?? fetch(request));
+}
+
+/** Return a file: of any edition that is kept, if the address names one, or else of the stored edition. */
+async function file(request: Request, name: string): Promise<Response> {
+  if (new URL(request.url).search) return await kept(request.url) ?? fetch(request);
+  const state = await stored();
+  return await releasedFile(request.url) ?? (state && await kept(addressOf(name, state.edition))) ?? fetch(request);
+}
+
+worker.addEventListener("install", (event) => event.waitUntil(store(async () => null).then(() => worker.skipWaiting())));
+
+worker.addEventListener("activate", (event) => event.waitUntil(worker.clients.claim()));
+
+// A page tells the name of its edition. Earlier editions go when no page can need them.
+worker.addEventListener("message", (event) => event.waitUntil(store(async ({ version, edition }) => {
+  const pages = (await worker.clients.matchAll({ includeUncontrolled: true })).filter(({ url }) => fileAt(url) === PAGE);
+  if (pages.length === 1 && event.data === edition.name) await Promise.all([keepOnly(edition), removeReleased()]);
+  return version;
+}).then((version) => event.ports[0]?.postMessage(version))));
 
 worker.addEventListener("fetch", (event) => {
-  if (event.request.method !== "GET" || new URL(event.request.url).origin !== worker.location.origin) return;
-  event.respondWith((async () => {
-    const stored = await caches.match(event.request, { ignoreSearch: true });
-    if (stored && !event.request.url.endsWith("/course.json")) return stored;
-    // The course says which version there is; without a network it is the one that is stored.
-    return fetch(event.request).catch((error) => stored ?? Promise.reject(error));
-  })());
+  const { request } = event;
+  const name = fileAt(request.url);
+  if (request.method !== "GET" || name === null || request.cache === "no-store") return;
+  event.respondWith(name === PAGE && request.mode === "navigate" ? page(request) : file(request, name));
 });
-
-export {};

@@ -1,0 +1,47 @@
+/** The first script of the page, and part of it: leaves an edition that is out of date, and says why a page cannot start. */
+
+import { hasServiceWorker, ownEdition } from "./address.js";
+import { editionNamed, mendCode, published, unheardOf } from "./server.js";
+
+/** The query with which a page passes the caches. */
+const DETOUR = "edition";
+const visited = new URL(location.href);
+
+function say(...words: (string | Node)[]): void {
+  const sentence = document.createElement("p");
+  sentence.setAttribute("role", "alert");
+  sentence.style.margin = "2em";
+  sentence.append(...words);
+  document.body.replaceChildren(sentence);
+}
+
+/** Go to the server's edition, if a cache has given an earlier page. */
+async function goToNewest(): Promise<void> {
+  const { edition } = await published();
+  if (edition === ownEdition().name) return;
+  await editionNamed(edition);
+  await fetch(visited, { cache: "reload" });
+  visited.searchParams.set(DETOUR, unheardOf());
+  location.replace(visited);
+}
+
+function failed({ target }: Event): void {
+  if (document.body?.dataset.ready || (target !== window && !(target instanceof HTMLScriptElement))) return;
+  if (target === window) return void mendCode();
+  // A server may give the page of a folder without leading to the address with the slash.
+  if (!/(\/|\.html)$/.test(visited.pathname)) return location.replace(visited.href.replace(/[?#]|$/, "/$&"));
+  const link = Object.assign(document.createElement("a"), { href: visited.href, target: "_blank", textContent: "open it in a tab of its own" });
+  if (origin === "null") say("The course cannot be loaded in this frame: ", link, ".");
+  else say("The course cannot be loaded: check your connection, and reload the page in a minute.");
+  mendCode();
+}
+
+if (location.protocol === "file:") {
+  addEventListener("DOMContentLoaded", () => say("A browser cannot run the course from a folder: put the folder on a web server, and open its address."));
+} else {
+  addEventListener("error", failed, true);
+  if (visited.searchParams.has(DETOUR)) {
+    visited.searchParams.delete(DETOUR);
+    history.replaceState(null, "", visited);
+  } else if (!hasServiceWorker()) goToNewest().catch(() => undefined);
+}

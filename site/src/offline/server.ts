@@ -1,0 +1,55 @@
+/** What the server has: the files of an edition, whatever the caches on the way remember, and the newest edition. */
+
+import { addressOf, type Edition, isCode, ownEdition, ROOT } from "./address.js";
+
+/** What `course.json` says of its edition. The two differ if a teacher has changed the version by hand. */
+export interface Published { version: string; edition: string }
+
+export const CHANGED = "There is no network, or the site has changed. Reload the page.";
+
+/** Return a word that makes an address new to every cache. */
+export const unheardOf = (): string => Math.random().toString(36).slice(2);
+
+/** Fetch a file, and return it as it can be stored and given again for any request. */
+async function fetched(address: string, options: RequestInit): Promise<Response> {
+  const response = await fetch(address, options);
+  if (!response.ok) throw new Error(`${address} gives ${response.status}`);
+  const headers = new Headers(response.headers);
+  for (const name of ["vary", "content-encoding", "content-length"]) headers.delete(name);
+  return new Response(await response.arrayBuffer(), { headers });
+}
+
+/** Fetch a file as the server has it now. */
+export const fetchAnew = (file: string): Promise<Response> => fetched(`${ROOT}${file}?now=${unheardOf()}`, { cache: "no-store" });
+
+/** Fetch a file, and fail if it is not that of the edition. */
+async function checked(address: string, cache: RequestCache, file: string, edition: Edition): Promise<Response> {
+  const digest = edition.files[file];
+  const response = await fetched(address, { cache, integrity: digest ? `sha256-${digest.replaceAll("-", "+").replaceAll("_", "/")}` : "" });
+  if (digest === "" && !(await response.clone().text()).includes(edition.name)) throw new Error(`${file} is of another edition`);
+  return response;
+}
+
+/** Download a file of an edition. A cache may have learnt a wrong one during an upload, so the second try passes all. */
+export function download(file: string, edition = ownEdition()): Promise<Response> {
+  const address = addressOf(file, edition);
+  return checked(address, "force-cache", file, edition)
+    .catch(() => checked(`${address.split("?")[0]}?now=${unheardOf()}`, "no-store", file, edition))
+    .catch(() => Promise.reject(new Error(`${file} cannot be fetched. ${CHANGED}`)));
+}
+
+/** Make the browser forget code of another edition that it has under the addresses of this one. */
+export function mendCode(): Promise<unknown> {
+  const edition = ownEdition();
+  return Promise.allSettled(Object.keys(edition.files).filter(isCode).map((file) =>
+    checked(addressOf(file), "force-cache", file, edition).catch(() => fetched(addressOf(file), { cache: "reload" }))));
+}
+
+export const published = async (): Promise<Published> => (await fetchAnew("course.json")).json();
+
+/** Return the edition of the server's page, and fail if it has not the given name: then an upload is half done. */
+export async function editionNamed(name: string): Promise<Edition> {
+  const edition: Edition = JSON.parse(/EDITION=(\{.*?\});/.exec(await (await fetchAnew("index.html")).text())![1]!);
+  if (edition.name !== name) throw new Error("index.html and course.json are of two editions");
+  return edition;
+}
