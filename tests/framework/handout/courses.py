@@ -9,7 +9,7 @@ import subprocess
 import sys
 import zipfile
 
-from emulators.cli import course_website
+from emulators.handout import site_python
 from tests.framework.commands import ROOT, command
 from tests.framework.test_references import LINK, anchors, prose
 
@@ -102,12 +102,12 @@ def dead_links(folder):
 def without_python(folder, monkeypatch):
     """Let `site` take empty files for Python, which it would fetch, and compress nothing."""
     folder.mkdir()
-    for name in (*course_website._PLAIN, "pyodide.asm.wasm"):
+    for name in ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm"):
         (folder / name).write_bytes(b"")
     (folder / "pyodide-lock.json").write_text("{}")
     zipfile.ZipFile(folder / "python_stdlib.zip", "w").close()
-    monkeypatch.setattr(course_website, "_fetch_python", lambda _: folder)
-    monkeypatch.setattr(course_website, "_compressed", bytes)
+    monkeypatch.setattr(site_python, "_fetch_python", lambda _: folder)
+    monkeypatch.setattr(site_python, "_compressed", bytes)
 
 
 def files_of_site(folder):
