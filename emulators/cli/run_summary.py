@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, TextIO
 
 from emulators.check.describe_violations import report_lines, verdict_as_dict
 from emulators.check.guard import raise_mistake
-from emulators.cli.caller import hand_over_verdict
+from emulators.cli.caller import hand_over_verdict, has_caller
 from emulators.cli.folded_output import FoldedOutput
 from emulators.cli.last_line import print_last
 from emulators.cli.parser import write_json
@@ -53,7 +53,8 @@ def print_all(result: Result, options: argparse.Namespace) -> None:
     repeatable = not options.replay and not result.config.actions and result.config.type not in REAL
     if repeatable and (result.failures or (result.violations and not result.config.is_unasked)):
         print(f"Repeat this run with --seed {result.seed}", file=sys.stderr)
-    hand_over_verdict(str(verdict), verdict.tone, *advice_on(result.emulator))
+    if has_caller():
+        hand_over_verdict(str(verdict), verdict.tone, *advice_on(result.emulator))
     print_last(str(verdict), verdict.tone)
     if options.json_file is not None:
         write_json(options, as_dict(result, results))

@@ -10,7 +10,7 @@ const SIGNS = { good: "✓", bad: "✗", open: "○" };
 export function say(text: string | Node, tone: Tone | null, advice: (string | Node)[] = [], remark = ""): void {
   get("verdict").replaceChildren(make("b", {}, text), " ", make("span", {}, remark));
   get("verdict").dataset.tone = tone ?? "";
-  get("verdict").dataset.sign = tone ? SIGNS[tone] : "";
+  get("verdict").style.setProperty("--sign", tone && `"${SIGNS[tone]} "`);
   get("advice").replaceChildren(...advice.filter(Boolean).flatMap((part) => [part, " "]));
   get("next-task").hidden = true;
   get("said").scrollTop = 0;

@@ -32,7 +32,7 @@ export function showTaskBar(progress: Progress, current: Task, program: string):
     const count = task.cases.length ? `${passed} of ${states.length}` : passed ? "done" : "";
     const button = get("tasks").children[index] as HTMLElement;
     const name = task === current ? [make("b", {}, `Task ${task.label}`), count && ` · ${count}`] :
-      [`${passed === states.length ? "✓ " : ""}${task.label}`, make("span", { className: "name" }, ` ${title}`)];
+      [`${passed === states.length ? "✓ " : ""}${task.label}`, make("span", { className: "name" }, ` ${title.split(":")[0]}`)];
     const boxes = states.map((state) => make("i", { className: state === "passed" || state === "failed" ? state : "" }));
     button.replaceChildren(make("span", { className: "label" }, ...name), make("span", { className: "boxes" }, ...boxes));
     button.title = `Task ${task.label}: ${title}${task.cases.length ? ` (${count} checks pass)` : ""}`;

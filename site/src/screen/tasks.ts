@@ -80,7 +80,7 @@ export class Tasks {
       if (result) {
         told.push(name);
         this.#enter(name, result, files);
-        if (result.state === "failed" && !activity.opened && this.isShown) this.#explain(name);
+        if (result.state === "failed" && [name, ""].includes(activity.opened) && this.isShown) this.#explain(name);
       } else showWorking(this.#about(name, names), 1 - activity.waiting.size / names.length);
       this.refresh();
     });
@@ -133,7 +133,6 @@ export class Tasks {
     if (!known || this.#activity.waiting.has(name)) return void this.check();
     revealRun();
     this.#explain(this.#results.has(known.result.blocker) ? known.result.blocker : name);
-    this.refresh();
   }
 
   /** Show the result of a case, with its run or else another one of the same program. */
@@ -143,14 +142,15 @@ export class Tasks {
     const title = inline(own?.sentence ?? "The given code works as it did.");
     if (task && task !== this.task) title.prepend(`Task ${task.label}: `);
     this.#activity.opened = name;
+    this.refresh();
+    showOpenedRow();
     const isOld = files[`exercises/${this.lecture.file}`] !== this.desk.code?.text ? "This was before your last edit." : "";
     if (state === "passed") return say(title, "good", [sentence(lookedAt && `checked: ${lookedAt}`), sentence(happened)], isOld);
     const mark = place && { place, note: state === "to do" ? "this is still to do" : "it goes wrong here", isFailure: state !== "to do" };
     const aside = this.desk.draw(run ?? otherRun, mark, files);
+    if (state === "to do") return say(`Not written yet: ${happened}`, "open", [hint, aside], isOld);
     const remark = [run && runs && `${sentence(runs).slice(0, -1)}; the picture shows one.`, isOld].filter(Boolean).join(" ");
     const advice = [run && hint ? "" : sentence(happened), sentence(hint && `hint: ${hint}`), aside];
-    say(title, state === "to do" || state === "blocked" ? "open" : "bad", advice, remark);
-    this.refresh();
-    showOpenedRow();
+    say(title, state === "blocked" ? "open" : "bad", advice, remark);
   }
 }

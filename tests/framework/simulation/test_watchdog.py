@@ -103,7 +103,7 @@ def test_a_person_at_a_debugger_may_take_his_time():
 
 def test_a_loop_is_named_within_5_seconds_and_no_student_code_catches_that():
     until_named = watchdog.PATIENCE + watchdog._LOOK
-    assert until_named + watchdog._MOST_INTERRUPTS * watchdog._LOOK < 5
+    assert until_named + watchdog.MOST_INTERRUPTS * watchdog._LOOK < 5
     assert not issubclass(Unresponsive, Exception)
 
 
@@ -158,7 +158,7 @@ def test_outside_a_command_line_the_process_goes_on():
     def stubborn(self):
         """Swallow more interrupts than the watchdog would send before it gives up."""
         swallowed = 0
-        while swallowed < 2 * watchdog._MOST_INTERRUPTS:
+        while swallowed < 2 * watchdog.MOST_INTERRUPTS:
             try:
                 while True:
                     str(swallowed)
