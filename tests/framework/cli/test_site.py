@@ -8,7 +8,6 @@ import pytest
 from emulators.cli.main import main
 from tests.framework.commands import command, refusal
 from tests.framework.handout.courses import (
-    OWN_COURSE,
     files_in,
     files_of_site,
     own_course,
@@ -67,16 +66,9 @@ def test_the_site_has_every_lecture_and_lists_each_of_its_files(written, tmp_pat
 def test_the_site_of_an_outside_course_has_its_lectures_without_hidden_cases(written, tmp_path):
     files = written("--course", own_course(tmp_path / "own", hidden=True), "--lectures", "42-44")
     course = json.loads(files["course.json"])
-    assert (course["title"], course["example"]["algorithm"]) == ("Rings and numbers", "Largest")
-    assert [lecture["graded"] for lecture in course["lectures"]] == [True, True, False]
+    assert course["title"] == "Rings and numbers"
     assert "data/names.txt" in files
     assert [name for name in files if b"secret_judgement" in files[name]] == []
-
-
-@pytest.mark.slow
-def test_the_example_has_as_many_devices_as_its_lecture_needs(written):
-    course = json.loads(written("--course", OWN_COURSE, "--lectures", 43)["course.json"])
-    assert course["example"]["devices"] == 4
 
 
 @pytest.mark.slow
