@@ -9,12 +9,17 @@ import type { StepFilter } from "./step_filter";
 
 const SPEEDS = [0.5, 1, 2, 4, 10, 30];
 
-/** Connect a player to the page, and open it at the step of a link, or else where its story begins. */
+/** Connect a player to its controls. */
 export function connect(player: Player): void {
   connectButtons(player);
   connectFilters(player);
   connectSearch(player);
   connectKeys(player);
+  addEventListener("resize", () => player.show());
+}
+
+/** Open a player at the step of a link, or else where its story begins, and let it follow later links. */
+export function followLinks(player: Player): void {
   if (matchMedia("(min-height: 900px) and (min-width: 900px)").matches) unfold("#more", true);
   player.go(linked(player) ?? player.run.placeOf(player.story.start));
   addEventListener("hashchange", () => player.go(linked(player) ?? player.at));
@@ -23,7 +28,6 @@ export function connect(player: Player): void {
     if (typeof data?.step === "number") player.goToStep(data.step);
     else if (typeof data?.event === "number") player.go(player.run.placeOfEvent(data.event));
   });
-  addEventListener("resize", () => player.show());
 }
 
 /** Return the place that the address names: a step, or an event, counted from 1. */

@@ -10,6 +10,10 @@ export function make<K extends keyof HTMLElementTagNameMap>(tag: K, className = 
   return element;
 }
 
+export function button(className: string, text: string, onclick: () => void): HTMLButtonElement {
+  return Object.assign(make("button", className, text), { onclick });
+}
+
 export function find<T extends Element = HTMLElement>(selector: string): T {
   return document.querySelector<T>(selector)!;
 }

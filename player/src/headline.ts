@@ -1,7 +1,7 @@
 /** The words above the pictures: lights, the sentences of a step, its failure and its caption. */
 
 import type { Caption, Light, Step } from "./description";
-import { coloured, find, make } from "./elements";
+import { button, coloured, find, make } from "./elements";
 
 /** The sizes that a long line tries, before it takes more room. The style sheet has the least. */
 const SCALES = [1, 0.85, 0.78, 0.7, 0.6, 0.5];
@@ -25,19 +25,17 @@ export function showHeadline(step: Step, together: boolean): void {
 /** Keep a line at its usual height, so that the pictures below it stand still. */
 function fit(line: HTMLElement): void {
   const usual = parseFloat(getComputedStyle(line).minHeight);
-  for (const scale of SCALES) {
+  for (const scale of usual ? SCALES : []) {
     line.style.setProperty("--scale", String(scale));
     if (line.offsetHeight <= usual + 1) return;
   }
 }
 
-/** Show the lights of a step. One that is violated leads to the step of that. */
-export function showLights({ lights, is_end }: Step, go: (step: number) => void): void {
-  const content = ({ title, holds, step }: Light) => {
-    if (holds !== false) return make("span", holds ? "good" : is_end ? "open" : "soft", `${holds ? "✓" : "○"} ${title}`);
-    return Object.assign(make("button", "bad", `✗ ${title}`), { onclick: () => go(step) });
-  };
-  find("#lights").replaceChildren(...lights.map((light) => Object.assign(make("li", "", content(light)), { title: light.text })));
+/** Return a light as an item of a list. One that is violated leads to the step of that. */
+export function lightItem({ title, holds, step, text }: Light, isEnd: boolean, go: (step: number) => void): HTMLElement {
+  const content = holds === false ? button("bad", `✗ ${title}`, () => go(step)) :
+    make("span", holds ? "good" : isEnd ? "open" : "soft", `${holds ? "✓" : "○"} ${title}`);
+  return Object.assign(make("li", "", content), { title: text });
 }
 
 /** Show the caption of a step, if it has one; a question has its answer once it `isAnswered`. Without one, say what the keys do. */

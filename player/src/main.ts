@@ -1,9 +1,20 @@
-/** Starts the player with the run that the page carries. */
+/** Starts the player with the run that the page carries: alone, or in a frame of the course's web site. */
 
-import { connect } from "./controls";
+import { connect, followLinks } from "./controls";
 import type { Story } from "./description";
 import { unpacked } from "./packing";
 import { Player } from "./player";
+import { SITE } from "./site_messages";
+import { SitePlayer } from "./site_player";
 
 const data = JSON.parse(document.getElementById("run")!.textContent!);
-connect(new Player(unpacked<Story>(data.story)));
+const story = unpacked<Story>(data.story);
+if (window.name.startsWith(SITE)) {
+  const player = new SitePlayer(story, JSON.parse(window.name.slice(SITE.length)));
+  connect(player);
+  player.open();
+} else {
+  const player = new Player(story);
+  connect(player);
+  followLinks(player);
+}

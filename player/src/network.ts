@@ -1,13 +1,22 @@
 /** The view of the network: paints the pieces of a step, and says what a click on one means. */
 
 import type { Arrow, Step } from "./description";
-import { painted } from "./drawing";
+import { painted, type Shape } from "./drawing";
 import { emOf, NetworkPicture } from "./network_layout";
 import type { Run } from "./run";
-import type { Piece } from "./sheet";
+import { grown, type Piece } from "./sheet";
 
 /** The least size of letters: in a hall, and in a frame that is narrower than so many pixels. */
 const [HALL, SMALL, NARROW] = [16, 13, 1200];
+
+/** Something in the picture on which one can click. */
+export type Thing = { device: number } | { arrow: Arrow } | { link: [number, number] };
+
+export interface Clicks {
+  isOffered(thing: Thing): boolean;
+  /** `place` is where the click was, or the device. */
+  click(thing: Thing, place: DOMRect): void;
+}
 
 function draw(tag: string, ...inside: (Node | string)[]): SVGElement {
   const element = document.createElementNS("http://www.w3.org/2000/svg", tag);
@@ -18,8 +27,7 @@ function draw(tag: string, ...inside: (Node | string)[]): SVGElement {
 export class NetworkView {
   private shown: Step | undefined;
 
-  constructor(private readonly svg: SVGSVGElement, private readonly run: Run,
-    private readonly select: (device: number) => void, private readonly destroy: ((message: Arrow) => void) | null) {}
+  constructor(private readonly svg: SVGSVGElement, private readonly run: Run, private readonly clicks: Clicks) {}
 
   show(step: Step, selected: number, together: boolean): void {
     const { boards, pills } = this.run.story;
@@ -34,22 +42,21 @@ export class NetworkView {
     this.svg.replaceChildren(...pieces.map((piece) => this.element(piece, em, arrows.get(piece.row ?? -1), moves)));
   }
 
-  private element({ shapes, at: [x, y] = [0, 0], device, row, start }: Piece, em: number, arrow: Arrow | undefined, moves: boolean): SVGElement {
+  private element(piece: Piece, em: number, arrow: Arrow | undefined, moves: boolean): SVGElement {
+    const { shapes, at: [x, y] = [0, 0], device, link, row, start } = piece;
     const group = draw("g", ...shapes.map((shape) => painted(shape, em)));
-    const { destroy } = this;
-    if (device !== undefined) {
-      group.classList.add("device");
-      group.addEventListener("click", () => this.select(device));
-    } else if (row === undefined) group.setAttribute("pointer-events", "none");
-    else {
+    const thing = device !== undefined ? { device } : link ? { link } : arrow && { arrow };
+    if (row !== undefined) {
       const { text, source, destination } = this.run.story.rows[row]!;
       if (shapes.some((shape) => shape.kind === "text")) group.classList.add("pill");
-      group.append(draw("title", `${text}, ${source} → ${destination}${arrow && destroy ? " (click to destroy it)" : ""}`));
-      if (arrow && destroy) {
-        group.setAttribute("cursor", "pointer");
-        group.addEventListener("click", () => destroy(arrow));
-      }
+      group.append(draw("title", `${text}, ${source} → ${destination}`));
     }
+    if (thing && this.clicks.isOffered(thing)) {
+      group.classList.add(link ? "link" : arrow ? "flying" : "device");
+      if (device === undefined) group.prepend(haloOf(piece, em));
+      group.addEventListener("click", ({ clientX, clientY }) =>
+        this.clicks.click(thing, link ? new DOMRect(clientX, clientY) : group.getBoundingClientRect()));
+    } else if (row === undefined) group.setAttribute("pointer-events", "none");
     if (start && moves) {
       group.classList.add("current");
       group.style.setProperty("--from", `${em * (start[0] - x)}px ${em * (start[1] - y)}px`);
@@ -58,4 +65,13 @@ export class NetworkView {
     placed.setAttribute("transform", `translate(${(em * x).toFixed(1)} ${(em * y).toFixed(1)})`);
     return placed;
   }
+}
+
+/** Return the room around a link or a message in which a click hits it. */
+function haloOf({ shapes, box, at: [x, y] = [0, 0] }: Piece, em: number): SVGElement {
+  const shape: Shape = box ? { kind: "box", at: [...grown([box[0] - x, box[1] - y, box[2], box[3]], 0.4), 0.6], fill: "lit" } :
+    { kind: "line", at: shapes[0]!.at, ink: "lit", width: 1.2 };
+  const halo = painted(shape, em);
+  halo.classList.add("halo");
+  return halo;
 }

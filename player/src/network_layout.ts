@@ -33,7 +33,7 @@ export class NetworkPicture {
     const centers = (this.centers = table ? this.inLine(table) : this.spread());
     for (const { source, destination, pen } of board.stage.channels) {
       if (!table || (table.is_row && abs(source - destination) === 1))
-        sheet.back.push({ shapes: [{ ...pen, kind: "line", at: [...centers[source]!, ...centers[destination]!] }] });
+        sheet.back.push({ shapes: [{ ...pen, kind: "line", at: [...centers[source]!, ...centers[destination]!] }], link: [source, destination] });
     }
     this.discs(selected);
     if (table) this.strips(table);

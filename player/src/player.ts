@@ -1,10 +1,10 @@
 /** The player: one place in a story, the ways to move it, and what the page shows there. */
 
-import { type Arrow, type Caption, type DeviceView, type Light, NOBODY, type Step, type Story } from "./description";
+import { type Caption, type DeviceView, type Light, NOBODY, type Step, type Story } from "./description";
 import { showCode, showEvents, showState } from "./details";
 import { find } from "./elements";
-import { showCaption, showHeadline, showLights } from "./headline";
-import { NetworkView } from "./network";
+import { lightItem, showCaption, showHeadline } from "./headline";
+import { type Clicks, NetworkView, type Thing } from "./network";
 import { Run } from "./run";
 import { SpaceTimeView } from "./spacetime";
 import { EVERY_STEP, type StepFilter } from "./step_filter";
@@ -14,11 +14,11 @@ const SMALL = "(min-width: 600px) and ((max-width: 899px) or (max-height: 559px)
 /** There all cards stand below each other, so that none takes the room of another. */
 const PHONE = "(max-width: 599px)";
 
-export class Player {
+export class Player implements Clicks {
   readonly run: Run;
   readonly spacetime: SpaceTimeView;
   private readonly network: NetworkView;
-  private readonly hasState: boolean;
+  protected readonly hasState: boolean;
   /** The place of the step at hand among those of the story. */
   at = 0;
   filter = EVERY_STEP;
@@ -26,16 +26,15 @@ export class Player {
   causes = false;
   /** Steps a second. */
   speed = 1;
-  private timer = 0;
-  private isAnswered = false;
+  protected timer = 0;
+  protected isAnswered = false;
   private lights: Light[] | null = null;
   /** Whether state and code are unfolded, where somebody has said so: at a failure, and elsewhere. */
   private readonly unfolded = new Map<boolean, boolean>();
 
   constructor(readonly story: Story) {
     this.run = new Run(story);
-    this.network = new NetworkView(find("#network svg"), this.run, (device) => this.select(device),
-      window.parent === window || window.name === "alone" ? null : (message) => this.destroy(message));
+    this.network = new NetworkView(find("#network svg"), this.run, this);
     this.spacetime = new SpaceTimeView(find("#spacetime svg"), this.run, (number) => this.goToStep(number));
     this.hasState = [...new Set(story.steps.map((step) => step.devices))].some((views) => views.some((view) => view.state.length));
     find("#title").textContent = story.title;
@@ -50,15 +49,15 @@ export class Player {
     return this.story.steps.length - 1;
   }
 
-  private get step(): Step {
+  get step(): Step {
     return this.story.steps[this.at]!;
   }
 
-  private get caption(): Caption | undefined {
+  get caption(): Caption | undefined {
     return this.story.captions.find(({ step }) => step === this.step.number);
   }
 
-  private get isAsking(): boolean {
+  get isAsking(): boolean {
     return Boolean(this.caption?.answer) && !this.isAnswered;
   }
 
@@ -117,8 +116,7 @@ export class Player {
       this.move(1);
       if (this.at >= this.last || this.caption) this.play(false);
     }, 1000 / this.speed) : 0;
-    find("#play").textContent = on ? "Pause" : "Play";
-    find("#play").setAttribute("aria-pressed", String(on));
+    this.showPlaying(on);
   }
 
   setSpeed(speed: number): void {
@@ -126,19 +124,19 @@ export class Player {
     if (this.timer) this.play(true);
   }
 
-  private select(device: number): void {
-    this.selected = this.selected === device ? NOBODY : device;
-    this.show();
+  isOffered(thing: Thing): boolean {
+    return "device" in thing;
   }
 
-  /** Ask the page around this one for the same run without a message that is on its way. */
-  private destroy({ message }: Arrow): void {
-    if (!this.step.is_end) window.parent.postMessage({ destroy: message, steps: this.step.number }, "*");
+  /** Select a device; again: none. */
+  click(thing: Thing, _place: DOMRect): void {
+    if ("device" in thing) this.selected = this.selected === thing.device ? NOBODY : thing.device;
+    this.show();
   }
 
   // -- showing
 
-  private get isUnfolded(): boolean {
+  protected get isUnfolded(): boolean {
     if (matchMedia(PHONE).matches) return true;
     return this.unfolded.get(this.step.is_focused) ?? !(this.step.is_focused || matchMedia(SMALL).matches || !find("#events").hidden);
   }
@@ -152,10 +150,9 @@ export class Player {
   show(): void {
     const { step, selected, device } = this;
     const together = this.filter.broadcasts;
-    if (step.lights !== this.lights || step.is_end) showLights(step, (number) => this.goToStep(number));
+    if (step.lights !== this.lights || step.is_end) this.showLights();
     this.lights = step.is_end ? null : step.lights;
-    showHeadline(step, together);
-    if (this.story.captions.length) showCaption(this.caption, this.isAnswered, this.at === this.last);
+    this.showWords();
     find("#legend").textContent = step.left_out || [...new Set(step.devices.map((view) => view.legend))].join(" ").trim();
     this.showPosition();
     const hasDetails = (this.hasState || this.story.sources.length > 0) && !step.left_out;
@@ -165,13 +162,28 @@ export class Player {
     if (!find("#events").hidden) showEvents(find("#events"), this.run, step);
     if (device && !find("#details").hidden) {
       showState(find("#state"), device);
-      showCode(find("#code"), device.place, this.story.sources);
+      if (!find("#code").hidden) showCode(find("#code"), device.place, this.story.sources);
     }
     this.network.show(step, selected, together);
     this.spacetime.show(step, selected, this.causes, together);
   }
 
-  private showPosition(): void {
+  protected showLights(): void {
+    const { lights, is_end } = this.step;
+    find("#lights").replaceChildren(...lights.map((light) => lightItem(light, is_end, (number) => this.goToStep(number))));
+  }
+
+  protected showWords(): void {
+    showHeadline(this.step, this.filter.broadcasts);
+    if (this.story.captions.length) showCaption(this.caption, this.isAnswered, this.at === this.last);
+  }
+
+  protected showPlaying(on: boolean): void {
+    find("#play").textContent = on ? "Pause" : "Play";
+    find("#play").setAttribute("aria-pressed", String(on));
+  }
+
+  protected showPosition(): void {
     const { number, is_end } = this.story.steps[this.last]!;
     const steps = number - Number(is_end);
     const count = `step ${Math.min(this.step.number, steps)} of ${steps}`;

@@ -6,7 +6,7 @@ import type { Shape } from "./drawing";
 export type Point = [x: number, y: number];
 export type Box = [x: number, y: number, width: number, height: number];
 export type Line = [Point, Point];
-export interface Piece { shapes: Shape[]; at?: Point; box?: Box; device?: number; row?: number; start?: Point }
+export interface Piece { shapes: Shape[]; at?: Point; box?: Box; device?: number; link?: [number, number]; row?: number; start?: Point }
 
 export const LINE = 1.4;
 export const LEADING = 0.15;

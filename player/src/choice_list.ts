@@ -1,0 +1,103 @@
+/** The list "Play the network": the messages on their way, the devices and the links, with what can be done to each. */
+
+import { type Choice, Choices, placeWithPick } from "./choices";
+import { NOBODY } from "./description";
+import { button, coloured, find, make } from "./elements";
+import type { Player } from "./player";
+import { nameOf } from "./run";
+import type { Action } from "./site_messages";
+
+const HEADINGS = ["Messages on their way", "Devices", "Links"];
+/** So many rows has a part of the list, until somebody asks for more. */
+const ROWS = 30;
+/** From so many devices on, the list can be narrowed to one. */
+const CROWD = 6;
+
+/** Where the focus is in the list: in which part, in which row, and on which kind of action. */
+export type Spot = [part: number, row: number, kind: string];
+
+/** Return the buttons of a choice. Each says whom it is about, for those who do not see its row. */
+export function offersOf({ name, offers }: Choice, act: (action: Action) => void): HTMLElement[] {
+  return offers.map(([words, action]) => {
+    const offer = button("offer", words, () => act(action));
+    offer.dataset.kind = action.kind;
+    offer.setAttribute("aria-label", `${words}: ${name.map(({ text }) => text).join("")}`);
+    return offer;
+  });
+}
+
+export function titleOf({ name, remark }: Choice): (HTMLElement | string)[] {
+  return [...coloured(name), ...remark ? [" ", make("span", "soft", `(${remark})`)] : []];
+}
+
+export class ChoiceList {
+  /** The device to which the list is narrowed. */
+  device = NOBODY;
+  private readonly most = HEADINGS.map(() => ROWS);
+  private readonly card = find("#choices");
+  private readonly parts = make("div", "parts");
+  private readonly filter = make("select");
+
+  constructor(private readonly player: Player, private readonly act: (action: Action) => void) {
+    const { devices } = player.story.steps.at(-1)!;
+    this.filter.append(new Option("all devices", String(NOBODY)), ...devices.map((view) => new Option(`only ${nameOf(view)}`, String(view.index))));
+    this.filter.setAttribute("aria-label", "Whose messages and links are listed");
+    this.filter.onchange = () => {
+      this.device = Number(this.filter.value);
+      player.show();
+    };
+    this.card.append(...devices.length >= CROWD ? [this.filter] : [], this.parts);
+  }
+
+  get spot(): Spot | null {
+    const focused = document.activeElement as HTMLElement | null;
+    if (!focused || !this.parts.contains(focused)) return null;
+    const placeOf = (element: Element | null) => (element ? [...element.parentElement!.children].indexOf(element) : 0);
+    return [placeOf(focused.closest(".parts > *")), placeOf(focused.closest("li")), focused.dataset.kind ?? ""];
+  }
+
+  /** Put the focus on a button, or on the nearest that there is now. The key that has picked a message never loses one. */
+  focus([part, row, kind]: Spot): void {
+    const box = this.parts.children[part] ?? this.parts;
+    const rows = [...box.querySelectorAll("li")];
+    const nearest = [...rows.slice(row), ...rows.slice(0, row).reverse()];
+    const wanted = part ? "button" : `[data-kind="${kind || "pick"}"]`;
+    const found = nearest[0]?.querySelector(`[data-kind="${kind}"]`) ?? nearest.map((item) => item.querySelector(wanted)).find(Boolean);
+    ((found ?? box.querySelector(".onward") ?? find("#act")) as HTMLElement).focus();
+  }
+
+  show(): void {
+    const { run, step } = this.player;
+    const [spot, choices] = [this.spot, new Choices(run, step)];
+    this.filter.value = String(this.device);
+    this.parts.replaceChildren(...step.is_end ? [this.ending()] : choices.things(this.device).map((things, part) => {
+      const rows = things.slice(0, this.most[part]).map((thing) => choices.of(thing))
+        .map((choice) => make("li", "", make("span", "", ...titleOf(choice)), ...offersOf(choice, this.act)));
+      const more = button("", `Show more (${things.length - rows.length} are left)`, () => {
+        this.most[part]! += ROWS;
+        this.player.show();
+        this.focus([part, rows.length, ""]);
+      });
+      return make("div", "", make("h2", "", HEADINGS[part]!), rows.length ? make("ul", "", ...rows) : make("p", "soft", "None at this step."),
+        ...things.length > rows.length ? [more] : [], ...part || choices.hasPick ? [] : this.onward());
+    }));
+    if (spot) this.focus(spot);
+  }
+
+  /** Go from the end to the last step at which a message can be picked, or else to the one before the end. */
+  leaveEnd(): void {
+    const { run, at } = this.player;
+    const place = placeWithPick(run, at, -1);
+    this.player.go(place < 0 ? at - 1 : place);
+  }
+
+  private ending(): HTMLElement {
+    return make("div", "", make("p", "", "The run is over."), button("onward", "Go back to where something can be done", () => this.leaveEnd()));
+  }
+
+  private onward(): HTMLElement[] {
+    const { run, at, last } = this.player;
+    const place = placeWithPick(run, at, 1);
+    return [button("onward", place < 0 ? "Go on to the end" : "Go on to the next message", () => this.player.go(place < 0 ? last : place))];
+  }
+}

@@ -1,0 +1,89 @@
+/** What a person can do to the network at a step, as `emulators/simulation/stepping_emulator.py` allows it. No DOM here. */
+
+import { type Arrow, type DeviceView, NOBODY, type Part, type Sentence, type Step } from "./description";
+import type { Thing } from "./network";
+import { nameOf, type Run } from "./run";
+import type { Action } from "./site_messages";
+
+/** A message, a device or a link: its name, a word on how it is, and what can be done to it. */
+export interface Choice { name: Sentence; remark: string; offers: [words: string, action: Action][] }
+
+const plain = (text: string): Part => ({ text, device: NOBODY, is_message: false });
+const named = (view: DeviceView): Part => ({ text: nameOf(view), device: view.index, is_message: false });
+const isRunning = ({ flags }: DeviceView) => !flags.some((flag) => ["ended", "crashed", "failed"].includes(flag));
+
+/** Return the partitions that keep two devices apart at a step. */
+function splitsBetween({ network }: Step, ends: number[]): number[][][] {
+  return network.splits.filter((groups) => {
+    const sides = ends.map((end) => groups.findIndex((group) => group.includes(end)));
+    return !sides.includes(-1) && sides[0] !== sides[1];
+  });
+}
+
+export class Choices {
+  constructor(private readonly run: Run, private readonly step: Step) {}
+
+  of(thing: Thing): Choice {
+    const choice = "device" in thing ? this.ofDevice(thing.device) : "link" in thing ? this.ofLink(thing.link) : this.ofMessage(thing.arrow);
+    return this.step.is_end ? { ...choice, offers: [] } : choice;
+  }
+
+  /** Return the messages on their way, the devices and the links: all, or those of one device. */
+  things(device: number): [messages: Thing[], devices: Thing[], links: Thing[]] {
+    const { devices, network } = this.step;
+    const isWanted = (...ends: number[]) => device === NOBODY || ends.includes(device);
+    const indices = devices.map(({ index }) => index);
+    const pairs = (first: number) => indices.filter((other) => (device === NOBODY ? other > first : other !== first))
+      .map((other): [number, number] => [Math.min(first, other), Math.max(first, other)]);
+    const links = network.edges ?? indices.filter((index) => isWanted(index)).flatMap(pairs);
+    return [
+      this.run.inTransit(this.step).filter(({ source, destination }) => isWanted(source, destination)).map((arrow) => ({ arrow })),
+      indices.filter((index) => isWanted(index)).map((index) => ({ device: index })),
+      links.filter((link) => link[0] !== link[1] && isWanted(...link)).map((link) => ({ link })),
+    ];
+  }
+
+  /** Whether some message can be picked. */
+  get hasPick(): boolean {
+    return !this.step.is_end && this.run.inTransit(this.step).some((arrow) => !this.obstacleOf(arrow));
+  }
+
+  /** Return why a message cannot be received now, if it cannot. */
+  private obstacleOf({ source, destination, start }: Arrow): string {
+    const { rows, steps } = this.run.story;
+    const receiver = this.step.devices[destination]!;
+    if (!isRunning(receiver)) return `${nameOf(receiver)} has ${receiver.condition}`;
+    const isHeld = [this.step, steps[this.run.placeOf(rows[start]!.step)]!].every((step) => splitsBetween(step, [source, destination]).length);
+    return isHeld ? "its link is cut" : "";
+  }
+
+  private ofMessage(arrow: Arrow): Choice {
+    const { message, source, destination, start } = arrow;
+    const [from, to] = [source, destination].map((end) => (this.step.devices[end] ? named(this.step.devices[end]) : plain("nobody")));
+    const [remark, subjects] = [this.obstacleOf(arrow), [message]];
+    const name = [{ text: this.run.story.rows[start]!.text, device: source, is_message: true }, plain(" "), from!, plain(" → "), to!];
+    const offers: Choice["offers"] = [["Deliver next", { kind: "pick", subjects }], ["Lose", { kind: "drop", subjects }]];
+    return { name, remark, offers: offers.slice(remark ? 1 : 0) };
+  }
+
+  private ofDevice(device: number): Choice {
+    const [view, subjects] = [this.step.devices[device]!, [device]];
+    const offers: Choice["offers"] = [["Crash", { kind: "crash", subjects }], ["Restart", { kind: "restart", subjects }]];
+    return { name: [named(view)], remark: view.condition, offers: offers.slice(isRunning(view) ? 0 : 1) };
+  }
+
+  /** Only a link that was cut by itself can be mended, and not one of those across a partition. */
+  private ofLink(subjects: [number, number]): Choice {
+    const [first, second] = subjects.map((end) => named(this.step.devices[end]!));
+    const [name, splits, action] = [[first!, plain(" – "), second!], splitsBetween(this.step, subjects), { kind: "cut", subjects } as const];
+    if (splits.some((groups) => groups.flat().length === 2)) return { name, remark: "cut", offers: [["Mend", action]] };
+    return splits.length ? { name, remark: "cut by a partition", offers: [] } : { name, remark: "", offers: [["Cut", action]] };
+  }
+}
+
+/** Return the nearest place in a direction at which a message can be picked, or -1. */
+export function placeWithPick(run: Run, from: number, direction: 1 | -1): number {
+  const { steps } = run.story;
+  for (let place = from + direction; steps[place]; place += direction) if (new Choices(run, steps[place]!).hasPick) return place;
+  return -1;
+}

@@ -1,0 +1,56 @@
+/** The small menu that opens beside something, and closes at Escape or at a click elsewhere. */
+
+import { find, make } from "./elements";
+
+const GAP = 6;
+
+export class Menu {
+  private readonly box = find("#menu");
+  private closed: (() => void) | null = null;
+  private opener: Element | null = null;
+
+  constructor() {
+    // After the click has done its work: closing may paint the picture anew.
+    addEventListener("click", () => {
+      const { closed } = this;
+      if (closed) setTimeout(() => { if (this.closed === closed) this.close(); });
+    }, true);
+    addEventListener("blur", () => this.close());
+    this.box.onkeydown = (press) => {
+      const buttons = [...this.box.querySelectorAll("button")];
+      const distance = { ArrowDown: 1, ArrowUp: -1, Tab: press.shiftKey ? -1 : 1 }[press.key];
+      if (press.key === "Escape" || (press.key === "Tab" && !buttons.length)) this.close();
+      else if (distance && buttons.length) {
+        const at = buttons.indexOf(document.activeElement as HTMLButtonElement);
+        buttons.at(at < 0 ? Math.min(0, distance) : (at + distance) % buttons.length)!.focus();
+      } else return;
+      press.preventDefault();
+      press.stopPropagation();
+    };
+  }
+
+  /** Open below a place, or above it if there is no room. */
+  open(place: DOMRect, title: (Node | string)[], items: HTMLElement[], closed = () => {}): void {
+    const { box } = this;
+    if (box.hidden) this.opener = document.activeElement;
+    this.closed = closed;
+    box.replaceChildren(make("h2", "", ...title), ...items);
+    box.setAttribute("aria-label", box.firstChild!.textContent!);
+    box.hidden = false;
+    box.style.left = box.style.top = "0";
+    const within = (start: number, size: number, room: number) => `${Math.max(GAP, Math.min(start, room - size - GAP))}px`;
+    const { offsetWidth: width, offsetHeight: height } = box;
+    const isBelow = place.bottom + height + 2 * GAP <= innerHeight;
+    box.style.left = within(place.left, width, innerWidth);
+    box.style.top = within(isBelow ? place.bottom + GAP : place.top - height - GAP, height, innerHeight);
+    box.focus();
+  }
+
+  close(): void {
+    const { box, closed } = this;
+    if (!closed) return;
+    if (document.hasFocus() && box.contains(document.activeElement)) (this.opener as HTMLElement | null)?.focus();
+    [box.hidden, this.closed] = [true, null];
+    closed();
+  }
+}
