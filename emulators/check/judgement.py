@@ -21,6 +21,11 @@ GOOD, BAD, OPEN = "good", "bad", "open"
 """The tones of a verdict: green, red, and yellow for all that is neither right nor wrong."""
 
 
+def worst(*tones: str) -> str:
+    """Return the worst of some tones."""
+    return max(tones, key=(GOOD, OPEN, BAD).index)
+
+
 @dataclass(frozen=True)
 class Judgement:
     """What a property has found. `detail` is what it looked at if it holds, and else the reason."""

@@ -4,7 +4,7 @@ The lectures themselves are in the folder `lectures` of a course (docs/courses.m
 """
 
 from emulators.course import importing as importing
-from emulators.course.declaration import Algorithm, Assumptions, Command, Lecture, Picture
+from emulators.course.declaration import Algorithm, Assumptions, Command, Lecture, Picture, Score
 from emulators.kernel.time_units import Limits
 
-__all__ = ["Algorithm", "Assumptions", "Command", "Lecture", "Limits", "Picture"]
+__all__ = ["Algorithm", "Assumptions", "Command", "Lecture", "Limits", "Picture", "Score"]

@@ -98,6 +98,21 @@ class Algorithm(NamedTuple):
     """The bounds of the faults that it survives."""
 
 
+class Score(NamedTuple):
+    """The score of a game so far: `points` of the `most`, and in a few words what they rest on.
+
+    Its `tone` is ``bad`` if the game is lost, ``good`` if the points are enough, and else ``open``.
+    """
+
+    points: int
+    most: int
+    reason: str = ""
+    tone: str = "open"
+
+    def __str__(self) -> str:
+        return f"Score {self.points} of {self.most}"
+
+
 class Picture(NamedTuple):
     """The picture of a lecture: places and marks. Without places, devices stand in a circle."""
 
@@ -118,6 +133,10 @@ class Picture(NamedTuple):
     ``{device}``, ``{name}`` and the new ``{value}``. The first one that fits is taken."""
     addresses: Callable[[Device], int] | None = None
     """Returns how many addresses a device's ring has. Devices then stand at their true places."""
+    score: Callable[[Sequence[Device]], Score | None] | None = None
+    """Returns the score so far. It stands above the network, and in the verdict of a web site."""
+    bookkeeping: tuple[str, ...] = ()
+    """Attributes of given classes that grow with every message. Pages leave them out of states."""
 
 
 class Command(NamedTuple):

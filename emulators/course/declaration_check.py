@@ -76,6 +76,7 @@ _RULES: dict[str, Rule] = {
     **dict.fromkeys(("title", "file"), _TEXT),
     **dict.fromkeys(("requires", "published", "network", "prepare", "script"), _FUNCTION),
     **dict.fromkeys(Picture._fields, _FUNCTION),
+    "bookkeeping": _NAMES,
     "sentences": (_are_sentences, 'a dictionary of texts, as {"vote": "{device} votes {value}"}'),
     "survives": (
         lambda value: _are_names(value) and set(value) <= set(FAULTS),

@@ -9,7 +9,8 @@ from collections.abc import Callable, Iterable, Mapping, Sequence, Sized
 from statistics import fmean
 from typing import TYPE_CHECKING, TypeVar
 
-from emulators.course.declaration import Picture
+from emulators.check.judgement import BAD, GOOD, OPEN
+from emulators.course.declaration import Picture, Score
 from emulators.course.mistakes import mistake_in_course
 from emulators.errors import describe
 from emulators.network.topology import circle
@@ -119,6 +120,19 @@ class Layout:
             return [(str(name), str(parent)) for name, parent in declared]
 
         return self.asked("chain", checked) or []
+
+    def score(self, devices: Sequence[Device]) -> Score | None:
+        """Return the score of a run so far, if the lecture keeps one."""
+
+        def checked() -> Score | None:
+            found = self.picture.score(devices) if self.picture.score else None
+            if found is None:
+                return None
+            if not isinstance(found, Score) or found.tone not in (GOOD, OPEN, BAD):
+                raise ValueError("it must be a Score(…), whose tone is good, open or bad")
+            return Score(round(found.points), round(found.most), str(found.reason), found.tone)
+
+        return self.asked("score", checked)
 
     def _by_roles(self, devices: Sequence[Device]) -> Places:
         """Return positions with the most common role at the bottom, and the others on top."""

@@ -37,7 +37,7 @@ FORMAT = 1
 _STORED = {
     Step: (
         *("number", "rows", "event", "actor", "sentence", "detail", "above", "devices", "network"),
-        *("lights", "changes_mark", "is_inner", "broadcast", "blocks", "tone", "is_end"),
+        *("lights", "changes_mark", "is_inner", "broadcast", "blocks", "tone", "is_end", "score"),
     ),
     DeviceView: (
         *("index", "label", "name", "flags", "condition", "marks", "related", "text", "color"),

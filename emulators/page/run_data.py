@@ -28,6 +28,8 @@ MOST_EVENTS = 200_000
 """Later events are left out."""
 MOST_SEEN = 3_000
 """Steps of a page that show marks and states; later ones have only sentences and messages."""
+MOST_OF_A_GAME = 10_000
+"""Steps of a game that show marks: they say what its score comes from."""
 
 
 class RunRecorder(Observer):
@@ -51,7 +53,11 @@ class RunRecorder(Observer):
 
     def watch(self, emulator: Simulation, picture: Picture | None = None) -> None:
         """Take note of the devices before they begin; `picture` is that of their lecture."""
-        self._narrator.watch(emulator, picture or Picture())
+        narrator, picture = self._narrator, picture or Picture()
+        narrator.looks.states.left_out = picture.bookkeeping
+        if picture.score and self._is_playable:
+            narrator.roughly = lambda number: len(narrator.steps) <= MOST_OF_A_GAME
+        narrator.watch(emulator, picture)
         emulator.before_close.append(self._narrator.scene.keep_looks)
 
     def leave_out_devices(self) -> None:

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from msgspec import Struct
 
+from emulators.course.declaration import Score
 from emulators.picture.block_tree import Block
 
 STEPS = ("send", "receive", "undeliverable")
@@ -206,6 +207,7 @@ class Step(Struct, frozen=True):
     The `failure` is there from its step on; at that step and at the end the picture `is_focused`.
     The headline of the end does not repeat it; the `verdict` is the whole sentence, for reports.
     Where nobody has looked at the devices, a sentence says what is `left_out`.
+    A game has its `score` so far.
     """
 
     number: int
@@ -229,3 +231,4 @@ class Step(Struct, frozen=True):
     is_end: bool = False
     left_out: str = ""
     verdict: str = ""
+    score: Score | None = None

@@ -1,15 +1,20 @@
-"""Picture of lecture 15: nodes with their values, clients with their operations, the gateway."""
+"""Picture of lecture 15: the score, nodes with their values, and clients with their operations."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from emulators.course import Picture
-from emulators.course.attributes import kept
+from emulators import course
+from emulators.course.attributes import keeps, kept
+
+if TYPE_CHECKING:  # a run without a picture needs none of it
+    from lectures.lecture15_game.score import Score
 
 _MOST_ON_A_FLAT_ARC = 8
+_BOOKKEEPING = ("_requests", "_handled")
+"""What every server keeps of the messages that it has seen: see exercises/server.py."""
 
 
 def _is_a(device: object, name: str) -> bool:
@@ -45,15 +50,41 @@ def _marks(device: object) -> dict[str, Any]:
     if _is_a(device, "Client"):
         last = str(state.get("last", ""))
         return {"role": last, "bold": last.endswith("…")}
-    return {"values": {"value": str(state["value"])}} if "value" in state else {}
+    return _marks_of_node(device)
 
 
-PICTURE = Picture(
+def _marks_of_node(node: object) -> dict[str, Any]:
+    from lectures.lecture15_game.stored_value import stored_value
+
+    run = getattr(kept(node, "medium"), "_emulator", None)
+    keeper = _keeper(getattr(run, "devices", ()))
+    if keeper is None and not keeps(node, "value"):
+        return {}
+    written = [] if keeper is None else keeper.written()
+    return {"values": {"value": stored_value(node, written, _BOOKKEEPING)}}
+
+
+def _keeper(devices: Sequence[object]) -> Score | None:
+    """Return what keeps the score at the gateway."""
+    from lectures.lecture15_game.score import Score
+
+    keeper: Score | None = kept(devices[0], "score", Score) if devices else None
+    return keeper
+
+
+def _score(devices: Sequence[object]) -> course.Score | None:
+    keeper = _keeper(devices)
+    return None if keeper is None else keeper.so_far()
+
+
+PICTURE = course.Picture(
     places=_places,
     partners=_partners,
     marks=_marks,
     sentences={
-        "value": "{device} now has the value {value}",
+        "value": "{device} now stores {value}",
         "leader": "{device} takes {value} for the leader",
     },
+    score=_score,
+    bookkeeping=_BOOKKEEPING,
 )

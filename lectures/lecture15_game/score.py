@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
+from emulators import course
+from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.check.linearizable import explain, linearize
 from emulators.check.sequential_objects import History, Operation
 from emulators.Device import Device
@@ -12,13 +15,16 @@ from emulators.kernel.time_units import ROUND
 from emulators.simulation.simulation import Simulation
 from emulators.trace.events import RawEvent
 
+FULL_POINTS = 100
+
 
 @dataclass(frozen=True)
 class GameResult:
     """Result of a run of the game: latencies, messages and answered operations. Latencies are in
     rounds; `messages` were sent up to the last answer.
 
-    `conflict` are the first operations that no order allows.
+    `conflict` are the first operations that no order allows. It `is_available` if at least half of
+    the reads and half of the writes were answered.
     """
 
     operations: int
@@ -27,18 +33,34 @@ class GameResult:
     longest_latency: float
     messages: int
     conflict: tuple[Operation, ...] = ()
+    is_available: bool = False
 
     @property
     def points(self) -> int:
         """Percentage of answered operations; 0 if they are not linearizable."""
         if self.conflict or not self.operations:
             return 0
-        return round(100 * self.answered / self.operations)
+        return round(FULL_POINTS * self.answered / self.operations)
 
     @property
     def messages_each(self) -> float:
         """Average number of messages for each operation."""
         return self.messages / self.operations if self.operations else 0.0
+
+    @property
+    def score(self) -> course.Score:
+        """The result as the picture and the web site show it."""
+        answered = f"{self.answered} of {self.operations}"
+        if self.conflict:
+            return course.Score(0, FULL_POINTS, f"not linearizable; {answered} answered", BAD)
+        tone = GOOD if self.is_available else OPEN
+        return course.Score(self.points, FULL_POINTS, f"{answered} operations answered", tone)
+
+
+def _is_available(operations: Sequence[Operation]) -> bool:
+    asked = Counter(operation.name for operation in operations)
+    answered = Counter(operation.name for operation in operations if operation.end is not None)
+    return bool(asked) and all(2 * answered[name] >= asked[name] for name in asked)
 
 
 class Score(History):
@@ -48,6 +70,7 @@ class Score(History):
         super().__init__()
         self._ignored = frozenset(ignored)
         self._messages = 0
+        self._judged: tuple[int, course.Score] | None = None
 
     @classmethod
     def of(cls, device: Device, ignored: Iterable[type] = ()) -> Score:
@@ -76,7 +99,18 @@ class Score(History):
             longest_latency=max(times, default=0) / ROUND,
             messages=self._messages,
             conflict=linearize(operations).conflict,
+            is_available=_is_available(operations),
         )
+
+    def so_far(self) -> course.Score:
+        """Return the score, for every step of a run: it is worked out only if it can have changed."""
+        if self._judged is None or self._judged[0] != self._places:
+            self._judged = self._places, self.points().score
+        return self._judged[1]
+
+    def written(self) -> list[object]:
+        """Return the values that clients have begun to write, the oldest first."""
+        return [operation.argument for operation in self.operations if operation.name == "write"]
 
     def lines(self) -> Iterator[str]:
         """Return the score as lines of text."""

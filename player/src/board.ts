@@ -18,5 +18,5 @@ export interface Stage { places: [number, number][]; radius: number; channels: L
 
 export interface Board {
   stage: Stage; cards: Card[]; front: number[]; acting: Shape[]; messages: Link[]; together: Link[]; notes: Tile[]; links: Link[];
-  routes: Link[][]; tables: Table[]; trees: Tile[]; hints: Tile[];
+  routes: Link[][]; tables: Table[]; trees: Tile[]; hints: Tile[]; score: Tile | null;
 }

@@ -48,13 +48,14 @@ export interface Failure {
 }
 
 export interface Broadcast { sentence: Sentence; rows: number[] }
+export interface Score { points: number; most: number; reason: string; tone: string }
 export interface Block { name: string; parent: string; height: number; miner: number; holders: number[] }
 
 export interface Step {
   number: number; rows: number; event: number; actor: number; sentence: Sentence; detail: string; above: Sentence;
   devices: DeviceView[]; network: Network; lights: Light[]; is_rule: boolean; changes_mark: boolean;
   is_inner: boolean; broadcast: Broadcast | null; blocks: Block[]; failure: Failure | null; is_focused: boolean;
-  tone: "" | "good" | "bad" | "open"; is_end: boolean; left_out: string; verdict: string;
+  tone: "" | "good" | "bad" | "open"; is_end: boolean; left_out: string; verdict: string; score: Score | null;
 }
 
 export interface Excerpt { file: string; first: number; lines: string[] }

@@ -4,6 +4,7 @@ import type { Board, Pill, Rows, Table, Tile } from "./board";
 import type { Shape } from "./drawing";
 import { type Flight, LinkLayout } from "./link_layout";
 import { arranged, beside, linesOf, MOST_DISCS, RIM, sidesOf } from "./placing";
+import { putScore } from "./score_tile";
 import { abs, around, type Box, grown, LEADING, type Line, LINE, max, min, type Piece, type Point, Sheet } from "./sheet";
 
 const [FEW, WHOLE, EDGE, PANEL, WIDE_PANEL, LARGE, PILL] = [6, 3, 0.3, 3.9, 14, 39, 1.9];
@@ -26,6 +27,7 @@ export class NetworkPicture {
     selected: number, together: boolean) {
     this.front = [...new Set([selected, ...board.front])].filter((index) => board.cards[index]);
     const sheet = (this.sheet = new Sheet(grown([0, 0, ...size], -EDGE)));
+    if (board.score) putScore(sheet, board.score);
     this.trees();
     const table = board.tables.find((table) => this.spare(table) >= 0);
     this.notes(size[1] - EDGE - LINE, !table || table.rests.some((ways) => ways.length));

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from emulators import errors
-from emulators.check.judgement import BAD, GOOD, HOLDS, NOT_OVER, Judgement, exempt_in_words
+from emulators.check.judgement import BAD, GOOD, HOLDS, NOT_OVER, Judgement, exempt_in_words, worst
 from emulators.picture.description import EventRow, Failure, Light, Part, Step
 from emulators.picture.failure.failures import DEADLOCK, Failures, title_of
 from emulators.picture.sentences import names_of, sentence_of, shown
@@ -133,7 +133,8 @@ def _with_verdict(end: Step, verdict: Verdict) -> Step:
             headline = f"The run went wrong at step {failure.step:,}"
     is_in_run = any(found.violation and not found.violation.at_end for found in verdict.judgements)
     completes_it = is_in_run and failure is not None and failure.step == end.number
-    end = replace(end, tone=verdict.tone, verdict=shown(verdict.headline))
+    tone = worst(verdict.tone, end.score.tone) if end.score else verdict.tone
+    end = replace(end, tone=tone, verdict=shown(verdict.headline))
     if completes_it and end.sentence:
         end = replace(end, detail=shown("; ".join(_beyond_lights(verdict, failure))))
     else:

@@ -22,6 +22,7 @@ from emulators.picture.network.cards import FEW, SOME, Card, Face, card_of, disc
 from emulators.picture.network.links import Link
 from emulators.picture.network.mark_table import Table, tables_of
 from emulators.picture.network.mark_tiles import Company, center_of, hexagon, legend_of_cells
+from emulators.picture.network.score_tile import tile_of_score
 from emulators.picture.tiles import Tile, beside, fitted, room_for, words
 
 
@@ -47,6 +48,7 @@ class Board(Struct, frozen=True):
     `links` are always drawn, and of `routes` that of the selected or acting device. The messages
     at hand are `together` if a broadcast is one step. Of `tables` and of `trees` of blocks the
     first that fits is shown; `notes` stand below the picture, and `hints` if marks are folded.
+    The `score` of a game stands above it.
     """
 
     stage: Stage
@@ -61,6 +63,7 @@ class Board(Struct, frozen=True):
     tables: tuple[Table, ...] = ()
     trees: tuple[Tile, ...] = ()
     hints: tuple[Tile, ...] = ()
+    score: Tile | None = None
 
 
 class Boards:
@@ -92,6 +95,7 @@ class Boards:
             messages=links.messages_of(step, rows, together=False),
             together=links.messages_of(step, rows, together=True) if step.broadcast else (),
             notes=board.notes + _on_their_way(flying),
+            score=step.score and tile_of_score(step.score),
         )
 
     def _at_rest(self, step: Step, guilty: Sequence[int]) -> Board:

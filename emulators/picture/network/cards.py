@@ -109,13 +109,15 @@ def folds_of(face: Face, company: Company) -> tuple[tuple[Rows, ...], tuple[Rows
     """Return the ways to show a device in front and in the back, by the rules for crowds.
 
     In the back of a crowd nothing is counted, and the dashed disc is enough to say that it waits.
+    The kind of a device gives way to its marks.
     """
     count = len(company.labels)
     entries = {width: entries_of(face, width, company) for width in (WIDE, NARROW, FLAT)}
     kinds = [entry.kind for entry in entries[WIDE]]
+    spare = {kinds.index(_STATUS)} if face.kind and face.marks else set()
 
     def way(chosen: Sequence[int], width: float, counts: bool) -> Rows:
-        folded = counts * (len(kinds) - len(chosen))
+        folded = counts * (len(kinds) - len({*chosen, *spare}))
         rows = stacked([entries[width][at] for at in chosen], folded, width)
         return flowed(rows, width, 0.9) if width == FLAT else rows
 
@@ -123,7 +125,8 @@ def folds_of(face: Face, company: Company) -> tuple[tuple[Rows, ...], tuple[Rows
         chosen: Sequence[int], widths: Sequence[float], counts: bool = True
     ) -> tuple[Rows, ...]:
         sizes = range(min(len(chosen) - 1, _MOST_KEPT), -1 if counts else 0, -1)
-        folded = (way(chosen[:kept], width, counts) for kept in sizes for width in widths[:2])
+        needed = [at for at in chosen if at not in spare]
+        folded = (way(needed[:kept], width, counts) for kept in sizes for width in widths[:2])
         whole = (way(chosen, width, counts) for width in widths)
         return (*whole, *dict.fromkeys(folded)) if kinds else ()
 

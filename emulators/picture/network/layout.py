@@ -27,6 +27,7 @@ from emulators.picture.network.placing import (
     lines_of,
     sides_of,
 )
+from emulators.picture.network.score_tile import put_score
 from emulators.picture.network.sheet import LEADING, Line, Piece, Sheet
 from emulators.picture.shapes import Box, Point, distance_to_line
 from emulators.picture.tiles import LINE, Rows, Tile
@@ -73,6 +74,8 @@ class NetworkPicture:
             at for at in dict.fromkeys((selected, *board.front)) if 0 <= at < len(board.cards)
         ]
         self._sheet = sheet = Sheet(Box(0, 0, *size).grown(-_EDGE))
+        if board.score:
+            put_score(sheet, board.score)
         self._trees()
         self._table = table = next(
             (table for table in board.tables if self._spare(table) >= 0), None

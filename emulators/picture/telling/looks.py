@@ -66,7 +66,7 @@ class Looks:
         self.is_shown: Callable[[str], bool] = lambda file: True
         self._layout, self._student_calls = layout, student_calls
         self._legends: dict[type, str] = {}
-        self._states = state.States()
+        self.states = state.States()
 
     def at(self, device: Any, frames: Sequence[FrameType], stacks: state.Stacks | None) -> Look:
         """Return what is seen of a device; its state only with the `stacks` of its tasks."""
@@ -141,7 +141,7 @@ class Looks:
         }
         try:
             return self._student_calls.call(
-                type(device), "state", lambda: self._states.of(device, visible)
+                type(device), "state", lambda: self.states.of(device, visible)
             )
         except (Exception, Unresponsive) as error:
             return state.unreadable(safe_str(error))

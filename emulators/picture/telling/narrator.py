@@ -44,6 +44,7 @@ _MOST_HANDLED = 40
 """Steps of one device in a row up to which it is traced."""
 _AT_CHANNELS = frozenset({"lose", "duplicate", "delay", "corrupt", "pick"})
 _LEFT_OUT = "Marks, state and code are left out this late in a run; the window shows them"
+_MARKS_ONLY = "State and code are left out by now"
 _BEGINNING = (Part("Nothing has happened yet"),)
 
 
@@ -63,8 +64,9 @@ class Narrator(Observer):
     `watch` gets the run before it begins, and `end` is called after it. A step has neither lights
     nor a failure yet; `sightings` says at which steps properties were seen violated.
     Devices are looked at in the steps that are seen `closely`, and where a property is violated.
-    If it `explains`, the program is traced there. The first `skipped` events are only counted, and
-    so are all `left_out` after the `most`.
+    If it `explains`, the program is traced there. Of the other steps, those seen `roughly` still
+    have marks. The first `skipped` events are only counted, and so are all `left_out` after the
+    `most`.
     """
 
     def __init__(
@@ -77,6 +79,7 @@ class Narrator(Observer):
     ) -> None:
         self.wanted: Callable[[int], bool] = lambda number: True
         self.closely: Callable[[int], bool] = lambda number: True
+        self.roughly: Callable[[int], bool] = lambda number: False
         self.steps: dict[int, Step] = {}
         self.count = 0
         self.main_file = ""
@@ -257,7 +260,9 @@ class Narrator(Observer):
         actor = NOBODY if event is None or event.device is None else event.device
         is_close = self.closely(number) or self.sightings.has_violation_at(number)
         draft = Draft(self.rows[first:], scene.names)
-        if is_close:
+        is_seen = is_close or self.roughly(number)
+        if is_seen:
+            scene.read_states(is_close)
             if self._seen != number - 1:
                 scene.forget()
             self._seen = number
@@ -274,13 +279,14 @@ class Narrator(Observer):
             sentence or (_BEGINNING if number == 0 else ()),
             self._when(event),
             above or self._rule,
-            scene.devices if is_close else scene.outlines(),
+            scene.devices if is_seen else scene.outlines(),
             scene.network,
             is_rule=not above,
-            changes_mark=is_close and scene.changes_mark,
+            changes_mark=is_seen and scene.changes_mark,
             broadcast=None if step is None else self._broadcast(),
-            blocks=scene.blocks if is_close else (),
-            left_out="" if is_close else _LEFT_OUT,
+            blocks=scene.blocks if is_seen else (),
+            left_out="" if is_close else _MARKS_ONLY if is_seen else _LEFT_OUT,
+            score=self._layout.score(run.devices),
         )
 
     def _with_actor(self, draft: Draft, actor: int, step: _Open | None) -> Draft:

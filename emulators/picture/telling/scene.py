@@ -48,6 +48,7 @@ class Scene:
         self._roles: dict[int, str] = {}
         self._outlines: tuple[DeviceView, ...] = ()
         self._is_stale = False
+        self._reads_states = True
         self._has_logs = self._begins_with_logs()
 
     def note(self, kind: str, device: int) -> None:
@@ -98,6 +99,12 @@ class Scene:
         """Mark nothing as changed at the next update: the steps before it were not seen."""
         self._is_stale = True
 
+    def read_states(self, is_wanted: bool) -> None:
+        """Let the looks from now on have states, which take most of their time, or none."""
+        if is_wanted != self._reads_states:
+            self._reads_states = is_wanted
+            self.stirred.update(self._run.ports)
+
     def outlines(self) -> tuple[DeviceView, ...]:
         """Return the devices with their names and flags only, without a look at them."""
         views = self._outlines = self._outlines or tuple(
@@ -118,7 +125,7 @@ class Scene:
             return self._kept[index]
         port = self._run.ports[index]
         closely = is_acting or index == self.selected or len(self._run.ports) <= MOST_INSPECTED
-        stacks = self._stacks(port, frames) if closely else None
+        stacks = self._stacks(port, frames) if closely and self._reads_states else None
         if frames is None:
             coroutine = port.main.coroutine if port.main else None
             frames = of_program(coroutine.frames()) if coroutine else []
@@ -130,6 +137,7 @@ class Scene:
 
     def keep_looks(self) -> None:
         """Look at the devices that have not ended for the last time, before the run ends them."""
+        self.read_states(True)
         with beside_run(self._run.scheduler), self._run.watchdog:
             waiting = (port.index for port in self._run.unfinished())
             self._kept = {index: self.look(index, is_acting=False) for index in waiting}
@@ -162,8 +170,8 @@ class Scene:
         view = view_of(index, look, before, flags, role)
         if view.changes and any(look.marks for look in self._seen.values()):
             view = replace(view, changes=())
-        is_repeated = view.text and any(mark.text == view.text for mark in view.marks)
-        return replace(view, text="") if is_repeated else view
+        says_nothing = view.text and any(view.text in (mark.text, "None") for mark in view.marks)
+        return replace(view, text="") if says_nothing else view
 
     def _has_changed(self, former: Sequence[DeviceView]) -> bool:
         """Return whether a mark is different; without any marks, whether an attribute is."""

@@ -8,7 +8,7 @@ from __future__ import annotations
 import contextlib
 import queue
 from collections import deque
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from enum import Enum
 from functools import partial
 from itertools import chain, islice
@@ -96,9 +96,10 @@ def with_locals_of(state: Node, earlier: Node) -> Node:
 
 
 class States:
-    """Reads the states of the devices of a run."""
+    """Reads the states of the devices of a run, without the attributes that are `left_out`."""
 
     def __init__(self) -> None:
+        self.left_out: Collection[str] = ()
         self._forms: dict[type, str] = {}
         self._attributes: dict[type, OwnAttributes] = {}
         self._last: dict[int, Node] = {}
@@ -108,6 +109,8 @@ class States:
     def of(self, device: object, stacks: Stacks) -> Node:
         """Return the state of a device."""
         old, attributes = self._last.get(id(device), UNSEEN), self._own(device)
+        if self.left_out:
+            attributes = {name: attributes[name] for name in attributes if name not in self.left_out}
         self._above = []
         self._named = {id(value): name for name, value in reversed(attributes.items())}
         parts = self._parts(attributes, attributes.values(), 0, _ROOM, old)

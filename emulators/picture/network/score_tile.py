@@ -1,0 +1,35 @@
+"""Tile of a game's score, which stands above the network. player/src/score_tile.ts puts it, too."""
+
+from __future__ import annotations
+
+from functools import lru_cache
+
+from emulators.check.judgement import BAD
+from emulators.course.declaration import Score
+from emulators.picture.drawing import Shape
+from emulators.picture.network.sheet import Sheet
+from emulators.picture.sentences import shown
+from emulators.picture.shapes import Box
+from emulators.picture.tiles import LINE, Tile, fitted, room_for
+
+_SIZE, _HIGH, _WIDEST = 1.45, 1.8, 21.0
+
+
+@lru_cache(maxsize=256)
+def tile_of_score(score: Score) -> Tile:
+    """Return the points in large letters above their reason. Every score is as high as another."""
+    ink, points = ("bad", f"✗ {score}") if score.tone == BAD else ("", str(score))
+    reason = fitted(shown(score.reason), _WIDEST)
+    width = round(max(_SIZE * room_for(points, True), room_for(reason)), 1)
+    lines = (
+        Shape("text", (width / 2, _HIGH / 2), ink, "", points, True, "middle", _SIZE),
+        Shape("text", (width / 2, _HIGH + LINE / 2), ink or "muted", "", reason, anchor="middle"),
+    )
+    return Tile(width, _HIGH + LINE, lines)
+
+
+def put_score(sheet: Sheet, score: Tile) -> None:
+    """Put a score at the top of a frame, and leave the rest of it."""
+    left, top, width, height = sheet.frame
+    sheet.put(score, left + (width - score.width) / 2, top)
+    sheet.frame = Box(left, top + score.height, width, height - score.height)
