@@ -56,7 +56,7 @@ def _marks(device: object) -> dict[str, Any]:
 def _marks_of_node(node: object) -> dict[str, Any]:
     from lectures.lecture15_game.stored_value import stored_value
 
-    run = getattr(kept(node, "medium"), "_emulator", None)
+    run = getattr(getattr(node, "_medium", None), "_emulator", None)
     keeper = _keeper(getattr(run, "devices", ()))
     if keeper is None and not keeps(node, "value"):
         return {}
