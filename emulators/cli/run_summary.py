@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, TextIO
 
 from emulators.check.describe_violations import report_lines, verdict_as_dict
 from emulators.check.guard import raise_mistake
-from emulators.cli.caller import hand_over_verdict, has_caller
+from emulators.cli.caller import hand_over_score, hand_over_verdict, has_caller
 from emulators.cli.folded_output import FoldedOutput
 from emulators.cli.last_line import print_last
 from emulators.cli.parser import write_json
@@ -55,9 +55,17 @@ def print_all(result: Result, options: argparse.Namespace) -> None:
         print(f"Repeat this run with --seed {result.seed}", file=sys.stderr)
     if has_caller():
         hand_over_verdict(str(verdict), verdict.tone, *advice_on(result.emulator))
+        _hand_over_score(result)
     print_last(str(verdict), verdict.tone)
     if options.json_file is not None:
         write_json(options, as_dict(result, results))
+
+
+def _hand_over_score(result: Result) -> None:
+    from emulators.course.layout import Layout
+
+    if score := Layout(result.config.declaration.picture).score(result.devices):
+        hand_over_score(f"{score} ({score.reason})" if score.reason else str(score), score.tone)
 
 
 def _print_properties(result: Result, verdict: Verdict) -> None:

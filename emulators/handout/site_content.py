@@ -47,6 +47,12 @@ class _Field(msgspec.Struct, forbid_unknown_fields=True):
     value: int
     constant: str = ""
     devices: bool = False
+    names: tuple[str, ...] = ()
+    """What the numbers of the range are called, if they are chosen from a list."""
+
+    def __post_init__(self) -> None:
+        if self.names and len(self.names) != self.range[1] - self.range[0] + 1:
+            raise ValueError("names needs one name for each number of the range")
 
 
 class _Button(msgspec.Struct, forbid_unknown_fields=True):

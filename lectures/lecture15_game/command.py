@@ -11,7 +11,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from emulators.check.judgement import BAD, GOOD, OPEN, worst
 from emulators.check.linearizable import explain
+from emulators.cli.caller import TableRow, hand_over_table, hand_over_verdict
 from emulators.cli.listing import print_if_asked
 from emulators.cli.option_types import number_of_seeds
 from emulators.cli.options_to_config import config_from
@@ -23,15 +25,17 @@ from emulators.cli.run_options import (
     check_options_of_many,
 )
 from emulators.cli.signal_handlers import interruptible
+from emulators.errors import listed
 from emulators.runs.config import RunConfig, load
 from emulators.runs.run import prepared
 from emulators.start.progress import Progress
 from emulators.stdlib.loader import capture_output
 from emulators.usage_error import UsageError
-from lectures.lecture15_game.score import GameResult, Score
+from lectures.lecture15_game.score import FULL_POINTS, GameResult, Score
 
 LECTURE = 15
 _REFUSED, _IGNORED = (*OF_ONE_RUN, "record"), (*UNUSED_BY_MANY, "html", "checks")
+_COLUMNS = ("Level", "Linearizable", "Answered", "Rounds each", "Messages each", "Points")
 
 
 @dataclass
@@ -43,6 +47,15 @@ class Level:
     runs: dict[int, GameResult] = field(default_factory=dict)
     failures: list[str] = field(default_factory=list)
     todos: dict[str, None] = field(default_factory=dict)
+    failed: list[int] = field(default_factory=list)
+    """Seeds of the runs that have `failures`."""
+
+    @property
+    def tone(self) -> str:
+        """Bad if a run is lost or has failed; good if the program is whole and mostly answers."""
+        if self.lost or self.failed:
+            return BAD
+        return GOOD if not self.todos and self.mean("is_available") >= 0.5 else OPEN
 
     @property
     def lost(self) -> list[int]:
@@ -112,6 +125,8 @@ def main(arguments: list[str]) -> int:
         for level in levels:
             _play(config, level, options.seeds, progress)
     _print(config, levels, options)
+    hand_over_table(_COLUMNS, (_row(level, _options_of_run(arguments, config)) for level in levels))
+    hand_over_verdict(_verdict(levels), worst(*(level.tone for level in levels)))
     return 1 if any(level.lost or level.failures for level in levels) else 0
 
 
@@ -141,12 +156,63 @@ def _play(config: RunConfig, level: Level, seeds: int, progress: Progress) -> No
             if result.ended == "interrupted":
                 raise KeyboardInterrupt
             level.failures += [failure.text for failure in result.failures]
+            level.failed += [seed] if result.failures else []
             level.todos.update(dict.fromkeys(result.todos))
             scores = [one for one in run.emulator.observers if isinstance(one, Score)]
             if not scores:
                 raise UsageError(f"{config.algorithm} has no Gateway that keeps the score")
             level.runs[seed] = scores[0].points()
         progress.update()
+
+
+# -- what a web site shows
+
+
+def _options_of_run(arguments: list[str], config: RunConfig) -> list[str]:
+    """Return the options of an ordinary run of the game, without its level and its seed."""
+    own = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
+    own.add_argument("--seeds", "--seed", "--lecture", "--algorithm", "--type", "--devices")
+    own.add_argument("--json", "--quiet", nargs="?")
+    return [
+        *("--lecture", str(LECTURE), "--algorithm", config.algorithm, "--type", config.type),
+        *("--devices", str(config.devices), "--quiet", *own.parse_known_args(arguments)[1]),
+    ]
+
+
+def _row(level: Level, options: list[str]) -> TableRow:
+    """Return the row of a level. It leads to the first run that went wrong, if one did."""
+    runs, seed = len(level.runs), min(level.lost + level.failed or level.runs)
+    cells = (
+        f"{level.number} {level.title}",
+        f"{runs - len(level.lost)} of {runs}" if runs > 1 else "no" if level.lost else "yes",
+        f"{level.answered:.0f} %",
+        *(f"{level.mean(name):.1f}" for name in ("mean_latency", "messages_each")),
+        f"{level.mean('points'):.0f}",
+    )
+    command = (*options, "--set", f"level={level.number}", "--seed", str(seed))
+    return TableRow(cells, level.tone, command)
+
+
+def _verdict(levels: Sequence[Level]) -> str:
+    """Return the total, and the first thing that is wrong with the program."""
+    todos = dict.fromkeys(text for level in levels for text in level.todos)
+    findings = {
+        "A run fails": [level for level in levels if level.failed],
+        "Not linearizable": [level for level in levels if level.lost],
+        "Too few reads or writes are answered": [level for level in levels if level.tone == OPEN],
+    }
+    if todos:
+        return f"{_total(levels)}. Not implemented yet: {'; '.join(todos)}"
+    for finding, found in findings.items():
+        if found:
+            numbers = listed(str(level.number) for level in found)
+            return f"{_total(levels)}. {finding} on level{'s' * (len(found) > 1)} {numbers}"
+    return f"{_total(levels)}. Every run is linearizable"
+
+
+def _total(levels: Sequence[Level]) -> str:
+    total = sum(level.mean("points") for level in levels)
+    return f"Total: {total:.0f} of {FULL_POINTS * len(levels)} points"
 
 
 # -- what is printed
@@ -172,8 +238,7 @@ def _print(config: RunConfig, levels: Sequence[Level], options: argparse.Namespa
         )
     print("(latency in rounds, messages per operation)")
     if len(levels) > 1:
-        total = sum(level.mean("points") for level in levels)
-        print(f"Total: {total:.0f} of {100 * len(levels)} points")
+        print(_total(levels))
     _print_first_conflict(config, levels)
     for text in dict.fromkeys(text for level in levels for text in level.todos):
         print(f"Not implemented yet: {text}")

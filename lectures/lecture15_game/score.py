@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
@@ -24,7 +23,7 @@ class GameResult:
     rounds; `messages` were sent up to the last answer.
 
     `conflict` are the first operations that no order allows. It `is_available` if at least half of
-    the reads and half of the writes were answered.
+    the operations were answered, and some of each kind.
     """
 
     operations: int
@@ -58,9 +57,9 @@ class GameResult:
 
 
 def _is_available(operations: Sequence[Operation]) -> bool:
-    asked = Counter(operation.name for operation in operations)
-    answered = Counter(operation.name for operation in operations if operation.end is not None)
-    return bool(asked) and all(2 * answered[name] >= asked[name] for name in asked)
+    answered = [operation.name for operation in operations if operation.end is not None]
+    kinds = {operation.name for operation in operations}
+    return 2 * len(answered) >= len(operations) > 0 and set(answered) == kinds
 
 
 class Score(History):
@@ -103,7 +102,7 @@ class Score(History):
         )
 
     def so_far(self) -> course.Score:
-        """Return the score, for every step of a run: it is worked out only if it can have changed."""
+        """Return the score so far. It is worked out again only after a call or an answer."""
         if self._judged is None or self._judged[0] != self._places:
             self._judged = self._places, self.points().score
         return self._judged[1]

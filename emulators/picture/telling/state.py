@@ -110,7 +110,9 @@ class States:
         """Return the state of a device."""
         old, attributes = self._last.get(id(device), UNSEEN), self._own(device)
         if self.left_out:
-            attributes = {name: attributes[name] for name in attributes if name not in self.left_out}
+            attributes = {
+                name: attributes[name] for name in attributes if name not in self.left_out
+            }
         self._above = []
         self._named = {id(value): name for name, value in reversed(attributes.items())}
         parts = self._parts(attributes, attributes.values(), 0, _ROOM, old)
