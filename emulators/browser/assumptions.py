@@ -8,15 +8,23 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
+from emulators.course.declaration import NO_LECTURE
 from emulators.errors import devices
 from emulators.kernel.time_units import seconds, ticks
 from emulators.picture.description import EventRow
+from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import Result
 from emulators.simulation.stepping_emulator import LINK
 from emulators.stress.model import Model, models_of
 
 _FAULTS = {"drop": "loss", "crash": "crash", "restart": "restart", "cut": "partition"}
 """The fault that each action is."""
+
+
+def is_unforeseen(config: RunConfig) -> bool:
+    """Return whether an action in a run is a fault that its algorithm is not meant to survive."""
+    faults = {_FAULTS[action.kind] for action in config.actions if action.kind in _FAULTS}
+    return config.lecture != NO_LECTURE and not faults <= {*(config.declared.survives or ())}
 
 
 def broken_assumptions(result: Result, rows: Sequence[EventRow]) -> Iterator[str]:

@@ -17,6 +17,9 @@ from emulators.runs.unasked import with_promises
 from emulators.simulation.stepping_emulator import Action
 from emulators.trace.recording import Header, Recorded
 
+_MORE_MOVES = 2_000
+"""Moves beyond its recording after which a run without a clock is cut off."""
+
 
 class Deed(msgspec.Struct, array_like=True):
     """An action in a run, and the step from which on its picture shows it."""
@@ -47,13 +50,17 @@ class Handle(msgspec.Struct):
     def config(self) -> RunConfig:
         """Return the run in single steps, which goes on where its recording was cut off."""
         config = self.original()
+        plan, attack = config.plan, config.attack
+        if attack is not None and not attack.stays_open:  # else nothing would end it
+            attack = attack._replace(end=None)
         in_steps = replace(
             config.in_steps(),
             checks=tuple(self.checks),
             decisions=tuple(self.decisions),
             actions=tuple(deed.action for deed in self.deeds),
             steps=None,
-            plan=config.plan and config.plan._replace(moves=None),
+            plan=plan and plan._replace(moves=(plan.moves or 0) + _MORE_MOVES),
+            attack=attack,
         )
         return with_promises(in_steps)
 

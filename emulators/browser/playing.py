@@ -7,14 +7,16 @@ from collections.abc import Sequence
 
 import msgspec
 
-from emulators.browser.assumptions import broken_assumptions
+from emulators.browser.assumptions import broken_assumptions, is_unforeseen
 from emulators.browser.handles import Deed, Handle, handle_of
 from emulators.browser.messages import Act, Outcome, Run
+from emulators.browser.sequel import Sequel
 from emulators.browser.verdicts import refusal, verdict_from
 from emulators.check.judgement import BAD
-from emulators.cli.caller import Caller
+from emulators.cli.caller import Caller, Ending
 from emulators.cli.options_to_config import prepare_data
 from emulators.cli.run_summary import print_all
+from emulators.errors import DEADLOCK
 from emulators.page.html_page import page_of
 from emulators.page.run_data import RunRecorder, about_run
 from emulators.picture.description import EventRow
@@ -54,7 +56,8 @@ class _Turn:
         self._deed = Deed(self._action(), self._step)
         handle.deeds = [*(deed for deed in handle.deeds if deed.shown <= self._step), self._deed]
         self._recorder = RunRecorder(explains=True)
-        self._first_row: int | None = None
+        self._first_row = 0
+        self._sequel: Sequel | None = None
 
     def _action(self) -> Action:
         kind, subjects = self._asked.kind, self._asked.subjects
@@ -75,20 +78,21 @@ class _Turn:
             emulator.before_planned = lambda action: self._before(action, emulator)
             self._recorder.watch(emulator, config.declaration.picture)
             result = run.go()
-            if self._first_row is None or not self._recorder.rows[self._first_row :]:
+            if self._sequel is None or not self._recorder.rows[self._first_row :]:
                 raise UsageError(_OVER)
             about = about_run(self._handle.original(), result.seed)
-            story = self._recorder.story(result, about=about)
+            verdict = self._sequel.verdict(result)
+            story = self._recorder.story(result, verdict, about)
             with listener.listening():
-                print_all(result, argparse.Namespace(json_file=None, replay=None))
+                print_all(result, argparse.Namespace(json_file=None, replay=None), verdict)
         done, opening = self._effect(story.rows[self._first_row :])
         assert listener.verdict is not None
-        verdict = verdict_from(listener.verdict, listener.score)
-        verdict.text = f"{done}. {verdict.text}{self._excuse(verdict.tone, result, story.rows)}"
-        return Outcome(verdict, Run(page_of(story), opening, str(self._handle)))
+        told = verdict_from(_excused(listener.verdict, result, story.rows), listener.score)
+        told.text = f"{done}. {told.text}"
+        return Outcome(told, Run(page_of(story), opening, str(self._handle)))
 
     def _before(self, action: Action, emulator: SteppingEmulator) -> None:
-        """Note where the events of the new action begin."""
+        """Note where the events of the new action begin, and watch what comes of it."""
         if action is not self._deed.action:
             return
         if emulator.ended:
@@ -97,7 +101,7 @@ class _Turn:
             first, second = self._asked.subjects
             if first not in emulator.ports or second not in emulator.neighbors(first):
                 raise UsageError(f"there is no link between devices {first} and {second}")
-        self._first_row = len(self._recorder.rows)
+        self._first_row, self._sequel = len(self._recorder.rows), Sequel(emulator)
 
     def _effect(self, rows: Sequence[EventRow]) -> tuple[str, int]:
         """Return in words what was done, and the step that shows it; `rows` begin with it."""
@@ -118,8 +122,17 @@ class _Turn:
                 return f"You picked {message}", row.step
         return f"You picked {message}, which never takes it", first.step
 
-    @staticmethod
-    def _excuse(tone: str, result: Result, rows: Sequence[EventRow]) -> str:
-        """Return the end of a bad verdict: what the program may assume, and this run breaks."""
-        broken = "; and that ".join(broken_assumptions(result, rows)) if tone == BAD else ""
-        return f"; {result.config.algorithm} may assume that {broken}" if broken else ""
+
+def _excused(ending: Ending, result: Result, rows: Sequence[EventRow]) -> Ending:
+    """Return the ending of a run; a bad one with what the program may assume, and is not true."""
+    if ending.tone != BAD:
+        return ending
+    config, text, hint = result.config, ending.text, ending.hint
+    if broken := "; and that ".join(broken_assumptions(result, rows)):
+        text += f"; {config.algorithm} may assume that {broken}"
+    if broken or is_unforeseen(config):
+        who = "your action" if config.plan is None or is_unforeseen(config) else "this run"
+        excuse = f"{who} broke an assumption of {config.algorithm}: the program need not be wrong"
+        has_raised = any(failure.problem != DEADLOCK for failure in result.failures)
+        hint = f"{excuse}; {hint}" if has_raised and hint else excuse
+    return ending._replace(text=text, hint=hint)

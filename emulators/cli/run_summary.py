@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from emulators.trace.recording import Recorded
 
 
-def print_all(result: Result, options: argparse.Namespace) -> None:
+def print_all(result: Result, options: argparse.Namespace, verdict: Verdict | None = None) -> None:
     """Print the results, statistics and failures of a run, and at last its verdict."""
     if isinstance(sys.stdout, FoldedOutput):
         sys.stdout.end()
@@ -43,7 +43,7 @@ def print_all(result: Result, options: argparse.Namespace) -> None:
         sys.stdout.writelines(f"{line}\n" for line in results)
     print(colored("Statistics", "bold", sys.stdout))
     result.emulator.print_statistics()
-    verdict = verdict_of(result)
+    verdict = verdict or verdict_of(result)
     _print_properties(result, verdict)
     sys.stdout.flush()
     _print_reports(result)

@@ -70,8 +70,11 @@ class DeadlockDetector:
         if not run.looks_for_deadlock or run.servers.are_alone:
             self.next = NEVER
             return False
-        if not self._all_repeat():
-            return False
+        return self._all_repeat() and self.conclude()
+
+    def conclude(self) -> bool:
+        """Note that all devices wait for ever; stop the run, and return True, if that is wrong."""
+        run = self._run
         self.standstill = True
         wants = any(getattr(port.device, "_has_work", False) for port in run.unfinished())
         wrong = wants or self.must_end or not run.sent
@@ -127,18 +130,18 @@ class DeadlockDetector:
         if progress != self._progress:
             self._progress, self._interval = progress, QUIET
         elif before is None:
-            self._before = self._state()
+            self._before = self.state()
             self._interval *= 2
         elif (
             all(serial > before[0] for _, serial, _ in scheduler.timers)
-            and self._state(before[0]) == before
+            and self.state(before[0]) == before
         ):
             self.next = NEVER
             return True
         self.next = scheduler.now + (_TWO_WAITS if self._before else self._interval)
         return False
 
-    def _state(self, serial: int | None = None) -> tuple[int, bytes] | None:
+    def state(self, serial: int | None = None) -> tuple[int, bytes] | None:
         """Return a value that is equal for equal states of all devices; None if a change is
         expected.
 
