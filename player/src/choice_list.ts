@@ -46,12 +46,13 @@ export class ChoiceList {
       this.device = Number(this.filter.value);
       player.show();
     };
-    this.card.append(...devices.length >= CROWD ? [this.filter] : [], this.parts);
+    this.card.append(make("p", "soft", "Choose what happens next: here, or by a click in the picture."),
+      ...devices.length >= CROWD ? [this.filter] : [], this.parts);
   }
 
   get spot(): Spot | null {
     const focused = document.activeElement as HTMLElement | null;
-    if (!focused || !this.parts.contains(focused)) return null;
+    if (!focused || !document.hasFocus() || !this.parts.contains(focused)) return null;
     const placeOf = (element: Element | null) => (element ? [...element.parentElement!.children].indexOf(element) : 0);
     return [placeOf(focused.closest(".parts > *")), placeOf(focused.closest("li")), focused.dataset.kind ?? ""];
   }

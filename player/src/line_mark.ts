@@ -1,6 +1,6 @@
 /** The line of the program that a step is about, with a few words on what happens there. No DOM here. */
 
-import type { DeviceView, EventRow, Failure, Place, Step } from "./description";
+import { type DeviceView, type EventRow, type Failure, NOBODY, type Place, type Step } from "./description";
 import { nameOf, type Run } from "./run";
 import type { LineMark } from "./site_messages";
 
@@ -12,54 +12,52 @@ const DEEDS: Record<string, string> = {
 };
 
 export class LineMarks {
-  /** The file of which events have their lines: there a device stands at the line of its message. */
-  private readonly mainFile: string | undefined;
-
-  constructor(private readonly run: Run) {
-    const { steps, rows } = run.story;
-    const placeOf = ({ devices, actor }: Step) => devices[actor]?.place;
-    const step = steps.find((step) => placeOf(step) && placeOf(step)!.line === rows[step.event]?.line);
-    this.mainFile = step && placeOf(step)!.file;
-  }
+  /** `blamed` is the line that the verdict on the run names. */
+  constructor(private readonly run: Run, private readonly blamed: LineMark | null) {}
 
   /** Return the line of the selected device; without one, that of a failure or of the device that acts. */
   at(step: Step, selected: number): LineMark | null {
-    const failure = step.is_focused ? step.failure : null;
-    const guilty = failure && this.ofFailure(step, failure);
-    if (guilty && (!step.devices[selected] || guilty[0] === selected)) return { ...guilty[1], isFailure: true };
-    const view = step.devices[selected] ?? step.devices[step.actor];
-    if (!view) return null;
+    if (step.devices[selected]) return this.ofDevice(step, step.devices[selected]);
+    const guilty = step.is_focused && step.failure && this.ofFailure(step, step.failure);
+    if (guilty) return { ...guilty, isFailure: true };
+    const actor = step.devices[step.actor];
+    return (actor && this.ofDevice(step, actor)) ?? (step.is_end || step.number === this.run.story.start ? this.blamed : null);
+  }
+
+  private ofDevice(step: Step, view: DeviceView): LineMark | null {
     if (view.flags.includes("failed")) return standing(view, "fails here", true);
     if (view.index === step.actor) return this.ofEvent(step, this.run.story.rows[step.event]);
-    return standing(view, step.is_end && failure?.title === "deadlock" ? "waits here for ever" : "stands here");
+    const isStuck = step.is_end && step.failure?.title === "deadlock";
+    return standing(view, isStuck ? "waits here for ever" : "stands here", isStuck);
   }
 
-  /** Return the guilty device and its line: where it fails or waits, else of a guilty event, else where it was last. */
-  private ofFailure(step: Step, { title, devices, focus, step: number }: Failure): [number, LineMark] | undefined {
+  /** Return the blamed line, in the words of the story if it has any; else where a guilty device fails, waits or has acted. */
+  private ofFailure(step: Step, { title, devices, focus, step: number }: Failure): LineMark | null {
     const { rows, steps } = this.run.story;
     const then = steps[this.run.placeOf(number)]!;
-    const views = devices.flatMap((device) => then.devices[device] ?? []);
-    const ofDevices = (words: string) => views.map((view) => [view.index, standing(view, words)] as const);
-    const ofEvents = (events: (EventRow | undefined)[]) => events.map((event) => [event?.device, this.ofEvent(step, event)] as const);
-    const own = (device: number) => rows.slice(0, then.rows).filter((row) => row.device === device && row.line && DEEDS[row.kind]).at(-1);
-    const marks = title === "error" ? ofDevices("fails here") : [
+    const ofDevices = (words: string) => devices.flatMap((device) => then.devices[device] ?? []).map((view) => standing(view, words));
+    const marks = (title === "error" ? ofDevices("fails here") : [
       ...title === "deadlock" ? ofDevices("waits here for ever") : [],
-      ...ofEvents((focus?.guilty ?? []).map((row) => rows[row]).reverse()),
+      ...(focus?.guilty ?? []).map((row) => this.ofEvent(step, rows[row])).reverse(),
       ...then.is_end ? ofDevices("stands here when the run ends") : [],
-      ...ofEvents(devices.slice(0, 1).map(own)),
-    ];
-    return marks.find(([, mark]) => mark) as [number, LineMark] | undefined;
+    ]).filter((mark) => mark !== null);
+    const { blamed } = this;
+    return blamed ? marks.find(({ place }) => isSame(place, blamed.place)) ?? blamed : marks[0] ?? null;
   }
 
+  /** Return the line of an event. Only that which its step is about has one. */
   private ofEvent(step: Step, event: EventRow | undefined): LineMark | null {
-    const view = step.devices[event?.device ?? -1];
-    if (!event || !view || !DEEDS[event.kind]) return null;
+    if (!event || !DEEDS[event.kind]) return null;
     const then = this.run.story.steps[this.run.placeOf(event.step)]!;
-    const seen = then.devices[view.index];
-    const inMain = this.mainFile && event.line ? { file: this.mainFile, line: event.line } : null;
-    const place = (then.event === event.row && !seen?.flags.includes("failed") && seen?.place) || inMain;
-    return marked(place, `${nameOf(view)} ${DEEDS[event.kind]}${event.step === step.number || then.is_end ? "" : `, at step ${event.step}`}`);
+    const view = then.devices[event.device ?? NOBODY];
+    if (!view || then.event !== event.row || view.flags.includes("failed")) return null;
+    return marked(view.place, `${nameOf(view)} ${DEEDS[event.kind]}${then === step ? "" : `, at step ${event.step}`}`);
   }
+}
+
+/** Whether a place of a story, which names no more folders than it must, is one in the course. */
+function isSame({ file, line }: Place, inCourse: Place): boolean {
+  return line === inCourse.line && `/${inCourse.file}`.endsWith(`/${file}`);
 }
 
 function marked(place: Place | null, note: string, isFailure = false): LineMark | null {

@@ -9,12 +9,15 @@ export interface Action { kind: (typeof ACTIONS)[number]; subjects: number[] }
 /** The line of the program that a step is about, and a few words on what happens there. */
 export interface LineMark { place: { file: string; line: number }; note: string; isFailure: boolean }
 
-/** How a run opens. `view` is what the player of the run before has said with its action, to go on as it was. */
-export interface Opening { step: number | null; canAct: boolean; plays: boolean; view: string }
+/** How a run opens. `blamed` is the line that its verdict names.
+ * `view` is what the player of the run before has said with its action, to go on as it was. */
+export interface Opening { step: number | null; blamed: LineMark | null; canAct: boolean; plays: boolean; view: string }
 
 export type ToPlayer = { kind: "busy"; isBusy: boolean } | { kind: "focus" };
 
 export type FromPlayer =
+  /** The first picture is on the screen. */
+  | { kind: "drawn" }
   | { kind: "moved"; mark: LineMark | null }
   | { kind: "act"; step: number; action: Action; view: string }
   /** Ctrl+Enter, which is the site's key. */

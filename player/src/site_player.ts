@@ -12,7 +12,7 @@ import { Player } from "./player";
 import type { Action, FromPlayer, Opening, ToPlayer } from "./site_messages";
 import { Tour } from "./tour";
 
-/** The sizes that the words above the pictures try, before they scroll. The style sheet has the least. */
+/** The sizes that the words above the pictures try, before they take more room. The style sheet has the least. */
 const SCALES = [1, 0.9, 0.8, 0.7, 0.6];
 
 /** What a student has opened. It outlasts an action, after which the run is another page. */
@@ -37,7 +37,7 @@ function furnish(): void {
 
 export class SitePlayer extends Player {
   private readonly view: View = { picture: "network", hasList: false, hasState: false, selected: NOBODY, listed: NOBODY, spot: null };
-  private readonly marks = new LineMarks(this.run);
+  private readonly marks: LineMarks;
   private readonly tour: Tour = new Tour(this, () => this.showPlaying());
   private readonly menu: Menu;
   private readonly list: ChoiceList;
@@ -48,6 +48,7 @@ export class SitePlayer extends Player {
   constructor(story: Story, private readonly opening: Opening) {
     super(story);
     furnish();
+    this.marks = new LineMarks(this.run, opening.blamed);
     this.menu = new Menu();
     this.list = new ChoiceList(this, (action) => this.act(action));
     Object.assign(this.view, JSON.parse(opening.view || "{}"));
@@ -69,6 +70,7 @@ export class SitePlayer extends Player {
     new ResizeObserver(() => { this.showLights(); this.show(); }).observe(document.body);
     addEventListener("message", ({ data, source }) => { if (source === parent) this.hear(data); });
     this.goToStep(this.opening.step ?? this.story.start);
+    requestAnimationFrame(() => requestAnimationFrame(() => tell({ kind: "drawn" })));
     if (this.opening.plays && !matchMedia("(prefers-reduced-motion: reduce)").matches) this.play(true);
   }
 
@@ -192,19 +194,21 @@ export class SitePlayer extends Player {
     showFoldedLights(this.step, this.menu, (number) => this.goToStep(number));
   }
 
-  /** Between two captions the one before stays. The words have their room whatever they say, so the pictures stand still. */
+  /** Between two captions the one before stays. The words shrink to fit their room, so the pictures stand still. */
   protected override showWords(): void {
     super.showWords();
     const before = this.story.captions.filter(({ step }) => step <= this.step.number).at(-1);
     if (!this.caption) find("#caption").replaceChildren(make("p", "soft",
       ...before ? [before.step ? `At step ${before.step}: ` : "", before.answer || before.text] : ["Next goes on to the first caption."]));
     const words = find("#step");
+    words.classList.remove("long");
     const fits = SCALES.some((scale) => {
       words.style.setProperty("--scale", String(scale));
       return words.scrollHeight <= words.clientHeight;
     });
+    words.classList.toggle("long", !fits);
     words.scrollTop = 0;
-    words.tabIndex = fits ? -1 : 0;
+    words.tabIndex = words.scrollHeight > words.clientHeight ? 0 : -1;
   }
 
   protected override showPosition(): void {

@@ -7,6 +7,9 @@ import "./stage.css";
 
 export type { LineMark };
 
+/** Milliseconds for which the run before stays, if a loaded page does not say that it is drawn. */
+const PATIENCE = 1000;
+
 export interface StageListener {
   /** The step at hand is about this line, or about none. */
   moved(mark: LineMark | null): void;
@@ -30,9 +33,10 @@ export class Stage {
     });
   }
 
-  show({ page, step, handle }: Run): void {
+  /** Show a run. `blamed` is the line that its verdict names: the failure is marked there. */
+  show({ page, step, handle }: Run, blamed: LineMark | null = null): void {
     this.turn++;
-    this.open(page, { step, canAct: handle !== "", plays: false, view: step === null ? "" : this.view });
+    this.open(page, { step, blamed, canAct: handle !== "", plays: false, view: step === null ? "" : this.view });
   }
 
   /** Show a page of the site. One that `plays` moves by itself. */
@@ -40,7 +44,7 @@ export class Stage {
     const turn = ++this.turn;
     const page = await fetch(address).then((response) => (response.ok ? response.text() : null)).catch(() => null);
     if (turn !== this.turn) return;
-    if (page !== null) return this.open(page, { step: null, canAct: false, plays, view: "" });
+    if (page !== null) return this.open(page, { step: null, blamed: null, canAct: false, plays, view: "" });
     this.frame = null;
     this.listener.moved(null);
     this.place.replaceChildren(make("p", { role: "status" }, "The run cannot be loaded. Is the network there? ",
@@ -58,23 +62,27 @@ export class Stage {
     this.tell({ kind: "focus" });
   }
 
-  /** Load a page behind the one before, which stays until it is there. So nothing flickers, and both share
+  /** Load a page behind the one before, which stays until it is drawn. So nothing flickers, and both share
    * a process of the browser, which takes longer to start than a run. */
   private open(page: string, opening: Opening): void {
     const frame = make("iframe", { title: "The run, step by step", name: SITE + JSON.stringify(opening) });
     frame.setAttribute("sandbox", "allow-scripts");
     frame.srcdoc = page;
     frame.onload = () => {
-      if (frame !== this.frame) return;
-      const hasFocus = this.place.contains(document.activeElement);
-      for (const other of [...this.place.children]) if (other !== frame) other.remove();
       this.busy = this.isBusy;
-      if (hasFocus) this.focus();
+      setTimeout(() => { if (frame === this.frame) this.uncover(); }, PATIENCE);
     };
     this.frame?.removeAttribute("id");
     frame.id = "player";
     [this.frame, this.canAct, this.view] = [frame, opening.canAct, ""];
     this.place.prepend(frame);
+  }
+
+  /** Take away what lies on the newest frame, which inherits the focus. */
+  private uncover(): void {
+    const others = [...this.place.children].filter((other) => other !== this.frame);
+    if (others.some((other) => other.contains(document.activeElement))) this.focus();
+    for (const other of others) other.remove();
   }
 
   private tell(message: ToPlayer): void {
@@ -83,7 +91,8 @@ export class Stage {
 
   /** Take a message of the frame. Its page is made where a student's program runs, so nothing is taken on trust. */
   private hear(message: FromPlayer | null): void {
-    if (message?.kind === "moved" && (message.mark === null || isMark(message.mark))) this.listener.moved(message.mark);
+    if (message?.kind === "drawn") this.uncover();
+    else if (message?.kind === "moved" && (message.mark === null || isMark(message.mark))) this.listener.moved(message.mark);
     else if (message?.kind === "enter" && document.activeElement === this.frame)
       dispatchEvent(new KeyboardEvent("keydown", { key: "Enter", ctrlKey: true, shiftKey: message.shiftKey === true, cancelable: true }));
     else if (message?.kind === "act" && this.canAct && !this.isBusy && isCount(message.step) && isAction(message.action)) {
