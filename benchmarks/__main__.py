@@ -19,6 +19,7 @@ NAMES = (
     "scale",
     "recording",
     "start",
+    "site",
     "lectures",
     "stepping",
     "network",

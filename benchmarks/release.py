@@ -118,17 +118,24 @@ def measure_grade(release: Side, today: Side) -> None:
     report("Processor time of grade", heads, rows)
 
 
-def main() -> None:
-    """Measure and print."""
+def unpack_release(folder: Path) -> bool:
+    """Write the files of the release into a folder, or say why not; return whether it is there."""
     archive = subprocess.run(
         ["git", "archive", "--format=zip", RELEASE], cwd=ROOT, capture_output=True, check=False
     )
     if archive.returncode:
         print(f"\nThe release {RELEASE} is not here: clone the repository with its history.")
-        return
+        return False
+    zipfile.ZipFile(io.BytesIO(archive.stdout)).extractall(folder)
+    return True
+
+
+def main() -> None:
+    """Measure and print."""
     with tempfile.TemporaryDirectory() as name:
         scratch = Path(name)
-        zipfile.ZipFile(io.BytesIO(archive.stdout)).extractall(scratch / RELEASE)
+        if not unpack_release(scratch / RELEASE):
+            return
         release, today = Side(scratch / RELEASE, scratch), Side(ROOT, scratch)
         measure_hostile_runs(release, today, scratch)
         measure_grade(release, today)
