@@ -1,10 +1,8 @@
 /** The first script of the page, and part of it: leaves an edition that is out of date, and says why a page cannot start. */
 
 import { hasServiceWorker, ownEdition } from "./address.js";
-import { editionNamed, mendCode, published, unheardOf } from "./server.js";
+import { DETOUR, detour, editionNamed, mendCode, published } from "./server.js";
 
-/** The query with which a page passes the caches. */
-const DETOUR = "edition";
 const visited = new URL(location.href);
 
 function say(...words: (string | Node)[]): void {
@@ -21,8 +19,7 @@ async function goToNewest(): Promise<void> {
   if (edition === ownEdition().name) return;
   await editionNamed(edition);
   await fetch(visited, { cache: "reload" });
-  visited.searchParams.set(DETOUR, unheardOf());
-  location.replace(visited);
+  location.replace(detour(visited.href));
 }
 
 function failed({ target }: Event): void {

@@ -1,8 +1,8 @@
 /** Service worker: answers from the stored edition, so that the site works without a network. */
 
 import { addressOf, ROOT } from "./address.js";
-import { releasedFile, removeReleased } from "./released.js";
-import { fetchAnew } from "./server.js";
+import { isReleaseAtWork, noteReplaced, releasedFile, removeReleased } from "./released.js";
+import { detour, fetchAnew } from "./server.js";
 import { isOutOfDate, keepOnly, kept, type Stored, stored, storeNewest } from "./store.js";
 
 interface WorkerEvent extends MessageEvent<string> {
@@ -11,10 +11,12 @@ interface WorkerEvent extends MessageEvent<string> {
   respondWith(response: Promise<Response>): void;
 }
 
+interface Client { url: string; navigate(address: string): Promise<unknown> }
+
 const worker = self as unknown as {
   addEventListener(kind: string, handler: (event: WorkerEvent) => void): void;
   skipWaiting(): Promise<void>;
-  clients: { claim(): Promise<void>; matchAll(options: { includeUncontrolled: boolean }): Promise<{ url: string }[]> };
+  clients: { claim(): Promise<void>; matchAll(options: { includeUncontrolled: boolean }): Promise<Client[]> };
 };
 
 const PAGE = "index.html";
@@ -23,6 +25,17 @@ const PAGE = "index.html";
 function fileAt(address: string): string | null {
   const path = address.split(/[?#]/)[0]!;
   return path.startsWith(ROOT) ? path.slice(ROOT.length) || PAGE : null;
+}
+
+/** Return the open pages of this course. */
+async function pages(includeUncontrolled: boolean): Promise<Client[]> {
+  return (await worker.clients.matchAll({ includeUncontrolled })).filter(({ url }) => fileAt(url) === PAGE);
+}
+
+/** Load the pages of the release anew: they take `course.json` from the server, cannot read it, and stay empty. */
+async function replaceReleased(): Promise<void> {
+  await noteReplaced().catch(() => undefined);
+  for (const client of await pages(false)) client.navigate(detour(client.url)).catch(() => undefined); // it ends after the activation
 }
 
 /** Store the newest edition, if it can be had whole, and then go on. Two service workers take turns. */
@@ -46,14 +59,19 @@ async function file(request: Request, name: string): Promise<Response> {
   return await releasedFile(request.url) ?? (state && await kept(addressOf(name, state.edition))) ?? fetch(request);
 }
 
-worker.addEventListener("install", (event) => event.waitUntil(store(async () => null).then(() => worker.skipWaiting())));
+worker.addEventListener("install", (event) => event.waitUntil((async () => {
+  if (!await isReleaseAtWork()) await store(async () => null);
+  await worker.skipWaiting();
+})()));
 
-worker.addEventListener("activate", (event) => event.waitUntil(worker.clients.claim()));
+worker.addEventListener("activate", (event) => event.waitUntil((async () => {
+  if (await isReleaseAtWork()) await replaceReleased();
+  await worker.clients.claim();
+})()));
 
 // A page tells the name of its edition. Earlier editions go when no page can need them.
 worker.addEventListener("message", (event) => event.waitUntil(store(async ({ version, edition }) => {
-  const pages = (await worker.clients.matchAll({ includeUncontrolled: true })).filter(({ url }) => fileAt(url) === PAGE);
-  if (pages.length === 1 && event.data === edition.name) await Promise.all([keepOnly(edition), removeReleased()]);
+  if ((await pages(true)).length === 1 && event.data === edition.name) await Promise.all([keepOnly(edition), removeReleased()]);
   return version;
 }).then((version) => event.ports[0]?.postMessage(version))));
 

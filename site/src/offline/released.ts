@@ -2,16 +2,26 @@
 
 import { ROOT } from "./address.js";
 
+/** In a cache of the release, it says that this course's pages of the release have been replaced. */
+const REPLACED = `${ROOT}?replaced`;
+
 async function cacheNames(): Promise<string[]> {
   const names = (await caches.keys()).filter((name) => name.startsWith("?"));
   const marks = await Promise.all(names.map((cacheName) => caches.match(`${ROOT}course.json`, { cacheName })));
   return names.filter((_, place) => marks[place]);
 }
 
-/** Return a file for a page of the release that is still open. */
+/** Return a file of the release, which serves a student without a network until an edition is stored. */
 export async function releasedFile(address: string): Promise<Response | undefined> {
   const cacheName = (await cacheNames().catch(() => [])).at(-1);
   return cacheName ? caches.match(address, { cacheName }) : undefined;
+}
+
+/** Return whether the service worker of the release has answered this course's pages until now. */
+export const isReleaseAtWork = async (): Promise<boolean> => Boolean(await releasedFile(ROOT)) && !await releasedFile(REPLACED);
+
+export async function noteReplaced(): Promise<void> {
+  for (const name of await cacheNames()) await (await caches.open(name)).put(REPLACED, new Response());
 }
 
 /** Remove the files of this course. Two courses of the same version share a cache. */

@@ -2,13 +2,26 @@
 
 import { addressOf, type Edition, isCode, ownEdition, ROOT } from "./address.js";
 
-/** What `course.json` says of its edition. The two differ if a teacher has changed the version by hand. */
+/** What `course.json` says of its edition. */
 export interface Published { version: string; edition: string }
+
+/** Return whether a teacher has changed the version, to say that files differ from their digests. */
+export const isByHand = (version: string, edition: Edition): boolean => version !== edition.name;
 
 export const CHANGED = "There is no network, or the site has changed. Reload the page.";
 
 /** Return a word that makes an address new to every cache. */
-export const unheardOf = (): string => Math.random().toString(36).slice(2);
+const unheardOf = (): string => Math.random().toString(36).slice(2);
+
+/** The query with which a page passes the caches. The page takes it off again. */
+export const DETOUR = "edition";
+
+/** Return an address of a page that no cache knows. */
+export function detour(address: string): string {
+  const changed = new URL(address);
+  changed.searchParams.set(DETOUR, unheardOf());
+  return changed.href;
+}
 
 /** Fetch a file, and return it as it can be stored and given again for any request. */
 async function fetched(address: string, options: RequestInit): Promise<Response> {
@@ -30,11 +43,19 @@ async function checked(address: string, cache: RequestCache, file: string, editi
   return response;
 }
 
+/** Fetch a file whatever its digest, if the server has the edition and says that it was changed by hand. */
+async function changedByHand(file: string, edition: Edition): Promise<Response> {
+  const { version, edition: name } = await published();
+  if (name !== edition.name || !isByHand(version, edition)) throw new Error(`${file} is of another edition`);
+  return fetchAnew(file);
+}
+
 /** Download a file of an edition. A cache may have learnt a wrong one during an upload, so the second try passes all. */
 export function download(file: string, edition = ownEdition()): Promise<Response> {
   const address = addressOf(file, edition);
   return checked(address, "force-cache", file, edition)
     .catch(() => checked(`${address.split("?")[0]}?now=${unheardOf()}`, "no-store", file, edition))
+    .catch(() => changedByHand(file, edition))
     .catch(() => Promise.reject(new Error(`${file} cannot be fetched. ${CHANGED}`)));
 }
 

@@ -1,8 +1,8 @@
 /** The store of the service worker: one whole edition, which gives way to the next when that is whole too. */
 
-import { addressOf, type Edition, isCode, ROOT } from "./address.js";
+import { addressOf, type Edition, ROOT } from "./address.js";
 import { CACHE } from "./files.js";
-import { download, editionNamed, fetchAnew, published } from "./server.js";
+import { download, editionNamed, fetchAnew, isByHand, published } from "./server.js";
 
 /** The edition that visits get. `behindSince` is when the server first had another one that could not be stored. */
 export interface Stored { version: string; edition: Edition; behindSince?: number }
@@ -17,8 +17,6 @@ export const kept = (address: string): Promise<Response | undefined> => caches.m
 export const stored = async (): Promise<Stored | undefined> => (await kept(RECORD))?.json();
 export const isOutOfDate = ({ behindSince }: Stored): boolean => Date.now() - (behindSince ?? Infinity) > MILLISECONDS_BEHIND;
 
-const isByHand = ({ version, edition }: Stored): boolean => version !== edition.name;
-
 /** Store the server's edition, or what is missing of it. Fails if it cannot be had whole. */
 export async function storeNewest(): Promise<Stored> {
   const [cache, before, { version, edition: name }] = await Promise.all([caches.open(CACHE), stored(), published()]);
@@ -26,15 +24,13 @@ export async function storeNewest(): Promise<Stored> {
   const isNew = before?.version !== version || before.edition.name !== name;
   if (before && isNew) await record({ behindSince: Date.now(), ...before });
   const newest = { version, edition: before?.edition.name === name ? before.edition : await editionNamed(name) };
-  // Code that was changed by hand has the address of the original, and no digest.
-  const mayBeChanged = (file: string) => isCode(file) || !newest.edition.files[file];
-  const isDoubtful = isNew && (isByHand(newest) || (before !== undefined && isByHand(before)));
+  // A file that was changed by hand has the address of the original.
+  const isDoubtful = isNew && [before, newest].some((state) => state && isByHand(state.version, state.edition));
   const present = new Set((await cache.keys()).map((request) => request.url));
-  const lacking = Object.keys(newest.edition.files)
-    .filter((file) => !present.has(addressOf(file, newest.edition)) || (isDoubtful && mayBeChanged(file))).values();
+  const lacking = Object.keys(newest.edition.files).filter((file) => isDoubtful || !present.has(addressOf(file, newest.edition))).values();
   await Promise.all(Array.from({ length: DOWNLOADS_AT_ONCE }, async () => {
     for (const file of lacking)
-      await cache.put(addressOf(file, newest.edition), await (isByHand(newest) && mayBeChanged(file) ? fetchAnew(file) : download(file, newest.edition)));
+      await cache.put(addressOf(file, newest.edition), await (isByHand(version, newest.edition) ? fetchAnew(file) : download(file, newest.edition)));
   }));
   await record(newest);
   return newest;
