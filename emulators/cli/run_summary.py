@@ -65,7 +65,7 @@ def _hand_over_score(result: Result) -> None:
     from emulators.course.layout import Layout
 
     if score := Layout(result.config.declaration.picture).score(result.devices):
-        hand_over_score(f"{score} ({score.reason})" if score.reason else str(score), score.tone)
+        hand_over_score(str(score), score.tone)
 
 
 def _print_properties(result: Result, verdict: Verdict) -> None:

@@ -28,8 +28,8 @@ MOST_EVENTS = 200_000
 """Later events are left out."""
 MOST_SEEN = 3_000
 """Steps of a page that show marks and states; later ones have only sentences and messages."""
-MOST_OF_A_GAME = 10_000
-"""Steps of a game that show marks: they say what its score comes from."""
+MOST_SEEN_OF_A_GAME, MOST_OF_A_GAME = 1_000, 10_000
+"""Steps of a game that show states, which take most time; and marks, which explain its score."""
 
 
 class RunRecorder(Observer):
@@ -56,6 +56,7 @@ class RunRecorder(Observer):
         narrator, picture = self._narrator, picture or Picture()
         narrator.looks.states.left_out = picture.bookkeeping
         if picture.score and self._is_playable:
+            narrator.closely = lambda number: len(narrator.steps) <= MOST_SEEN_OF_A_GAME
             narrator.roughly = lambda number: len(narrator.steps) <= MOST_OF_A_GAME
         narrator.watch(emulator, picture)
         emulator.before_close.append(self._narrator.scene.keep_looks)

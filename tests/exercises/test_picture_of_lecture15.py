@@ -42,13 +42,13 @@ def program(tmp_path):
     return written
 
 
-def steps_of(folder, **settings):
+def story_of(folder, **settings):
     settings = {**BRIEF, **settings}
     config = RunConfig(15, "ReplicationNetwork", "async", 8, 1, exercises=folder, settings=settings)
     recorder = run_data.RunRecorder()
     with prepared(with_promises(config), observers=[recorder], quiet=True) as made:
         recorder.watch(made.emulator, config.declaration.picture)
-        return recorder.story(made.go()).steps
+        return recorder.story(made.go())
 
 
 def values_at(step):
@@ -59,7 +59,7 @@ def values_at(step):
 
 
 def test_the_score_falls_to_0_at_the_step_of_the_conflict(program):
-    steps = steps_of(program(*OWN_COPY))
+    steps = story_of(program(*OWN_COPY)).steps
     conflict = steps[-1].failure.step
     assert steps[conflict - 1].score.points > 0
     assert {(step.score.points, step.score.tone) for step in steps[conflict:]} == {(0, "bad")}
@@ -68,9 +68,15 @@ def test_the_score_falls_to_0_at_the_step_of_the_conflict(program):
 
 
 @pytest.mark.slow
+def test_a_game_that_is_not_lost_opens_with_its_final_score(program):
+    story = story_of(program(*ONLY_READS))
+    assert story.steps[story.start].score.points == 89
+
+
+@pytest.mark.slow
 def test_late_steps_of_a_game_have_score_and_values_but_no_state(program, monkeypatch):
-    monkeypatch.setattr(run_data, "MOST_SEEN", 5)
-    *_, late, end = steps_of(program(*OWN_COPY))
+    monkeypatch.setattr(run_data, "MOST_SEEN_OF_A_GAME", 5)
+    *_, late, end = story_of(program(*OWN_COPY)).steps
     assert late.score == end.score
     assert values_at(late) == values_at(end) != []
     assert [any(view.state for view in step.devices) for step in (late, end)] == [False, True]
@@ -135,9 +141,9 @@ def brief(folder):
 @pytest.mark.parametrize(
     ("nodes", "tone", "text"),
     [
-        ((READ, WRITE), "open", "Score 0 of 100 (0 of 9 operations answered). Not implemented"),
-        (ONLY_READS, "open", "Score 89 of 100 (8 of 9 operations answered). Finished"),
-        (OWN_COPY, "bad", "Score 0 of 100 (not linearizable; 9 of 9 answered). Finished, but"),
+        ((READ, WRITE), "open", "Score 0 of 100. Not implemented"),
+        (ONLY_READS, "open", "Score 89 of 100. Finished"),
+        (OWN_COPY, "bad", "Score 0 of 100. Finished, but"),
     ],
 )
 def test_a_run_that_has_not_won_is_not_good(program, nodes, tone, text):
@@ -153,7 +159,7 @@ def test_a_row_of_the_game_leads_to_its_run(program):
     assert "Not linearizable on levels 1, 2" in outcome["verdict"]["text"]
     row = outcome["table"]["rows"][1]
     assert (row["cells"][0], row["tone"]) == ("2 delays", "bad")
-    assert "not linearizable" in outcome_of(*row["command"])["verdict"]["text"]
+    assert outcome_of(*row["command"])["verdict"]["text"].startswith("Score 0 of 100. Finished, but")
 
 
 @pytest.mark.slow
