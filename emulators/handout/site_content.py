@@ -37,6 +37,8 @@ from emulators.usage_error import UsageError
 _MOST_DEVICES = 12
 """Of an example."""
 _TEXT_OF_A_LECTURE = re.compile(r"docs/lectures/\d+\.md")
+_TITLE = re.compile(r"\A\s*# .*")
+_WITHOUT_WORDS = "Read the program, change it, and run it."
 
 
 class _Field(msgspec.Struct, forbid_unknown_fields=True):
@@ -119,10 +121,12 @@ def _lecture(number: int, files: Mapping[str, bytes], watch: str) -> _SiteLectur
     tree = ast.parse(source)
     text = _decoded(files.get(_text(number), b""))
     cases, hidden = _cases(number)
-    description = _description(tree)
-    texts = tasks_in(text.replace("](#", f"]({number:02}.md#"))  # a task is shown without the rest
+    apart = text.replace("](#", f"]({number:02}.md#")  # a task is shown without the rest
+    description = _TITLE.sub("", apart).strip() or _description(tree)
+    texts = tasks_in(apart)
     if not texts and not cases:
-        texts = [TaskText("1", lecture.title, text=description)]
+        words = description or (_WITHOUT_WORDS if source else "")
+        texts = [TaskText("1", lecture.title, text=words)]
     algorithms, parts = algorithms_and_parts(course, number)
     first_and_all = [*filter(None, [first_algorithm(course, number)]), *algorithms]
     return _SiteLecture(

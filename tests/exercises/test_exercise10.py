@@ -3,6 +3,7 @@
 import pytest
 
 from exercises import exercise10 as given
+from lectures.lecture10_blockchain.signatures import is_signed, public_key, sign
 from tests.running import run
 
 KINDS = ["sync", "async"]
@@ -102,3 +103,11 @@ def test_a_client_gives_up_only_when_the_chain_has_not_changed_for_long():
     assert client.has_given_up()
     client.handle_ingoing(given.BlockchainMessage(0, 1, GENESIS))
     assert not client.has_given_up()
+
+
+def test_a_signature_fits_its_own_text_and_key_only():
+    key, signature = public_key(b"mine"), sign(b"mine", "I pay 5")
+    assert (len(signature), is_signed(key, "I pay 5", signature)) == (64, True)
+    assert not is_signed(key, "I pay 6", signature)
+    assert not is_signed(public_key(b"other"), "I pay 5", signature)
+    assert not is_signed(key, "I pay 5", b"")

@@ -56,19 +56,21 @@ const BUTTONS = new Map<string, { kind: "run" | "watch" | "check"; label(options
 /** The commands and options that work with files or processes of a computer. */
 const INSTALLED = new Set(["export", "handout", "join", "keys", "new", "setup", "site", "--course", "--submissions", "--replay", "--type process", "--type zeromq"]);
 
-/** Decide by the words of a command. Its author can deny it a button with a comment `# needs …`. */
+/** Decide by the words of a command. Its author can deny it a button with a comment `# needs …`,
+ * and name its button with a comment that begins with a capital letter. */
 export function offerFor(command: string): Offer {
   const given = words(command).flatMap((word) => /^(--[\w-]+)=(.*)$/.exec(word)?.slice(1) ?? word);
   const options = given.flatMap((word, index): Options => (word.startsWith("--") ? [[word, given[index + 1] ?? ""]] : []));
   const name = given[0]?.startsWith("-") === false ? given[0] : "run";
-  const reason = /^# *(needs .*)/.exec(pieces(command).at(-1) ?? "")?.[1]
+  const comment = /^# *(.*)/.exec(pieces(command).at(-1) ?? "")?.[1] ?? "";
+  const reason = /^needs .*/.exec(comment)?.[0]
     ?? (valueOf(options, "--exercises") ? "needs the solutions" : undefined)
     ?? ([name, ...options.flatMap((option) => [option[0], option.join(" ")])].some((word) => INSTALLED.has(word)) ? "needs an installation" : undefined);
   if (reason) return { kind: "none", reason };
   const button = BUTTONS.get(name); // any other command is a lecture's own
   return {
     kind: button?.kind ?? "run",
-    label: button?.label(options).trim() ?? `Run ${name}`,
+    label: /^\p{Lu}.*/u.exec(comment)?.[0] ?? button?.label(options).trim() ?? `Run ${name}`,
     words: given.map((word, index) => (given[index - 1] === "--type" && word === "stepping" ? "async" : word)),
   };
 }

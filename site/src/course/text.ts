@@ -1,13 +1,14 @@
 /** Markdown of the course as elements, in which commands are buttons and links lead to what the site has. */
 
-import { Marked, marked } from "marked";
 import { make } from "../elements.js";
 import { addressOf } from "../offline/address.js";
 import { addButtons, type ButtonActions } from "./buttons.js";
 import { loadLecture, loadPage } from "./loading.js";
+import { elementsOf } from "./markdown.js";
 import "./text.css";
 
 export { words } from "./commands.js";
+export { inline } from "./markdown.js";
 
 /** What the buttons and links of a text do. Paths are those in the course, such as `exercises/demo.py`. */
 export interface TextActions extends ButtonActions {
@@ -17,15 +18,9 @@ export interface TextActions extends ButtonActions {
 const LECTURES = "docs/lectures/";
 const TEXT_OF_A_LECTURE = /^docs\/lectures\/(\d+)\.md$/;
 
-const elementsOf = (html: string) => make("template", { innerHTML: html }).content;
-const withoutHtml = new Marked({ tokenizer: { tag: () => undefined } });
-
-/** A title or a sentence. What looks like HTML in it stays text. */
-export const inline = (markdown: string): DocumentFragment => elementsOf(withoutHtml.parseInline(markdown, { async: false }));
-
 /** A text for an element of the class `prose`. Its links and pictures are relative to `path`. */
 export function rendered(markdown: string, actions: TextActions, path = LECTURES): DocumentFragment {
-  const text = elementsOf(marked(markdown, { async: false }));
+  const text = elementsOf(markdown);
   for (const picture of text.querySelectorAll("img")) {
     const target = targetOf(picture.getAttribute("src") ?? "", path);
     if (target) picture.setAttribute("src", addressOf(`pictures/${target.path}`));

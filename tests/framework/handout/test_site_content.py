@@ -121,11 +121,13 @@ def files(tmp_path_factory):
         "lectures/echo_base.py": "from lectures.echo_volume import LOUD\n",
         "lectures/echo_volume.py": "LOUD = 11\n",
         "data/echo.txt": "Notes",
+        "lectures/lecture46.py": "from emulators.course import Lecture\nLECTURE = Lecture('Talk')\n",
+        "docs/lectures/46.md": "# A talk\n\nWe only talk.\n",
     }
     for name, text in added.items():
         append(course / name, text)
     with using_course(course):
-        return site_of(folder, [42, 43, 44, 45])
+        return site_of(folder, [42, 43, 44, 45, 46])
 
 
 @pytest.fixture(scope="module")
@@ -180,17 +182,22 @@ def test_a_task_begins_at_its_own_todo_or_at_what_it_names(shown):
 
 
 def test_a_lecture_without_a_text_has_a_task_all_the_same(shown):
-    assert of_tasks(shown[43], "label", "title") == [("1", "`Greeter`")]
+    assert of_tasks(shown[43], "title", "text") == [
+        ("`Greeter`", "Let `Greeter` pass these checks.")
+    ]
     assert of_tasks(shown[44], "algorithm", "text") == [
         ("Silent", "    This lecture has no other file.")
     ]
 
 
+def test_a_lecture_that_has_nothing_but_a_text_has_it_as_its_task(shown):
+    assert of_tasks(shown[46], "title", "text", "algorithm") == [("Talk", "We only talk.", "")]
+
+
 def test_hidden_cases_are_only_counted(files, shown):
     assert (shown[42]["hidden"], shown[43]["hidden"]) == ("1 case with 4 points is hidden", "")
-    assert [entry["points"] for entry in json.loads(files["course.json"])["lectures"]] == [
-        *(3, 1, 0, 2.5)
-    ]
+    entries = json.loads(files["course.json"])["lectures"]
+    assert [entry["points"] for entry in entries] == [3, 1, 0, 2.5, 0]
     secrets = re.compile(rb"secret_judgement|A secret sentence")
     assert [name for name in files if secrets.search(files[name])] == []
 
