@@ -125,7 +125,7 @@ class Layout:
         """Return the score of a run so far, if the lecture keeps one."""
 
         def checked() -> Score | None:
-            found = self.picture.score(devices) if self.picture.score else None
+            found: object = self.picture.score(devices) if self.picture.score else None
             if found is None:
                 return None
             if not isinstance(found, Score) or found.tone not in (GOOD, OPEN, BAD):

@@ -121,7 +121,9 @@ def _with_cases(texts: Sequence[TaskText], cases: Sequence[Case], description: s
 def _is_about(task: _Task, case: Case) -> bool:
     if any(other.algorithm == case.algorithm for other in task.cases):
         return True
-    return task.text is _GIVEN if case.given else case.algorithm in _IN_CODE.findall(task.text.title)
+    return (
+        task.text is _GIVEN if case.given else case.algorithm in _IN_CODE.findall(task.text.title)
+    )
 
 
 def _in_commands(text: str, lecture: int) -> list[str]:

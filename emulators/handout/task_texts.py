@@ -27,7 +27,7 @@ _HTML_CODE = re.compile(
 
 
 class TaskText(NamedTuple):
-    """A task in a text. `label` is its number, such as ``2b``; title, text and hints are Markdown."""
+    """A task in a text. `label` is its number, as ``2b``; title, text and hints are Markdown."""
 
     label: str
     title: str

@@ -14,7 +14,9 @@ class TemplateLines:
 
     def __init__(self, template: ast.Module) -> None:
         self._template = template
-        self._classes = {node.name: node for node in template.body if isinstance(node, ast.ClassDef)}
+        self._classes = {
+            node.name: node for node in template.body if isinstance(node, ast.ClassDef)
+        }
         self._taken: set[int] = set()
 
     def of_next_task(self, algorithm: str, cases: Sequence[Case], names: Sequence[str]) -> int:

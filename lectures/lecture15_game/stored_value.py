@@ -48,8 +48,7 @@ def _parts(places: list[object]) -> list[object]:
     return parts
 
 
-@lru_cache(maxsize=256)
-def _opener(kind: type) -> Callable[[Any], Iterable[object]]:
+def _new_opener(kind: type) -> Callable[[Any], Iterable[object]]:
     """Return what gives the parts of a collection or of a student's object; no code of it runs."""
     if issubclass(kind, dict):
         return lambda table: chain(dict.values(table), dict.keys(table))
@@ -62,4 +61,5 @@ def _opener(kind: type) -> Callable[[Any], Iterable[object]]:
     return lambda holder: [part for name, part in read(holder).items() if name not in left_out]
 
 
-_attributes = lru_cache(maxsize=256)(OwnAttributes)
+_opener: Callable[[type], Callable[[Any], Iterable[object]]] = lru_cache(maxsize=256)(_new_opener)
+_attributes: Callable[[type], OwnAttributes] = lru_cache(maxsize=256)(OwnAttributes)

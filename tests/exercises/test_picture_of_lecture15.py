@@ -159,7 +159,9 @@ def test_a_row_of_the_game_leads_to_its_run(program):
     assert "Not linearizable on levels 1, 2" in outcome["verdict"]["text"]
     row = outcome["table"]["rows"][1]
     assert (row["cells"][0], row["tone"]) == ("2 delays", "bad")
-    assert outcome_of(*row["command"])["verdict"]["text"].startswith("Score 0 of 100. Finished, but")
+    assert outcome_of(*row["command"])["verdict"]["text"].startswith(
+        "Score 0 of 100. Finished, but"
+    )
 
 
 @pytest.mark.slow

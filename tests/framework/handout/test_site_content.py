@@ -121,7 +121,8 @@ def files(tmp_path_factory):
         "lectures/echo_base.py": "from lectures.echo_volume import LOUD\n",
         "lectures/echo_volume.py": "LOUD = 11\n",
         "data/echo.txt": "Notes",
-        "lectures/lecture46.py": "from emulators.course import Lecture\nLECTURE = Lecture('Talk')\n",
+        "lectures/lecture46.py": "from emulators.course import Lecture\n"
+        "LECTURE = Lecture('Talk')\n",
         "docs/lectures/46.md": "# A talk\n\nWe only talk.\n",
     }
     for name, text in added.items():
