@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -48,7 +48,7 @@ def failed_run(evidence: Evidence, happened: str, file: Path) -> tuple[Run | Non
         played = min(evidence.length, MOST_PLAYED)
         recorder = RunRecorder(evidence.length - played, played)
         handle = watched(evidence.config, recorder)[1]
-        story = recorder.story_with(evidence.violation)
+        story = recorder.story_with(replace(evidence.violation, hint=""))  # the site says it
     elif evidence.recording is not None:  # a search has found it
         with replayed(evidence.recording, file.parent, evidence.checks) as (recorder, result):
             story = recorder.story(result)

@@ -3,7 +3,6 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test, type TestContext } from "node:test";
@@ -15,6 +14,7 @@ import { merged } from "../src/work/merge.js";
 import { Program, storedProgram, type Incident } from "../src/work/program.js";
 import { prefixOf, Store } from "../src/work/storage.js";
 import { Versions } from "../src/work/versions.js";
+import { barriersIn } from "./accessibility.js";
 import { launch, serve, SITE, type Server } from "./browser.js";
 import { inProject, LAPTOP, Student } from "./student.js";
 
@@ -306,10 +306,7 @@ describe("the page", () => {
   async function keys(page: Page, ...pressed: string[]): Promise<void> {
     for (const key of pressed) await page.keyboard.press(key);
   }
-  async function violations(page: Page): Promise<string[]> {
-    await page.evaluate(readFileSync(createRequire(join(process.cwd(), "x.js")).resolve("axe-core/axe.min.js"), "utf8"));
-    return page.evaluate(`axe.run("#notices, .work-menu, dialog[open]").then(({ violations }) => violations.map(({ id, nodes }) => id + nodes[0].html))`);
-  }
+  const violations = (page: Page) => barriersIn(page, "#notices, .work-menu, dialog[open]");
 
   test("a tab follows another, Undo does not take that back, and another course keeps apart", async (running) => {
     const address = newCourse();

@@ -44,6 +44,12 @@ const completions = (names: Names) => (context: CompletionContext) => {
 
 const reading = [basicSetup, python(), indentUnit.of("    "), look, syntaxHighlighting(colours), EditorView.lineWrapping, hangingIndent];
 
+/** Return how much of an element is above the end of the screen, as on a phone, where a button lies over that end. */
+function heightInSight(element: HTMLElement): number {
+  const end = innerHeight - (parseFloat(getComputedStyle(document.documentElement).scrollPaddingBottom) || 0);
+  return Math.max(0, Math.min(element.clientHeight, end - element.getBoundingClientRect().top));
+}
+
 export class Editor {
   readonly #view: EditorView;
   readonly #extensions;
@@ -97,9 +103,9 @@ export class Editor {
     const show = (tries: number) => view.requestMeasure({
       read: () => view.lineBlockAt(Math.min(position, view.state.doc.length)),
       write: ({ top, bottom }) => {
-        const { scrollTop, clientHeight } = view.scrollDOM;
-        if (top >= scrollTop && bottom + 8 <= scrollTop + clientHeight) return;
-        view.scrollDOM.scrollTop = Math.min(top, (top + bottom - clientHeight) / 2);
+        const [{ scrollTop }, height] = [view.scrollDOM, heightInSight(view.scrollDOM)];
+        if (top >= scrollTop && bottom + 8 <= scrollTop + height) return;
+        view.scrollDOM.scrollTop = Math.min(top, (top + bottom - height) / 2);
         if (tries) requestAnimationFrame(() => show(tries - 1)); // the heights of wrapped lines are estimates until they are drawn
       },
     });

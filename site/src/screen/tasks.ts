@@ -2,7 +2,7 @@
 
 import type { Case, Lecture, Task } from "../course/course.js";
 import { inline, type TextActions } from "../course/text.js";
-import { get } from "../elements.js";
+import { get, make } from "../elements.js";
 import type { CaseResult, Outcome } from "../python/messages.js";
 import type { Desk, Files } from "./desk.js";
 import { fingerprint, Progress } from "./progress.js";
@@ -12,8 +12,6 @@ import { foldText, showChecklist, showOpenedRow, showTask, type Activity } from 
 import { isPhone, revealRun } from "./views.js";
 
 export interface TaskEvents { chosen(task: Task): void; progressed(): void }
-
-const sentence = (text: string) => text && `${text[0]!.toUpperCase()}${text.slice(1)}${/[.?!:]$/.test(text) ? "" : "."}`;
 
 export class Tasks {
   task!: Task;
@@ -145,12 +143,12 @@ export class Tasks {
     this.refresh();
     showOpenedRow();
     const isOld = files[`exercises/${this.lecture.file}`] !== this.desk.code?.text ? "This was before your last edit." : "";
-    if (state === "passed") return say(title, "good", [sentence(lookedAt && `checked: ${lookedAt}`), sentence(happened)], isOld);
+    if (state === "passed") return say(title, "good", [lookedAt && `Checked: ${lookedAt}.`, happened], isOld);
     const mark = place && { place, note: state === "to do" ? "this is still to do" : "it goes wrong here", isFailure: state !== "to do" };
     const aside = this.desk.draw(run ?? otherRun, mark, files);
     if (state === "to do") return say(`Not written yet: ${happened}`, "open", [hint, aside], isOld);
-    const remark = [run && runs && `${sentence(runs).slice(0, -1)}; the picture shows one.`, isOld].filter(Boolean).join(" ");
-    const advice = [run && hint ? "" : sentence(happened), sentence(hint && `hint: ${hint}`), aside];
+    const remark = [run && runs && `(${runs}; the picture shows one)`, isOld].filter(Boolean).join(" ");
+    const advice = [happened, hint && make("span", { className: "aside" }, `Hint: ${hint}`), aside];
     say(title, state === "blocked" ? "open" : "bad", advice, remark);
   }
 }

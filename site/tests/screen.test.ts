@@ -1,0 +1,200 @@
+/** The screen: task, checklist, code and picture, from the first visit to full points. */
+
+import assert from "node:assert/strict";
+import { after, before, describe, test } from "node:test";
+import type { Browser, BrowserContext, Locator, Page } from "playwright-core";
+import { barriersIn } from "./accessibility.js";
+import { launch, serve, SITE, type Server } from "./browser.js";
+import { inProject, LAPTOP, solved, Student } from "./student.js";
+
+const PHONE = { width: 390, height: 844 };
+const TEMPLATE = inProject("exercises/exercise1.py");
+/** A device that knows all secrets ends without passing them on. */
+const ENDS_EARLY = TEMPLATE.replace(/todo\(".*/, `while len(self._secrets) < self.number_of_devices:
+            self.medium.send(GossipMessage(self.index, right, self._secrets))
+            self._secrets.update(self.medium.wait_for_message().secrets)`);
+
+let browser: Browser, context: BrowserContext, server: Server, student: Student, page: Page;
+
+before(async () => {
+  [browser, server] = await Promise.all([launch(), serve({ course: SITE })]);
+});
+after(async () => {
+  await browser?.close();
+  server?.close();
+});
+
+function visiting(python: boolean): void {
+  before(async () => {
+    context = await browser.newContext({ viewport: LAPTOP });
+    ({ page } = student = await Student.visit(context, `${server.address}course/#lecture=1`, { python }));
+  });
+  after(async () => {
+    await context.close();
+    assert.deepEqual(student.errors, []);
+  });
+}
+
+const states = () => page.locator("#checklist button").evaluateAll((rows) => rows.map((row) => row.dataset.state));
+const tone = (id: string) => page.getAttribute(id, "data-tone");
+
+/** Return the parts of the screen that are not wholly in sight, or too small to be of use. */
+async function outOfSight(): Promise<string[]> {
+  const parts: [Locator, number][] = [
+    ...Object.entries({ "#task-text": 60, "#checklist": 100, "#editor": 250, "#main": 30, "#verdict": 15 }).map(
+      ([id, least]): [Locator, number] => [page.locator(id), least]),
+    ...Object.entries({ "#network": 250, "#spacetime": 250, "#next": 24 }).map(([id, least]): [Locator, number] => [student.player.locator(id), least]),
+  ];
+  const missing = [];
+  for (const [part, least] of parts) {
+    const box = await part.boundingBox();
+    if (!box || box.height < least || box.y < 0 || box.y + box.height > LAPTOP.height || box.x + box.width > LAPTOP.width) missing.push(String(part));
+  }
+  return missing;
+}
+
+/** Press Tab until an element has the focus, and then Enter. */
+async function reach(selector: string): Promise<void> {
+  for (let presses = 0; presses < 80; presses++) {
+    if (await page.evaluate((wanted) => document.activeElement!.matches(wanted), selector)) return page.keyboard.press("Enter");
+    if (await page.evaluate(() => document.activeElement!.matches(".cm-content"))) await page.keyboard.press("Escape");
+    await page.keyboard.press("Tab");
+  }
+  assert.fail(`Tab does not reach ${selector}`);
+}
+
+describe("without Python", () => {
+  visiting(false);
+
+  test("task, code, network, diagram and controls are in sight on a laptop", async () => {
+    assert.deepEqual(await outOfSight(), []);
+  });
+
+  test("options, log and command line are folded away", async () => {
+    assert.deepEqual(await Promise.all(["#options", "#output", "#command"].map((id) => page.isVisible(id))), [false, false, false]);
+  });
+
+  test("hints come one by one", async () => {
+    await page.click("#hint");
+    await page.click("#hint");
+    assert.equal(await page.locator("#task-text .hint").count(), 2);
+    assert.equal(await student.text("#hint"), "Hint 3 of 3");
+  });
+
+  test("every button that needs Python says why it cannot work", async () => {
+    for (const button of ["#main", "#points", "#go", "#explore", "#stress", "#checklist button"]) {
+      await page.evaluate(() => document.getElementById("verdict")!.replaceChildren());
+      await page.locator(button).first().click();
+      assert.match(await student.text("#verdict"), /cannot run here/, button);
+    }
+    assert.match(await page.innerText("#python"), /Firefox/);
+  });
+
+  test("long lines wrap", async () => {
+    await student.write(`x = "${"long ".repeat(80)}"\n`);
+    assert.ok(await page.$eval("#editor .cm-scroller", (lines) => lines.scrollWidth <= lines.clientWidth));
+  });
+
+  test("the text of the lecture takes the place of the picture, and gives it back", async () => {
+    await page.click("#read");
+    assert.match(await page.innerText("#text h1"), /Lecture 1/);
+    await page.click("#read");
+    assert.ok(await page.isVisible("#player"));
+  });
+});
+
+describe("a student of lecture 1", () => {
+  visiting(true);
+
+  test("who presses the main button while Python loads is told to wait, and then what is still to do", async () => {
+    await page.click("#main");
+    assert.ok(await page.isVisible("#working"));
+    await student.waitForEnd();
+    assert.match(await student.text("#verdict"), /^Not written yet/);
+    assert.match(await page.innerText(".marked-line"), /todo\(/);
+  });
+
+  test("sees no green for 0 points", async () => {
+    assert.match(await student.text("#points"), /^0 of 11 points/);
+    assert.deepEqual([await tone("#points"), await tone("#verdict")], ["", "open"]);
+  });
+
+  test("sees the run of a failed check at its failure, with its line marked and everything in sight", async () => {
+    await student.write(ENDS_EARLY);
+    await student.press("#main");
+    assert.deepEqual(await states(), ["failed", "blocked", "blocked", "blocked"]);
+    await student.player.locator("#failure", { hasText: "waits for ever" }).waitFor();
+    assert.match(await page.innerText(".marked-line"), /self\.medium\./);
+    assert.deepEqual(await outOfSight(), []);
+  });
+
+  test("moves the mark by stepping", async () => {
+    const notes = new Set<string>();
+    await student.player.locator("#first").click();
+    for (let step = 0; step < 5; step++) {
+      await student.player.locator("#next").click();
+      await page.waitForFunction((seen) => !seen.includes(document.querySelector(".line-note")?.textContent ?? seen[0] ?? ""), [...notes, ""].slice(-2));
+      notes.add(await page.innerText(".line-note"));
+    }
+    assert.ok([...notes].some((note) => /sends/.test(note)) && [...notes].some((note) => /receives|gets/.test(note)), [...notes].join());
+  });
+
+  test("gets back to the failure by its row, with the keyboard alone", async () => {
+    await page.focus("#lecture");
+    await reach("#checklist [data-state=failed]");
+    await page.waitForSelector(".line-note.failure");
+  });
+
+  test("meets no barrier that axe knows, in light and dark, on laptop and phone", async () => {
+    await page.click("#show-options");
+    for (const [colorScheme, size] of [["dark", PHONE], ["light", PHONE], ["dark", LAPTOP], ["light", LAPTOP]] as const) {
+      await page.emulateMedia({ colorScheme });
+      await page.setViewportSize(size);
+      assert.deepEqual(await barriersIn(page), [], `${colorScheme}, ${size.width} px`);
+      assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${size.width} px are too few`);
+    }
+    await page.click("#show-options");
+  });
+
+  test("is shown the line of a syntax error", async () => {
+    await student.write(TEMPLATE.replace("def run(self) -> None:", "def run(self) -> None"));
+    await student.press("#main");
+    assert.equal(await tone("#verdict"), "bad");
+    assert.match(await page.innerText(".marked-line"), /def run/);
+  });
+
+  test("sees each check as soon as it is known, and gets to the next task with the keyboard alone", async () => {
+    await student.write(solved(1));
+    await page.evaluate(() => new MutationObserver(() => {
+      if (document.querySelector("#checklist [data-state=passed]") && document.querySelector("#checklist [data-state=testing]")) document.body.dataset.half = "";
+    }).observe(document.getElementById("checklist")!, { attributes: true, subtree: true }));
+    await page.focus("#lecture");
+    await reach("#main");
+    await student.waitForEnd();
+    assert.deepEqual(await states(), ["passed", "passed", "passed", "passed"]);
+    assert.equal(await page.getAttribute("body", "data-half"), "");
+    await reach("#next-task");
+    assert.match(await student.text("#task-title"), /^1b\./);
+  });
+
+  test("gets full points", async () => {
+    await student.press("#points");
+    assert.match(await student.text("#points"), /^11 of 11 points/);
+    assert.deepEqual([await tone("#points"), await tone("#verdict")], ["good", "good"]);
+  });
+
+  test("finds task and progress again at the next visit", async () => {
+    const later = await Student.visit(context, `${server.address}course/`, { python: false });
+    assert.match(await later.text("#task-title"), /^1b\./);
+    assert.match(await later.text("#lecture option:checked"), /^1 Gossip ✓/);
+    await later.page.close();
+  });
+
+  test("loses the green of the points by an edit", async () => {
+    await page.bringToFront();
+    await page.click("#editor .cm-content");
+    await page.keyboard.type("#");
+    assert.equal(await tone("#points"), "");
+    assert.match(await student.text("#checklist"), /passed before your edit/);
+  });
+});
