@@ -1,0 +1,166 @@
+/** The player within the site: it fits, marks lines, and lets a student play the network. */
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { join } from "node:path";
+import { after, before, describe, test } from "node:test";
+import type { Browser } from "playwright-core";
+import { launch, serve, SITE, type Server } from "./browser.js";
+import { inProject, LAPTOP, Student } from "./student.js";
+
+const AXE = readFileSync(createRequire(join(process.cwd(), "x.js")).resolve("axe-core/axe.min.js"), "utf8");
+const PHONE = { width: 390, height: 844 };
+const RUN = "--lecture 1 --algorithm Gossip --type async --devices 3 --seed 1";
+/** Gossip in which a device ends without passing on what it has learnt last. */
+const STUCK = `${inProject("exercises/exercise1.py")}
+
+class Gossip(Gossip):
+    def run(self):
+        while len(self._secrets) < 3:
+            self.medium.send(GossipMessage(self.index, (self.index + 1) % 3, self._secrets))
+            self._secrets.update(self.medium.wait_for_message().secrets)
+`;
+
+let browser: Browser, server: Server, student: Student;
+
+before(async () => { [browser, server] = [await launch(), await serve({ course: SITE })]; });
+after(async () => {
+  await browser.close();
+  server.close();
+});
+
+async function visit(python: boolean, reducedMotion: "reduce" | "no-preference" = "no-preference"): Promise<void> {
+  await student?.page.context().close();
+  student = await Student.visit(await browser.newContext({ viewport: LAPTOP, reducedMotion }), `${server.address}course/#lecture=1`, { python });
+}
+
+const part = (selector: string, hasText?: string | RegExp) => student.player.locator(selector, { hasText }).first();
+const note = (hasText: string | RegExp) => student.page.locator(".line-note", { hasText });
+
+/** Wait until Python has answered, and its run has taken the place of the one before. */
+async function settled(): Promise<void> {
+  await student.waitForEnd();
+  await student.page.waitForFunction(() => document.querySelectorAll("#stage iframe").length === 1);
+}
+
+/** Do a run that ends in a deadlock, and go to a step of it. */
+async function runTo(step?: number): Promise<void> {
+  await student.type(RUN);
+  await settled();
+  if (step !== undefined) await part("#position").fill(String(step));
+}
+
+/** Return those of some parts of the player that are hidden, cut off, or must be scrolled. */
+function outOfSight(...selectors: string[]): Promise<string[]> {
+  return part("body").evaluate((body, wanted) => wanted.filter((selector) => {
+    const element = body.querySelector(selector)!;
+    const { top, left, right, bottom, height } = element.getBoundingClientRect();
+    return !height || top < 0 || left < 0 || right > innerWidth || bottom > innerHeight || element.scrollHeight > element.clientHeight + 1;
+  }), selectors);
+}
+
+function faultsOfAccess(): Promise<string[]> {
+  return part("body").evaluate((_, axe) => {
+    document.head.append(Object.assign(document.createElement("script"), { textContent: axe }));
+    return (window as unknown as { axe: typeof import("axe-core") }).axe.run(document.body)
+      .then(({ violations }) => violations.map(({ id, nodes }) => `${id}: ${nodes[0]!.html}`));
+  }, AXE);
+}
+
+describe("without Python", () => {
+  test("the example plays by itself, leaves the focus alone, and can be paused", async () => {
+    await visit(false);
+    await student.page.focus("#editor .cm-content");
+    await part("#count", /step [1-9]/).waitFor();
+    assert.ok(await student.page.evaluate(() => document.activeElement!.matches(".cm-content")));
+    await part("#play", "Pause").click();
+    assert.equal(await part("#play").textContent(), "Play");
+  });
+
+  test("nobody can act in the example", async () => {
+    await part("g.device").click();
+    assert.deepEqual([await part("#act").isVisible(), await part("#menu").isVisible()], [false, false]);
+  });
+
+  test("the example stands still for those who want less motion", async () => {
+    await visit(false, "reduce");
+    await part("#count", "step 0").waitFor();
+    assert.equal(await part("#play").textContent(), "Play");
+  });
+});
+
+describe("with a program that gets stuck", () => {
+  before(async () => {
+    await visit(true, "reduce");
+    await student.write(STUCK);
+    await student.waitForPython();
+  });
+  after(() => assert.deepEqual(student.errors, []));
+
+  test("a run opens at its failure with all in sight, and leaves the focus in the editor", async () => {
+    await student.page.focus("#editor .cm-content");
+    await runTo();
+    assert.deepEqual(await outOfSight("#step", "#failure", "#network", "#spacetime", "#act", "footer"), []);
+    assert.ok(await student.page.evaluate(() => document.activeElement!.matches(".cm-content")));
+  });
+
+  test("the line of the failure is marked, and stepping moves the mark", async () => {
+    await note("device 0 waits here for ever").and(student.page.locator(".failure")).waitFor();
+    assert.match(await student.text(".marked-line"), /wait_for_message/);
+    await part("#first").click();
+    await part("#next").click();
+    await note(/device \d sends here/).waitFor();
+    assert.match(await student.text(".marked-line"), /medium\.send/);
+  });
+
+  test("a phone has one picture at a time", async () => {
+    await student.page.setViewportSize(PHONE);
+    await part("#switch button", "Space-time").click();
+    assert.deepEqual(await outOfSight("#step", "#network", "#spacetime", "#views", "footer"), ["#network"]);
+    await student.page.setViewportSize(LAPTOP);
+  });
+
+  test("a message that matters is lost by a click, and the run goes on from there", async () => {
+    await part("g.flying.pill").click();
+    assert.deepEqual(await faultsOfAccess(), []);
+    await part("#menu button", "Lose").click();
+    await part("#step", "is lost").waitFor();
+    assert.match(await part("#count").textContent() ?? "", /step [12] of/);
+    await settled();
+  });
+
+  test("keys pick a message, and the list is still at hand", async () => {
+    await runTo(3);
+    await part("#act").press("Enter");
+    await student.page.keyboard.press("Enter");
+    await student.page.locator("#verdict", { hasText: "You picked" }).waitFor();
+    await settled();
+    await part("#choices :focus").waitFor();
+    await student.page.emulateMedia({ colorScheme: "dark" });
+    assert.deepEqual(await faultsOfAccess(), []);
+  });
+
+  for (const [offer, sign] of [["Cut: device 0 – device 1", "Mend: device 0 – device 1"], ["Crash: device 2", "device 2 (crashed)"]])
+    test(`the list shows what has come of “${offer}”`, async () => {
+      await part("#first").click();
+      await part(`#choices [aria-label="${offer}"]`).press("Space");
+      await part(`#choices [aria-label="${sign}"]`).or(part("#choices li", sign)).waitFor();
+      await settled();
+    });
+
+  test("Ctrl+Enter in the player checks the program", async () => {
+    await part("#next").press("Control+Enter");
+    await student.page.waitForSelector("#stop");
+    await student.waitForEnd();
+  });
+
+  test("nothing can be done to a run while the next one is made", async () => {
+    await runTo(3);
+    await student.write(`${STUCK}\nwhile True:\n    pass\n`);
+    await student.begin(RUN);
+    await part("g.device").click();
+    await part("#menu [aria-disabled=true]", "Crash").click({ force: true });
+    assert.match(await student.text("#verdict"), /Running/);
+  });
+});
