@@ -46,7 +46,7 @@ export class ChoiceList {
       this.device = Number(this.filter.value);
       player.show();
     };
-    this.card.append(make("p", "soft", "Choose what happens next: here, or by a click in the picture."),
+    this.card.append(make("p", "soft", "Choose here, or click in the picture."),
       ...devices.length >= CROWD ? [this.filter] : [], this.parts);
   }
 

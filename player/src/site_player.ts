@@ -56,6 +56,7 @@ export class SitePlayer extends Player {
     [this.selected, this.list.device] = [this.view.selected, this.view.listed];
     find("h1").title = document.title;
     find("#act").hidden = !opening.canAct || !this.last;
+    document.body.classList.toggle("failing", story.steps.some((step) => step.failure));
     document.body.classList.toggle("captioned", story.captions.length > 0);
   }
 
