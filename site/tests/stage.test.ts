@@ -6,7 +6,7 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import type { Browser } from "playwright-core";
-import { launch, serve, SITE, type Server } from "./browser.js";
+import { isFirefox, launch, serve, SITE, type Server } from "./browser.js";
 import { inProject, LAPTOP, Student } from "./student.js";
 
 const AXE = readFileSync(createRequire(join(process.cwd(), "x.js")).resolve("axe-core/axe.min.js"), "utf8");
@@ -83,7 +83,7 @@ describe("without Python", () => {
     assert.deepEqual([await part("#act").isVisible(), await part("#menu").isVisible()], [false, false]);
   });
 
-  test("the example stands still for those who want less motion", async () => {
+  test("the example stands still for those who want less motion", { skip: isFirefox && "Playwright cannot ask Firefox for less motion" }, async () => {
     await visit(false, "reduce");
     await part("#count", "step 0").waitFor();
     assert.equal(await part("#play").textContent(), "Play");
