@@ -24,6 +24,7 @@ from emulators.check.sequential_objects import (
     Specified,
     specification_of,
 )
+from emulators.start.file_locations import LENIENCY
 from emulators.trace.events import RawEvent
 
 if TYPE_CHECKING:
@@ -31,7 +32,7 @@ if TYPE_CHECKING:
 
 __all__ = ["Linearizable", "Linearization", "explain", "linearize"]
 
-VERDICT = 10.0
+VERDICT = 10.0 * LENIENCY
 """Seconds after which a search without a verdict is given up. To make a conflict smaller may take
 half as long again."""
 _TURN = 500

@@ -33,17 +33,18 @@ from emulators.simulation.adversary import Adversary
 from emulators.simulation.memory import MOST_GROWTH
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.watchdog import strictly
+from emulators.start.file_locations import LENIENCY
 from emulators.stdlib.loader import TextCapture, capture_output
 from emulators.trace.events import MESSAGE_KINDS, Event, Observer, RawEvent, Trace
 from emulators.trace.statistics import Statistics
 
 MOST_BYTES = 10_000_000
 """Bytes of all messages of a run, as its statistics count them."""
-MOST_CPU = 10.0
+MOST_CPU = 10.0 * LENIENCY
 """Seconds of processor time of one run."""
-MOST_CPU_OF_ALL = 60.0
+MOST_CPU_OF_ALL = 60.0 * LENIENCY
 """Seconds of processor time of all runs of a case, at least …"""
-CPU_OF_EACH = 3.0
+CPU_OF_EACH = 3.0 * LENIENCY
 """… and so many for each of its runs."""
 REASONABLE_EFFORT = "A run gets to its end, or to its limit, with a reasonable effort."
 LONG_RUN = 2_000

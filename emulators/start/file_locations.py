@@ -26,6 +26,8 @@ PROGRAM = "exercise-runner" if INSTALLED else SCRIPT
 """The name of the program, for its usage and in front of its errors."""
 IN_BROWSER = sys.platform == "emscripten"
 """Whether this is the web site: it has no terminal and no window, and nothing can be installed."""
+LENIENCY = 10 if IN_BROWSER else 1
+"""The factor on limits of processor time: a browser is slower, and counts real time instead."""
 
 
 def project() -> str:

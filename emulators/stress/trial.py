@@ -17,6 +17,7 @@ from emulators.network.attack import Attack
 from emulators.runs.config import RunConfig
 from emulators.runs.loaded_run import LoadedRun
 from emulators.simulation.own_clocks import StepTiming
+from emulators.start.file_locations import LENIENCY
 from emulators.stdlib.loader import Program, TextCapture, capture_output
 from emulators.stress.size import Measure, Size
 from emulators.trace.events import QUIET
@@ -27,7 +28,7 @@ if TYPE_CHECKING:
 
 NO_FAILURE = "no_failure"
 EFFORT = "effort"
-MOST_SECONDS = 10.0
+MOST_SECONDS = 10.0 * LENIENCY
 """Processor time of one run. What needs more grows without end, or is too large to be attacked."""
 _SELDOM = 64
 

@@ -6,7 +6,7 @@ import type { Action, Job, News, Outcome, Request, Run, Verdict } from "../pytho
 import { isSupported, Python } from "../python/python.js";
 import type { Code, Mark } from "./code.js";
 import { Log } from "./log.js";
-import { say, showTable, showWorking } from "./report.js";
+import { hintOf, say, showTable, showWorking } from "./report.js";
 import { Stage } from "./stage.js";
 import { revealRun, unfold } from "./views.js";
 
@@ -110,7 +110,7 @@ export class Desk {
   tell({ verdict, run }: Outcome, files: Files): void {
     const { text, tone, hint, place }: Verdict = verdict ?? { text: "Done.", tone: "open", hint: "", place: null };
     const aside = this.draw(run, place && { place, note: tone === "bad" ? "it goes wrong here" : "it is about this line", isFailure: tone === "bad" }, files);
-    say(text, verdict && tone, [hint, aside]);
+    say(text, verdict && tone, [tone === "bad" ? hintOf(hint) : hint, aside]);
   }
 
   /** Show a run, if there is one, and mark a line; return words that say what else the picture shows. */

@@ -16,6 +16,11 @@ export function say(text: string | Node, tone: Tone | null, advice: (string | No
   get("said").scrollTop = 0;
 }
 
+/** Return what to try as a sentence of the advice. */
+export function hintOf(text: string): string | Node {
+  return text && make("span", { className: "aside" }, `Hint: ${text}${/[.?!…]$/.test(text) ? "" : "."}`);
+}
+
 /** Offer a button beside what was said. */
 export function offer(label: string, action: () => void): void {
   Object.assign(get("next-task"), { hidden: false, textContent: label, onclick: action });

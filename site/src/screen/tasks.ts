@@ -2,11 +2,11 @@
 
 import type { Case, Lecture, Task } from "../course/course.js";
 import { inline, type TextActions } from "../course/text.js";
-import { get, make } from "../elements.js";
+import { get } from "../elements.js";
 import type { CaseResult, Outcome } from "../python/messages.js";
 import type { Desk, Files } from "./desk.js";
 import { fingerprint, Progress } from "./progress.js";
-import { offer, say, showTable, showWorking } from "./report.js";
+import { hintOf, offer, say, showTable, showWorking } from "./report.js";
 import { listTasks, showTaskBar } from "./task_bar.js";
 import { foldText, showChecklist, showOpenedRow, showTask, type Activity } from "./task_card.js";
 import { isPhone, revealRun } from "./views.js";
@@ -148,7 +148,7 @@ export class Tasks {
     const aside = this.desk.draw(run ?? otherRun, mark, files);
     if (state === "to do") return say(`Not written yet: ${happened}`, "open", [hint, aside], isOld);
     const remark = [run && runs && `(${runs}; the picture shows one)`, isOld].filter(Boolean).join(" ");
-    const advice = [happened, hint && make("span", { className: "aside" }, `Hint: ${hint}`), aside];
+    const advice = [happened, hintOf(hint), aside];
     say(title, state === "blocked" ? "open" : "bad", advice, remark);
   }
 }
