@@ -16,6 +16,7 @@ from typing import Any
 
 from emulators.start.course_folders import declaration_folders
 from emulators.start.file_locations import COURSE, IN_BROWSER
+from emulators.start.required_packages import PACKAGES
 from emulators.usage_error import UsageError as UsageError  # noqa: PLC0414  (a published name)
 
 _OWN = os.path.dirname(os.path.abspath(__file__)) + os.sep
@@ -329,6 +330,11 @@ def missing_package(error: BaseException) -> str:
     name = (getattr(error, "name", "") or "").partition(".")[0]
     if not isinstance(error, ModuleNotFoundError) or name in ("", "emulators"):
         return ""
+    if IN_BROWSER and name in PACKAGES:
+        return (
+            f"the browser does not have the package {name!r}. try: do without it here; what needs "
+            "it can only be done on a computer that has the course"
+        )
     if IN_BROWSER:
         return (
             f"there is no module {name!r} in the browser. try: check its spelling, or do without "

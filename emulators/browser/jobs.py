@@ -5,18 +5,21 @@ from __future__ import annotations
 import io
 import sys
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, redirect_stderr, redirect_stdout
+from contextlib import ExitStack, contextmanager, redirect_stderr, redirect_stdout
 
 import msgspec
 
 from emulators.blame import fault
-from emulators.browser.leftovers import put_files, tidied_up
-from emulators.browser.messages import Outcome, Verdict
+from emulators.browser.last_line import LastLine
+from emulators.browser.leftovers import Imports, put_files
+from emulators.browser.limits import Breakpoints
+from emulators.browser.messages import Outcome, Tainted, Verdict
 from emulators.browser.pulse import Pulse
-from emulators.browser.requests import answer
+from emulators.browser.requests import as_json, outcome_of
 from emulators.check.judgement import BAD
 from emulators.cli.signal_handlers import handling
 from emulators.simulation.watchdog import strictly
+from emulators.stdlib import loader
 
 PULSE = "SIGALRM"
 """The signal that the worker sends a few times a second."""
@@ -25,11 +28,8 @@ PULSE = "SIGALRM"
 def work(request: str, files: str, tell: Callable[[str], object]) -> str:
     """Do a job, and return its outcome. Arguments, outcome and what it `tell`s are JSON."""
     try:
-        put_files(msgspec.json.decode(files, type=dict[str, str]))
-        pulse = Pulse(lambda news: tell(_json(news)))
-        # Strictly, so that nobody waits twice for one loop: in the next device, or for the picture.
-        with _new_streams(), tidied_up(), strictly(), handling({PULSE: pulse}):
-            return answer(request, tell)
+        programs = msgspec.json.decode(files, type=dict[str, str])
+        return as_json(_watched(request, programs, lambda news: tell(as_json(news))))
     except MemoryError:
         verdict = Verdict("The browser has not enough memory for this", BAD, "try a smaller run")
     except (KeyboardInterrupt, SystemExit) as error:
@@ -37,11 +37,23 @@ def work(request: str, files: str, tell: Callable[[str], object]) -> str:
     except Exception as error:
         failure = fault(error)
         verdict = Verdict(failure.headline, BAD, failure.hint)
-    return _json(Outcome(verdict))
+    return as_json(Outcome(verdict))
 
 
-def _json(value: object) -> str:
-    return msgspec.json.encode(value).decode()
+def _watched(request: str, files: dict[str, str], tell: Callable[[object], object]) -> Outcome:
+    put_files(files)
+    imports, last_line, breakpoints = Imports(), LastLine(files, tell), Breakpoints()
+    loader.on_import, loader.on_load, sys.breakpointhook = imports.add, last_line.add, breakpoints
+    with ExitStack() as job:
+        job.callback(lambda: imports.may_have_changed and tell(Tainted()))
+        job.enter_context(_new_streams())
+        job.enter_context(last_line.watching())
+        job.enter_context(strictly())  # so that nobody waits twice for one loop
+        job.enter_context(handling({PULSE: Pulse(tell, last_line.renew)}))
+        outcome = outcome_of(request, tell)
+    if breakpoints.remark and (verdict := outcome.verdict):
+        verdict.hint = "; ".join(filter(None, [verdict.hint, breakpoints.remark]))
+    return outcome
 
 
 @contextmanager

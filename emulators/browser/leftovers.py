@@ -1,30 +1,38 @@
-"""Leftovers of a program: one Python does many jobs, and none may notice the one before."""
+"""Leftovers of a program: one Python does many jobs, and no program may notice the one before.
+
+Its files are put back. What it has changed in Python itself cannot all be undone, so that is only
+noticed, and the page gives the next program a new Python.
+"""
 
 from __future__ import annotations
 
+import builtins
 import importlib
 import linecache
 import os
 import sys
-from collections.abc import Iterator, Mapping
-from contextlib import ExitStack, contextmanager, suppress
+from collections.abc import Mapping, Sequence
 from pathlib import Path
-from types import ModuleType
 from typing import Any
 
-from emulators.Device import Device
-from emulators.errors import is_framework_file, is_library_file
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
 from emulators.simulation import watchdog
-from emulators.stdlib import loader
 
+_PLAIN = {
+    *("__future__", "abc", "array", "base64", "bisect", "cmath", "collections", "concurrent"),
+    *("contextlib", "copy", "copyreg", "dataclasses", "datetime", "enum", "fractions", "functools"),
+    *("graphlib", "hashlib", "heapq", "hmac", "io", "itertools", "json", "math", "numbers"),
+    *("operator", "pdb", "pickle", "pprint", "queue", "random", "re", "sched", "secrets"),
+    *("statistics", "string", "struct", "textwrap", "threading", "time", "traceback", "types"),
+    *("typing", "uuid", "weakref", "zlib"),
+}
+"""Modules of the library that have no settings, as `sys`, `logging` and `decimal` have."""
 _originals: dict[str, bytes | None] = {}
 """By path, what the course has in place of a student's file; None if it has no such file."""
 
 
 def put_files(files: Mapping[str, str]) -> None:
     """Let the course have some files of a student, and otherwise its own."""
+    _forget_programs()
     for path in files.keys() - _originals.keys():
         _originals[path] = _content(Path(path))
     for path, original in _originals.items():
@@ -53,63 +61,52 @@ def _put(file: Path, content: bytes | None) -> None:
         os.utime(file, (_last_change, _last_change))
 
 
-@contextmanager
-def tidied_up() -> Iterator[None]:
-    """Context manager: undo at its end what a program has changed in Python itself."""
-    known = set(sys.modules)
-    with ExitStack() as undo:
-
-        def keep(name: str) -> None:
-            if name not in known and _is_of_library(module := sys.modules.get(name)):
-                known.add(name)
-                undo.callback(_restore, module, dict(vars(module)))
-
-        undo.callback(_forget_programs, frozenset(known))
-        undo.callback(os.chdir, os.getcwd())
-        undo.callback(_restore_environment, dict(os.environ))
-        undo.callback(sys.path.__setitem__, slice(None), [*sys.path])
-        undo.callback(sys.setrecursionlimit, sys.getrecursionlimit())
-        undo.callback(sys.settrace, sys.gettrace())
-        undo.callback(sys.setprofile, sys.getprofile())
-        undo.callback(setattr, loader, "on_import", None)
-        libraries = filter(_is_of_library, [*sys.modules.values()])
-        for owner in (Device, Medium, MessageStub, *libraries, sys.modules["builtins"]):
-            undo.callback(_restore, owner, dict(vars(owner)))
-        loader.on_import = keep
-        yield
-
-
-def _is_of_library(module: object) -> bool:
-    return type(module) is ModuleType and is_library_file(vars(module).get("__file__") or "<")
-
-
-def _restore(owner: Any, before: dict[str, Any]) -> None:
-    """Give the public names of a module or a class their earlier values."""
-    now = vars(owner)
-    for name, value in before.items():
-        if (name not in now or now[name] is not value) and _is_public(owner, name):
-            setattr(owner, name, value)
-    for name in now.keys() - before.keys():
-        if _is_public(owner, name) and not isinstance(now[name], ModuleType):
-            with suppress(AttributeError):
-                delattr(owner, name)
-
-
-def _is_public(owner: Any, name: str) -> bool:
-    """Return False for what a module keeps for itself, such as its caches."""
-    return isinstance(owner, type) or not name.startswith("_")
-
-
-def _restore_environment(before: dict[str, str]) -> None:
-    if os.environ != before:
-        os.environ.clear()
-        os.environ.update(before)
-
-
-def _forget_programs(known: frozenset[str]) -> None:
+def _forget_programs() -> None:
     """Remove the files of a student that Python's own import has loaded."""
     theirs = {os.path.abspath(path) for path in _originals}
-    for name in sys.modules.keys() - known:
-        file = getattr(sys.modules[name], "__file__", None) or ""
-        if (file in theirs or name.startswith("exercises.")) and not is_framework_file(file):
+    for name, module in [*sys.modules.items()]:
+        if name.startswith("exercises.") and getattr(module, "__file__", None) in theirs:
             del sys.modules[name]
+
+
+class Imports:
+    """What a program has imported, and shares with all later ones."""
+
+    def __init__(self) -> None:
+        self._has_settings = False
+        self._before: dict[int, tuple[Any, dict[str, Any]]] = {}
+
+    def add(self, name: str, parts: Sequence[str]) -> None:
+        """Remember a module and its classes as they are, and those of its `parts` that are some."""
+        package = name.partition(".")[0]
+        self._has_settings |= package in sys.stdlib_module_names and package not in _PLAIN
+        if package == "exercises":  # each run has its own
+            return
+        for imported in (name, *(f"{name}.{part}" for part in parts)):
+            module = sys.modules.get(imported)
+            if module is not None and id(module) not in self._before:
+                classes = [value for value in vars(module).values() if isinstance(value, type)]
+                for owner in (module, *classes):
+                    self._before.setdefault(id(owner), (owner, dict(vars(owner))))
+
+    @property
+    def may_have_changed(self) -> bool:
+        """Whether a later program might notice this one."""
+        return self._has_settings or any(_differs(*pair) for pair in self._before.values())
+
+
+def _differs(owner: Any, before: dict[str, Any]) -> bool:
+    """Return whether a module or a class has other attributes, beside what Python keeps there."""
+    now = vars(owner)
+    changed = {name for name in now.keys() & before.keys() if now[name] is not before[name]}
+    added = {name for name in now.keys() - before.keys() if not _is_pythons(owner, name)}
+    removed = before.keys() - now.keys() - vars(builtins).keys()  # a loader lends `eval` and `exec`
+    if not isinstance(owner, type):  # a module keeps its caches under private names
+        changed = {name for name in changed if not name.startswith("_")}
+    return bool(changed or added or removed)
+
+
+def _is_pythons(owner: Any, name: str) -> bool:
+    """Return whether a new attribute is a cache of Python, or a module of a package."""
+    is_cache = name.startswith("__") and not callable(vars(owner)[name])
+    return is_cache or f"{owner.__name__}.{name}" in sys.modules

@@ -7,10 +7,11 @@ import os
 import random
 import socket
 import subprocess
+import sys
 from collections.abc import Callable, Sized
 from typing import NoReturn
 
-from emulators.errors import StudentError
+from emulators.errors import StudentError, location_of_frame
 
 _LACKING = (
     (
@@ -30,6 +31,8 @@ _LACKING = (
     ),
 )
 """The problem, what to try, and the functions that are refused."""
+_DEEPEST = 50_000
+"""The highest limit of recursion: to report an error from below a million calls takes a minute."""
 
 
 def adapt_library() -> None:
@@ -38,6 +41,23 @@ def adapt_library() -> None:
         for owner, name in functions:
             setattr(owner, name, _refusal(problem, hint))
     vars(random)["len"] = _length  # so that it draws from range(2**32) as it does elsewhere
+    set_limit = sys.setrecursionlimit
+    vars(sys)["setrecursionlimit"] = lambda limit: set_limit(min(limit, _DEEPEST))
+
+
+class Breakpoints:
+    """Hook for `breakpoint`, which lets the program go on; its `remark` says so."""
+
+    def __init__(self) -> None:
+        self.remark = ""
+
+    def __call__(self, *arguments: object, **options: object) -> None:
+        """Remember the first place at which a program has asked for a debugger."""
+        if not self.remark and (place := location_of_frame(sys._getframe())):
+            self.remark = (
+                f"the browser has no debugger, so the breakpoint in line {place.line} does "
+                "nothing: use print(), or step through the picture"
+            )
 
 
 def _refusal(problem: str, hint: str) -> Callable[..., NoReturn]:

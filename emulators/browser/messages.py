@@ -112,6 +112,16 @@ class IfStopped(Struct, tag_field="kind", tag="if stopped"):
     verdict: Verdict | None
 
 
+class Seen(Struct, tag_field="kind", tag="seen"):
+    """News that the program has reached a line."""
+
+    place: Place
+
+
+class Tainted(Struct, tag_field="kind", tag="tainted"):
+    """News that the program may have changed this Python, so that no other is to run in it."""
+
+
 class Ended(Struct, tag_field="kind", tag="ended"):
     """News that this Python cannot go on, and has to be replaced."""
 

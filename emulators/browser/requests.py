@@ -11,12 +11,17 @@ from emulators.browser.messages import Act, Check, Outcome, Request, Tell
 
 def answer(request: str, tell: Callable[[str], object]) -> str:
     """Do a request, and return its outcome. These and the news that it `tell`s are JSON."""
-    asked = msgspec.json.decode(request, type=Request)
-    outcome = _done(asked, lambda news: tell(msgspec.json.encode(news).decode()))
-    return msgspec.json.encode(outcome).decode()
+    return as_json(outcome_of(request, lambda news: tell(as_json(news))))
 
 
-def _done(request: Request, tell: Tell) -> Outcome:
+def as_json(message: object) -> str:
+    """Return a message in the form in which the page gets it."""
+    return msgspec.json.encode(message).decode()
+
+
+def outcome_of(asked: str, tell: Tell) -> Outcome:
+    """Do a request, which is JSON."""
+    request = msgspec.json.decode(asked, type=Request)
     if isinstance(request, Check):
         from emulators.browser.checklist import check
 

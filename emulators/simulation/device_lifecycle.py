@@ -135,11 +135,12 @@ class DeviceLifecycle:
         simulation, port = self._simulation, task.owner
         if simulation.closed:
             return
+        is_main = port is not None and task is port.main  # a file may start a thread of its own
         if error is not None:
-            where = "" if task is port.main else f"in its thread {task.name}"
+            where = "" if is_main else f"in its thread {task.name}"
             begun = None if where else location_of_function(type(port.device).run)
             simulation.findings.report_error(port, error, where, begun)
-        if task is port.main:
+        if is_main:
             port.ended = True
             port.device._finished = True
             if error is None:

@@ -10,7 +10,7 @@ import builtins
 import io
 import os
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, redirect_stderr, redirect_stdout, suppress
 from functools import cache, lru_cache, partial
 from importlib.util import (
@@ -25,7 +25,7 @@ from typing import Any, TextIO
 from zipimport import zipimporter
 
 from emulators.EmulatorStub import active_emulator
-from emulators.errors import is_library_file, location_of_frame
+from emulators.errors import is_library_file
 from emulators.kernel.coroutines import Killed
 from emulators.start import file_locations as place
 from emulators.start.course_folders import homes
@@ -41,8 +41,10 @@ _PACKAGE = "exercises"
 _DECLARATIONS = "lectures."
 _lazily = getattr(builtins, "__lazy_import__", None)
 """Python's own function, which only the code of a module can call."""
-on_import: Callable[[str], object] | None = None
-"""Called with the name of each module that a program imports, and that all runs share."""
+on_import: Callable[[str, Sequence[str]], object] | None = None
+"""Called after each import of a program, with the name of the module and the names from it."""
+on_load: Callable[[CodeType], object] | None = None
+"""Called with the code of each file, before it is executed."""
 
 
 Program = dict[Path, CodeType]
@@ -97,6 +99,8 @@ class Loader:
         if path not in self._program:
             self._program[path] = compile_file(path)
         code = self._program[path]
+        if on_load is not None:
+            on_load(code)
         inside = [str(path.parent)] if package else None
         spec = spec_from_file_location(name, path, submodule_search_locations=inside)
         assert spec is not None
@@ -131,17 +135,17 @@ class Loader:
         module = self._find(name, importer)
         if module is None:
             module = builtins.__import__(name, names, inner_names, fromlist, 0)
-            if on_import is not None:
-                on_import(name)
             if name.startswith(_DECLARATIONS):
                 for imported in (name, *(f"{name}.{part}" for part in fromlist or ())):
                     give_stand_ins(sys.modules.get(imported))
-            return module
-        if fromlist:
+        elif fromlist:
             for part in fromlist:
                 self._attach(module, name, part, importer)
-            return module
-        return self._top(name, module, importer)
+        else:
+            module = self._top(name, module, importer)
+        if on_import is not None and not is_library_file(importer):
+            on_import(name, fromlist or ())
+        return module
 
     def _import_lazily(
         self,
@@ -346,12 +350,6 @@ def debug(*arguments: Any, **options: Any) -> None:
     Where nobody can answer, as in a search, it does nothing. Debuggers of editors are left alone.
     """
     if isinstance(sys.stdin, io.StringIO):
-        return
-    if place.IN_BROWSER:
-        print(
-            f"{location_of_frame(sys._getframe())}: the browser has no debugger, so the program "
-            "goes on; print() what you want to see, or step through the picture of the run"
-        )
         return
     if sys.breakpointhook is not sys.__breakpointhook__ or os.environ.get("PYTHONBREAKPOINT"):
         breakpoint(*arguments, **options)  # noqa: T100

@@ -47,12 +47,14 @@ export type News =
 export interface Outcome { verdict: Verdict | null; run: Run | null; table: Table | null }
 
 /** What the worker says to the page, beside news. `if stopped` is the verdict that Stop would deserve from now on.
- * A worker that has `ended`, or that `isSpent`, can do no further job. */
+ * A worker that has `ended`, or that `isSpent`, can do no further job; one that is `tainted`, none with other files. */
 export type Report =
   | Exclude<News, { kind: "output" }>
   | { kind: "printed"; text: string }
   | { kind: "alive" }
   | { kind: "ready" }
+  | { kind: "seen"; place: Place }
+  | { kind: "tainted" }
   | { kind: "if stopped"; verdict: Verdict | null }
   | { kind: "done"; outcome: Outcome; isSpent: boolean }
   | { kind: "ended"; verdict: Verdict };

@@ -2,30 +2,41 @@
 
 import { workerAddress } from "../offline/address.js";
 import { Lines } from "./printing.js";
-import type { Job, News, Outcome, Report, Verdict } from "./messages.js";
+import type { Job, News, Outcome, Place, Report, Verdict } from "./messages.js";
 
 export type State = "loading" | "ready" | "broken";
 
-/** A job that has no outcome yet. */
-interface Work { job: Job; hear(news: News): void; end(outcome: Outcome): void; lines: Lines; ifStopped: Verdict | null }
+/** A job that has no outcome yet, with the line at which its program was last `seen`. */
+interface Work {
+  job: Job; hear(news: News): void; end(outcome: Outcome): void;
+  lines: Lines; ifStopped: Verdict | null; seen: Place | null;
+}
 
 /** A job that takes so many milliseconds gets a successor for its worker, so that nobody waits after Stop. */
 const LONG = 6000;
-const STOPPED: Verdict = { text: "Stopped", tone: "open", hint: "", place: null };
 /** Python's pulse stops while a function in C works. So many milliseconds without it are no ordinary work. */
 const SILENT = 3000;
-const STOPPED_IN_C: Verdict = { ...STOPPED, text: "Stopped in a single operation that took long; its line cannot be told",
-  hint: "look for a huge number in a call or a power, as in sum(range(10**13))" };
 
 export const isSupported = (): boolean => "Suspending" in WebAssembly;
 
 const only = (verdict: Verdict): Outcome => ({ verdict, run: null, table: null });
+
+/** Return the verdict on a job that is stopped. */
+function stopped({ seen: place, ifStopped }: Work, isSilent: boolean): Verdict {
+  if (!place) return ifStopped ?? { text: "Stopped", tone: "open", hint: "", place };
+  const line = `line ${place.line} of ${place.file.split("/").pop()}`;
+  if (isSilent) return { text: `Stopped in a single operation that took long, in or after ${line}`, tone: "bad",
+    hint: "look for a huge number in a call or a power, as in sum(range(10**13))", place };
+  return ifStopped ?? { text: `Stopped; the program was last seen in ${line}`, tone: "open", hint: "", place };
+}
 
 export class Python {
   /** It is null if Python could not be loaded: the next job tries again. */
   #worker: Worker | null;
   #spare: Worker | null = null;
   #ready = new WeakSet<Worker>();
+  /** The files, as JSON, whose program may have changed the Python of the worker. */
+  #taintedBy: string | null = null;
   #work: Work | null = null;
   #timer = 0;
   #lastHeard = 0;
@@ -43,8 +54,8 @@ export class Python {
   ask(job: Job, hear: (news: News) => void): Promise<Outcome> {
     this.stop();
     return new Promise((end) => {
-      this.#work = { job, hear, end, lines: new Lines((lines) => hear({ kind: "output", lines })), ifStopped: null };
-      if (!this.#worker) this.#replaceWorker();
+      this.#work = { job, hear, end, lines: new Lines((lines) => hear({ kind: "output", lines })), ifStopped: null, seen: null };
+      if (!this.#worker || (this.#taintedBy && this.#taintedBy !== JSON.stringify(job.files))) this.#replaceWorker();
       else if (this.#isReady) this.#begin(this.#work);
     });
   }
@@ -52,8 +63,7 @@ export class Python {
   /** End the job, whatever it does. If it has begun, its worker ends with it. */
   stop(): void {
     if (!this.#work) return;
-    const isSilent = this.#isReady && performance.now() - this.#lastHeard > SILENT;
-    this.#end(only(isSilent ? STOPPED_IN_C : (this.#work.ifStopped ?? STOPPED)));
+    this.#end(only(stopped(this.#work, performance.now() - this.#lastHeard > SILENT)));
     if (this.#isReady) this.#replaceWorker();
   }
 
@@ -77,7 +87,7 @@ export class Python {
   #replaceWorker(): void {
     this.#worker?.terminate();
     this.#worker = this.#spare ?? this.#start();
-    this.#spare = null;
+    this.#spare = this.#taintedBy = null;
     this.#goOn();
   }
 
@@ -112,6 +122,13 @@ export class Python {
       case "case": return this.#work?.hear(report);
       case "if stopped":
         if (this.#work) this.#work.ifStopped = report.verdict;
+        return;
+      case "seen":
+        if (this.#work) this.#work.seen = report.place;
+        return;
+      case "tainted":
+        this.#taintedBy = JSON.stringify(this.#work?.job.files);
+        this.#spare ??= this.#start();
         return;
       case "done":
         this.#end(report.outcome);

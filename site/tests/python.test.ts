@@ -1,0 +1,127 @@
+/** Python in the page: what it says is true, and whatever a program does, the next one runs. */
+
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, before, test } from "node:test";
+import type { Browser } from "playwright-core";
+import { launch, PROJECT, serve, SITE, type Server } from "./browser.js";
+import { LAPTOP, Student } from "./student.js";
+
+const SUBJECT = "--lecture 0 --algorithm D --devices 2";
+const RUN = `${SUBJECT} --type async --seed 1`;
+const PATIENCE = { timeout: 300_000 };
+
+let browser: Browser;
+let server: Server;
+let student: Student;
+
+before(async () => {
+  [browser, server] = await Promise.all([launch(), serve({ course: SITE })]);
+  student = await Student.visit(await browser.newContext({ viewport: LAPTOP }), `${server.address}course/#lecture=0`);
+});
+after(async () => {
+  await browser?.close();
+  server?.close();
+});
+
+/** Return a program whose device does some lines. The first of them is line 4. */
+const device = (...lines: string[]) =>
+  ["from emulators.Device import Device", "class D(Device):", "    def run(self):", ...lines.map((line) => `        ${line}`), ""].join("\n");
+
+/** Run a program; return verdict and advice. */
+async function run(program: string, command = RUN): Promise<string> {
+  await student.write(program);
+  await student.type(command);
+  return student.text("#said");
+}
+
+const log = () => student.text("#output");
+const waitFor = (selector: string, hasText: RegExp) => student.page.locator(selector, { hasText }).waitFor({ state: "attached", ...PATIENCE });
+
+/** Run a program until the log has a text, then stop it; return verdict and advice. */
+async function stop(program: string, printed: RegExp, command = RUN, milliseconds = 0): Promise<string> {
+  await student.write(program);
+  await student.begin(command);
+  await waitFor("#output", printed);
+  await student.page.waitForTimeout(milliseconds);
+  await student.press("#stop");
+  return student.text("#said");
+}
+
+test("a run prints what it does outside, also with numbers beyond 32 bits", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "site-"));
+  const program = device("import random, time", "time.sleep(random.random())",
+    "print('drawn', self.index, random.sample(range(2**32), 2), random.randrange(2**64), hash(('a', 2**40)))");
+  writeFileSync(join(folder, "demo.py"), program);
+  const outside = execFileSync("python3", ["exercise_runner.py", "--exercises", folder, ...RUN.split(" ")], { cwd: PROJECT, encoding: "utf8" });
+  await run(program);
+  assert.deepEqual((await log()).match(/^drawn.*/gm), outside.match(/^drawn.*/gm) ?? "nothing");
+});
+
+test("after an edit an error quotes the line as it is now", async () => {
+  await run(device("self.first"));
+  await run(device("self.other"));
+  assert.match(await log(), /line 4, in run\s+self\.other/);
+});
+
+test("an error inside the library names the line of the program", async () => {
+  await run(device("import json", "json.dumps({1})"));
+  assert.match(await log(), /at exercises\/demo\.py, line 5, in run\s+json\.dumps/);
+});
+
+test("a device may wait in the middle of a generator", async () => {
+  assert.match(await run(device("next(self.medium.wait_for_next_round() or 1 for _ in 'a')")), /^Finished/);
+});
+
+for (const [what, line, sentence] of [
+  ["deep recursion", "self.run()", /RecursionError/],
+  ["a breakpoint", "breakpoint()", /^Finished.*no debugger, so the breakpoint in line 4 does nothing/],
+  ["input", "input()", /input\(\) does not work inside a device/],
+  ["a missing package", "import numpy", /No module named 'numpy'.*do without it/],
+  ["a package that is installed elsewhere", "import cryptography", /only be done on a computer that has the course/],
+  ["too much memory", "[0] * 10**9", /MemoryError.*about 1 GB/],
+  ["a length beyond 32 bits", "len(range(2**32))", /OverflowError.*32 bits/],
+] as const)
+  test(`${what} gets a sentence`, async () => {
+    const said = await run(device(line));
+    assert.match(said, sentence);
+    assert.doesNotMatch(`${said}\n${await log()}`, /pip install|Traceback/);
+  });
+
+test("real processes are refused in a sentence", async () => {
+  assert.match(await student.type(`${SUBJECT} --type process`), /^--type process needs an installation[^\n]*$/);
+});
+
+test("a flood of lines is shortened, and its end is kept", async () => {
+  await run(device("for number in range(10_000): print('line', self.index, number)"), `${RUN} --show-all`);
+  assert.match(await log(), /line 0 0\n[^]*more lines[^]*line 1 9999\n/);
+});
+
+for (const [command, progress] of [["explore", /\d states/], ["stress", /\d runs?\b/]] as const)
+  test(`${command} shows how far it is`, async () => {
+    await student.begin(`${command} --lecture 4 --algorithm SuzukiKasami --devices 4 --budget 2`);
+    await waitFor("#doing", progress);
+    await student.waitForEnd();
+  });
+
+test("the settings that a program makes do not reach the next", async () => {
+  const show = "import logging, sys; logging.basicConfig(format='%(message)s in style STYLE'); logging.warning(sys.getrecursionlimit())";
+  await run(device("import sys; sys.setrecursionlimit(777)", show.replace("STYLE", "A")));
+  assert.match(await log(), /777 in style A/);
+  assert.match(await stop(device(show.replace("STYLE", "B"), "print('last', end='')", "while True: pass"), /last/),
+    /^Stopped in line 6 of demo\.py, which ran on/);
+  assert.match(await log(), /1000 in style B/);
+});
+
+test("Stop names the line of a call that never returns, also while the file is loaded", async () => {
+  assert.match(await stop("print('before')\nsum(range(10**13))\n", /before/, RUN, 200), /line 2 of demo\.py/);
+});
+
+test("after Stop the next program runs, and one that ends Python gets a sentence", async () => {
+  const program = device("import sys; sys.setrecursionlimit(10**6)", "class Node:", "    def __repr__(self): return repr([self])", "repr(Node())");
+  assert.match(await run(program), /recursion/i);
+  assert.deepEqual(student.errors, []);
+});
