@@ -100,11 +100,15 @@ test("a flood of lines is shortened, and its end is kept", async () => {
   assert.match(await log(), /line 0 0\n[^]*more lines[^]*line 1 9999\n/);
 });
 
-for (const [command, progress] of [["explore", /\d states/], ["stress", /\d runs?\b/]] as const)
+for (const [command, limit, progress] of [["explore", "--states 150", /\d states/], ["stress", "--runs 30", /\d of 30 runs/]] as const)
   test(`${command} shows how far it is`, async () => {
-    await student.begin(`${command} --lecture 4 --algorithm SuzukiKasami --devices 4 --budget 2`);
-    await waitFor("#doing", progress);
-    await student.waitForEnd();
+    const shown = await student.page.evaluateHandle(() => {
+      const [doing, texts] = [document.getElementById("doing")!, [] as string[]];
+      new MutationObserver(() => texts.push(doing.textContent!)).observe(doing, { childList: true });
+      return texts;
+    });
+    await student.type(`${command} --lecture 4 --algorithm SuzukiKasami --devices 4 --budget 300 ${limit}`);
+    assert.match((await shown.jsonValue()).join("\n"), progress);
   });
 
 test("the settings that a program makes do not reach the next", async () => {

@@ -196,7 +196,7 @@ class Narrator(Observer):
         """End the step at hand when its device waits."""
         if item is None or self._run is None:
             return
-        if isinstance(item, Task):
+        if isinstance(item, Task) and item.owner is not None:
             self.scene.stirred.add(item.owner.index)
             scheduler = self._run.scheduler
             if scheduler.interrupted and item in scheduler.ready:  # it is stepped
@@ -310,7 +310,7 @@ class Narrator(Observer):
         """Bring the scene up to date; the acting device stands at the line of its message."""
         assert self._run is not None
         scene, task, seen = self.scene, self._run.scheduler.task(), {}
-        running = None if task is None else task.owner.index
+        running = None if task is None or task.owner is None else task.owner.index
         with beside_run(self._run.scheduler):
             if step is not None and step.look is not None and step.sends_more:
                 seen[actor] = step.look

@@ -42,7 +42,7 @@ def test_an_error_quotes_the_line_as_it_is_after_an_edit_of_the_same_length(capf
     run("self.first")
     capfd.readouterr()
     run("self.other")
-    log = capfd.readouterr().out
+    log = "".join(capfd.readouterr())
     assert "self.other" in log
     assert "first" not in log
 
@@ -95,7 +95,7 @@ def test_a_breakpoint_gets_a_sentence_and_the_program_goes_on(capfd):
 
 def test_a_thread_that_the_file_itself_starts_is_no_fault_of_the_framework():
     starter = "import threading\nthreading.Thread(target=int).start()\n"
-    assert run("pass", f"pass\n{starter}")[0]["tone"] == "good"
+    assert run(f"pass\n{starter}")[0]["text"].startswith("Finished")
 
 
 @pytest.mark.skipif(sys.version_info < (3, 12), reason="needs sys.monitoring, as a browser has")
