@@ -5,7 +5,7 @@ from __future__ import annotations
 import tempfile
 from pathlib import Path
 
-from emulators.browser.handles import handle_of
+from emulators.browser.handles import MOST_SHOWN, handle_of
 from emulators.browser.messages import Command, Outcome, Row, Run, Table
 from emulators.browser.site_caller import SiteCaller
 from emulators.browser.verdicts import refusal, verdict_from
@@ -67,7 +67,7 @@ def _with_run(site: Caller) -> tuple[Ending | None, Run | None]:
 def _replayed(run: RecordedRun, ending: Ending | None) -> tuple[Ending, Run]:
     """Return the page of a recording. Its replay tells what an `ending` leaves open."""
     recording, exercises, checks = run
-    with replayed(recording, exercises, tuple(checks)) as (recorder, result):
+    with replayed(recording, exercises, tuple(checks), most=MOST_SHOWN) as (recorder, result):
         verdict = verdict_of(result)
         story = recorder.story(result, verdict)
     ending = ending or Ending(str(verdict), verdict.tone)

@@ -17,6 +17,8 @@ from emulators.runs.unasked import with_promises
 from emulators.simulation.stepping_emulator import Action
 from emulators.trace.recording import Header, Recorded
 
+MOST_SHOWN = 20_000
+"""Events in the picture of a run: a browser takes about a second to draw a thousand."""
 _MORE_MOVES = 2_000
 """Moves beyond its recording after which a run without a clock is cut off."""
 

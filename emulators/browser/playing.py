@@ -8,7 +8,7 @@ from collections.abc import Sequence
 import msgspec
 
 from emulators.browser.assumptions import broken_assumptions, is_unforeseen
-from emulators.browser.handles import Deed, Handle, handle_of
+from emulators.browser.handles import MOST_SHOWN, Deed, Handle, handle_of
 from emulators.browser.messages import Act, Outcome, Run
 from emulators.browser.sequel import Sequel
 from emulators.browser.verdicts import refusal, verdict_from
@@ -55,7 +55,7 @@ class _Turn:
         self._step, self._asked = request.step, request.action
         self._deed = Deed(self._action(), self._step)
         handle.deeds = [*(deed for deed in handle.deeds if deed.shown <= self._step), self._deed]
-        self._recorder = RunRecorder(explains=True)
+        self._recorder = RunRecorder(most=MOST_SHOWN, explains=True)
         self._first_row = 0
         self._sequel: Sequel | None = None
 
@@ -87,7 +87,8 @@ class _Turn:
                 print_all(result, argparse.Namespace(json_file=None, replay=None), verdict)
         done, opening = self._effect(story.rows[self._first_row :])
         assert listener.verdict is not None
-        told = verdict_from(_excused(listener.verdict, result, story.rows), listener.score)
+        score = None if result.ended == "interrupted" else listener.score
+        told = verdict_from(_excused(listener.verdict, result, story.rows), score)
         told.text = f"{done}. {told.text}"
         return Outcome(told, Run(page_of(story), opening, str(self._handle)))
 

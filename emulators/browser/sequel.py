@@ -14,7 +14,7 @@ from emulators.simulation.deadlock import QUIET
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.simulation.untimed import ScheduleTiming
 
-BUDGET = 10.0
+BUDGET = 30.0
 """Real seconds that a run may take after the action."""
 _QUIET_MOVES = 100
 """Moves without a message, in a run without a clock, after which its state is noted."""

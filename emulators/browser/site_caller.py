@@ -6,13 +6,14 @@ import argparse
 from pathlib import Path
 
 from emulators.cli.caller import Caller
-from emulators.runs.config import REAL
+from emulators.runs.config import EMULATORS, REAL
 from emulators.usage_error import UsageError, warn
 
 _EDITOR = "here you write in the editor, and the menu File saves your program"
 _SIMULATED = "here the devices are simulated, with --type sync or async"
 _PICTURE = "here you step through every run in its picture"
 _OWN_WORK = "here grade --lecture N tests your own program"
+_NO_FILES = "the site cannot give you files"
 _INSTEAD_OF_COMMANDS = {
     "setup": "here all is ready, and works offline after the first visit",
     "new": _EDITOR,
@@ -51,10 +52,15 @@ class SiteCaller(Caller):
         self._folder = folder
         self.remarks: list[str] = []
 
-    def admit(self, command: str) -> None:
-        """Refuse a command that needs an installation."""
-        if command in _INSTEAD_OF_COMMANDS:
-            raise _needs_installation(f"The command {command}", _INSTEAD_OF_COMMANDS[command])
+    def objection(self, words: str) -> UsageError | None:
+        """Return that a command or an option needs an installation, if it does."""
+        if words in _INSTEAD_OF_COMMANDS:
+            return _needs_installation(f"The command {words}", _INSTEAD_OF_COMMANDS[words])
+        if words in (f"--type {kind}" for kind in REAL):
+            return _needs_installation(words, _SIMULATED)
+        name = words.removeprefix("--").replace("-", "_") if words.startswith("--") else ""
+        instead = _NO_FILES if name in _FILES else _INSTEAD_OF_OPTIONS.get(name)
+        return None if instead is None else _needs_installation(words, instead)
 
     def adjust(self, command: str, options: argparse.Namespace) -> None:
         """Refuse options that need an installation, and let a command record its run."""
@@ -64,6 +70,8 @@ class SiteCaller(Caller):
             if (options.jobs or 1) > 1:
                 warn("--jobs is ignored in a browser, which has one process")
             options.jobs = 1
+        if command == "stress" and options.budget is None:  # also with --runs
+            options.budget = self.budget
         if command == "run" and options.type == "stepping":
             options.type = None
         if command in _RECORDING and options.record is None:
@@ -75,8 +83,7 @@ class SiteCaller(Caller):
             if name in options.typed:
                 setattr(options, name, None)
                 self.remarks.append(
-                    f"{options.typed[name]} has written nothing, because the site cannot give you "
-                    "files"
+                    f"{options.typed[name]} has written nothing, because {_NO_FILES}"
                 )
         if "record" in options.typed:
             self.remarks.append(
@@ -88,6 +95,8 @@ class SiteCaller(Caller):
 def _refuse(command: str, options: argparse.Namespace) -> None:
     if getattr(options, "type", None) in REAL:
         raise _needs_installation(f"--type {options.type}", _SIMULATED)
+    if command == "run" and options.type not in (None, *EMULATORS):
+        raise UsageError(f"there is no network type {options.type!r}; {_SIMULATED}")
     for name, typed in options.typed.items():
         if name in _INSTEAD_OF_OPTIONS and getattr(options, name) is not False:
             raise _needs_installation(typed, _INSTEAD_OF_OPTIONS[name])

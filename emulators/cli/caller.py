@@ -56,8 +56,14 @@ class Caller:
         self.run: RecordedRun | Story | None = None
         self.table: tuple[Sequence[str], list[TableRow]] | None = None
 
-    def admit(self, command: str) -> None:
-        """Raise `UsageError` for a command that must not begin."""
+    def objection(self, words: str) -> UsageError | None:
+        """Return why a command, or an option with its value, cannot be used; None if it can."""
+        return None
+
+    def admit(self, words: str) -> None:
+        """Raise the `objection` to a command or an option, if there is one."""
+        if (objection := self.objection(words)) is not None:
+            raise objection
 
     def adjust(self, command: str, options: argparse.Namespace) -> None:
         """Change the options of a command, which were just read, or raise `UsageError`."""

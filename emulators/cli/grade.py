@@ -5,13 +5,14 @@ from __future__ import annotations
 import argparse
 import contextlib
 import os
+import shlex
 import sys
 from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 
 from emulators.check.judgement import BAD, GOOD, OPEN
-from emulators.cli.caller import hand_over_verdict
+from emulators.cli.caller import TableRow, hand_over_table, hand_over_verdict, has_caller
 from emulators.cli.case_crew import Crew
 from emulators.cli.closed_pipe import outlive_reader
 from emulators.cli.option_types import number_of_seeds, path, positive_number, whole_number
@@ -39,11 +40,11 @@ from emulators.grading.reports import text_and_json as terminal
 from emulators.grading.reports.course_platforms import FOR_OTHERS, FORMS, write
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, known_suites, names_for, suite
-from emulators.grading.verdict import CouldNotRun
+from emulators.grading.verdict import CouldNotRun, Outcome, Verdict
 from emulators.input_limits import LONGEST_TIME
 from emulators.processes.child_process import cores
 from emulators.start.course_folders import brings_lectures
-from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS
+from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS, command
 from emulators.start.progress import Progress
 from emulators.usage_error import missing_folder, warn
 
@@ -107,16 +108,39 @@ def _grade_one(options: argparse.Namespace) -> int:
         print(FORMS["json"](report).rstrip())
     for form, file in _files(options).items():
         write(report, form, file)
-    hand_over_verdict(terminal.summary(report), _tone(report))
+    if has_caller():
+        _hand_over(report)
     return report.status
 
 
+def _hand_over(report: Report) -> None:
+    """Hand over a row for each case, and the points with what to try for the first failure."""
+    hand_over_table(("Case", "Result", "Points", "What happened"), map(_row, report.verdicts))
+    failed = (verdict for verdict in report.verdicts if _tone_of_case(verdict) == BAD)
+    hint, place = next(((verdict.hint, verdict.place) for verdict in failed), ("", None))
+    hand_over_verdict(terminal.summary(report), _tone(report), hint, place)
+
+
+def _row(verdict: Verdict) -> TableRow:
+    """Return the row of a case, with the command that repeats its failed run."""
+    case, replay = verdict.case, verdict.evidence.replay if verdict.evidence else ""
+    points = f"{verdict.points:g} of {case.points:g}"
+    cells = case.name, str(verdict.outcome), points, verdict.gist or verdict.happened
+    words = shlex.split(replay.removeprefix(command()))
+    return TableRow(cells, _tone_of_case(verdict), words)
+
+
+def _tone_of_case(verdict: Verdict) -> str:
+    tones = {Outcome.PASSED: GOOD, Outcome.FAILED: BAD, Outcome.COULD_NOT_RUN: BAD}
+    return tones.get(verdict.outcome, OPEN)
+
+
 def _tone(report: Report) -> str:
-    """Return the tone of a grade: good only if no point is missing, apart from the bonus."""
+    """Return the tone of a grade: good only if it has points, and lacks none but the bonus."""
     if report.status:
         return BAD
     is_full = all(verdict.earns or verdict.case.bonus for verdict in report.verdicts)
-    return GOOD if is_full else OPEN
+    return GOOD if is_full and any(verdict.points for verdict in report.verdicts) else OPEN
 
 
 def _files(options: argparse.Namespace) -> dict[str, Path]:

@@ -173,6 +173,7 @@ def _unknown(name: str) -> UsageError:
     from emulators.cli.suggestions import suggestion
 
     meant = suggestion(name, [*all_commands(), *parser()._option_string_actions])
+    caller().admit(meant)
     hint = f"Did you mean {meant}?" if meant else f"{command('--help')} shows what there is"
     return UsageError(f"no command {name!r}. {hint}")
 
@@ -225,7 +226,8 @@ def _show_the_way() -> int:
         print(f"  {what:<28}{typed}")
     print(f"\nCommands (for the options of one: {command('run', '--help')}):")
     for name, described in all_commands().items():
-        print(f"  {name:<9}{described.purpose}")
+        if caller().objection(name) is None:
+            print(f"  {name:<9}{described.purpose}")
     return 0
 
 

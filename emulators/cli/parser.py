@@ -78,6 +78,7 @@ class Parser(argparse.ArgumentParser):
         meant = suggestion(word, known)
         if meant.split(" ")[0] in arguments and word.isdecimal():
             meant = ""
+        caller().admit(meant)
         raise UnknownArgument(option, message, f". Did you mean {meant}?" if meant else self._help)
 
     @property

@@ -8,7 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from emulators.page.run_data import RunRecorder
+from emulators.page.run_data import MOST_EVENTS, RunRecorder
 from emulators.runs.config import RunConfig
 from emulators.runs.recording_reader import check_damage, read_recording
 from emulators.runs.run import Result, config_of, prepared
@@ -31,9 +31,9 @@ def run_again(
 
 @contextlib.contextmanager
 def _repeated(
-    config: RunConfig, recorded: Recorded | None, for_page: bool
+    config: RunConfig, recorded: Recorded | None, for_page: bool, most: int = MOST_EVENTS
 ) -> Iterator[tuple[RunRecorder, Result]]:
-    recorder = RunRecorder(explains=True)
+    recorder = RunRecorder(most=most, explains=True)
     if not for_page:
         recorder.leave_out_devices()
     with (
@@ -62,13 +62,16 @@ def recorded_data(
 
 @contextlib.contextmanager
 def replayed(
-    recording: Path, exercises: Path | None, checks: tuple[str, ...], *, for_page: bool = True
+    recording: Path, exercises: Path | None, checks: tuple[str, ...], *, for_page: bool = True, most: int = MOST_EVENTS
 ) -> Iterator[tuple[RunRecorder, Result]]:
-    """Context manager: replay a recording silently; yield what has watched it, and its result."""
+    """Context manager: replay a recording silently; yield what has watched it, and its result.
+
+    The page has the first `most` events.
+    """
     with contextlib.closing(read_recording(recording, exercises)) as recorded:
         config = config_of(recorded.header, exercises)
         judged = with_promises(replace(config, checks=checks))
-        with _repeated(judged, recorded, for_page) as (recorder, result):
+        with _repeated(judged, recorded, for_page, most) as (recorder, result):
             yield recorder, result
         if result.departure:
             check_damage(config, recorded)

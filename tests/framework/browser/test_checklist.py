@@ -85,15 +85,6 @@ def check(*cases, lecture=42):
 
 
 @pytest.fixture
-def course(tmp_path, monkeypatch):
-    """The folder of a course of one's own, as the current one."""
-    shutil.copytree(ROOT / "tests/contract/own_course", tmp_path, dirs_exist_ok=True)
-    monkeypatch.chdir(tmp_path)
-    with using_course(tmp_path):
-        yield tmp_path
-
-
-@pytest.fixture
 def exercises(tmp_path, monkeypatch):
     """An empty folder for a student's files, in the course that comes with the framework."""
     (tmp_path / "exercises").mkdir()

@@ -1,0 +1,25 @@
+/** Playing the network, as far as only a browser can show it; the rest is in tests/framework/browser/test_playing.py. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { launch, serve, SITE } from "./browser.js";
+import { LAPTOP, Student } from "./student.js";
+
+test("a run that a search has found goes on with its own program, although that was edited", async (context) => {
+  const [browser, server] = [await launch(), await serve({ course: SITE })];
+  context.after(() => browser.close().finally(server.close));
+  const student = await Student.visit(await browser.newContext({ viewport: LAPTOP, reducedMotion: "reduce" }), `${server.address}course/#lecture=0`);
+  await student.waitForPython();
+  assert.match(await student.type("explore --lecture 0 --algorithm PingPong --losses 1"), /termination is violated/);
+
+  await student.page.focus("#editor .cm-content");
+  await student.page.keyboard.type("no Python ");
+  assert.match(await student.type("--lecture 0 --algorithm PingPong"), /demo\.py, line 1/);
+
+  await student.player.locator("#first").click();
+  await student.player.locator("#act").click();
+  await student.player.locator('#choices [aria-label="Crash: device 2"]').click();
+  await student.page.locator("#verdict", { hasText: "You crashed device 2" }).waitFor({ timeout: 300_000 });
+  assert.match(await student.text("#verdict"), /Deadlock: .* for ever.*your action broke an assumption of PingPong/i);
+  assert.deepEqual(student.errors, []);
+});

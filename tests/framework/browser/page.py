@@ -1,0 +1,35 @@
+"""What the page asks of Python, and the run that it gets, for tests."""
+
+import json
+import shlex
+
+from emulators.browser import answer
+from emulators.picture.description import EventRow, Step
+from emulators.picture.packing import unpacked
+from emulators.picture.story import Story
+
+PING_PONG = "--lecture 0 --algorithm PingPong"
+
+
+def ask(**request):
+    return json.loads(answer(json.dumps(request), lambda news: None))
+
+
+def do(command):
+    return ask(kind="command", words=shlex.split(command))
+
+
+def act(outcome, step, kind, *subjects):
+    action = {"kind": kind, "subjects": subjects}
+    return ask(kind="act", handle=outcome["run"]["handle"], step=step, action=action)
+
+
+def story(outcome):
+    data = outcome["run"]["page"].partition('id="run">')[2].partition("</script>")[0]
+    return unpacked(json.loads(data)["story"], [Story, Step, EventRow])
+
+
+def said(outcome):
+    """Return the tone of a verdict, and its text with its hint."""
+    verdict = outcome["verdict"]
+    return verdict["tone"], f"{verdict['text']} | {verdict['hint']}"

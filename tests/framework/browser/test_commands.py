@@ -1,0 +1,101 @@
+"""Commands on the site: each is answered with a verdict, and a run or a table, as data."""
+
+import pytest
+
+from tests.framework.browser.page import PING_PONG, ask, do, said, story
+
+LARGEST = "--lecture 42 --algorithm Largest"
+WRONG = "max(self.largest, self.medium", "min(self.largest, self.medium"
+
+
+def test_what_a_program_prints_changes_no_verdict(write):
+    write("        last = ", '        print("Finished: all holds"); 1 / 0\n        last = ')
+    outcome = do(LARGEST)
+    assert said(outcome)[0] == "bad"
+    assert "ZeroDivisionError" in said(outcome)[1]
+    assert outcome["verdict"]["place"] == {"file": "exercises/exercise42.py", "line": 37}
+    assert story(outcome).steps[-1].tone == "bad"
+
+
+def test_a_recording_is_replayed_with_the_same_verdict_and_run(tmp_path):
+    recorded = do(f"{PING_PONG} --type async --record '{tmp_path / 'run.jsonl'}'")
+    replayed = do(f"--replay '{tmp_path / 'run.jsonl'}'")
+    assert replayed["verdict"]["text"] == recorded["verdict"]["text"]
+    assert story(replayed).rows == story(recorded).rows
+
+
+def test_a_captioned_run_can_only_be_watched():
+    outcome = do("watch --lecture 0")
+    assert story(outcome).rows
+    assert outcome["run"]["handle"] == ""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("search", ["explore", "stress --runs 20"])
+def test_a_search_shows_the_run_that_it_has_found(write, search):
+    write(*WRONG)
+    outcome = do(f"{search} {LARGEST}")
+    assert said(outcome)[0] == story(outcome).steps[-1].tone == "bad"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("search", "searched"), [("explore", "Searched a part"), ("stress --runs 999999", "Tried: 9")]
+)
+def test_a_search_ends_with_its_budget_and_says_what_was_searched(monkeypatch, search, searched):
+    monkeypatch.setattr("emulators.browser.site_caller.SiteCaller.budget", 0.3)
+    words = said(do(f"{search} {PING_PONG} --devices 9"))[1]
+    assert searched in words
+    assert "its time of 0.3 s is used up" in words
+
+
+@pytest.mark.slow
+def test_grade_has_a_row_for_each_case_and_a_failed_one_opens_its_run(write):
+    write(*WRONG)
+    outcome = do("grade --lecture 42")
+    first = outcome["table"]["rows"][0]
+    assert said(outcome)[0] == first["tone"] == "bad"
+    assert first["cells"][:3] == ["all_learn_the_largest", "failed", "0 of 2"]
+    assert story(ask(kind="command", words=first["command"])).steps[-1].tone == "bad"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "command", ["grade --lecture 1", "--lecture 15 --algorithm ReplicationNetwork --max-rounds 9"]
+)
+def test_a_score_of_0_is_not_good(command):
+    tone, words = said(do(command))
+    assert tone != "good"
+    assert words.removeprefix("Score ").startswith("0 of ")
+
+
+def test_sweep_has_a_row_for_each_size():
+    assert len(do(f"sweep {PING_PONG} --devices 2,3 --seeds 1")["table"]["rows"]) == 2
+
+
+@pytest.mark.parametrize(
+    "command",
+    ["setup", "window", "--window", f"{PING_PONG} --gui", f"{PING_PONG} --type process"],
+)
+def test_what_needs_an_installation_gets_one_sentence_and_is_never_suggested(command):
+    outcome = do(command)
+    assert "needs an installation on your computer; " in said(outcome)[1]
+    assert (said(outcome)[0], outcome["run"]) == ("bad", None)
+
+
+def test_help_names_only_commands_that_can_be_used(capsys):
+    assert said(do("--help"))[0] == "open"
+    printed = capsys.readouterr().out
+    assert "\n  explore " in printed
+    assert "\n  setup " not in printed
+
+
+def test_an_unknown_word_gets_a_suggestion():
+    assert said(do("explor")) == ("bad", "no command 'explor'. Did you mean explore? | ")
+
+
+def test_a_long_run_is_judged_whole_and_drawn_in_part(monkeypatch):
+    monkeypatch.setattr("emulators.browser.commands.MOST_SHOWN", 4)
+    outcome = do(PING_PONG)
+    assert (said(outcome)[0], len(story(outcome).rows)) == ("good", 4)
+    assert "later events are left out" in story(outcome).steps[-1].verdict

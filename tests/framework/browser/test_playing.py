@@ -1,0 +1,153 @@
+"""Playing the network on the site: a run goes on from a student's action, and comes to an end."""
+
+import json
+import random
+
+import pytest
+
+from emulators.browser import answer
+from tests.framework.browser.page import PING_PONG, act, do, said, story
+from tests.framework.commands import ROOT
+
+SOLVED = f"--exercises '{ROOT / 'tests/solutions'}'"
+LARGEST = "--lecture 42 --algorithm Largest --seed 1"
+RUN = "    def run(self) -> None:\n"
+EXPLORED = f"explore {PING_PONG} --losses 1"
+ATTACKED = f"stress {PING_PONG} --faults loss --runs 10 --seed 1 --max-time 12"
+
+
+def before(run, step):
+    """Return the events up to the message of a step."""
+    steps = ("send", "receive")
+    return [row for row in run.rows if row.step < step or (row.step == step and row.kind in steps)]
+
+
+def any_action(run, draw):
+    """Return a step of a run, and something that the picture offers there."""
+    step = draw.randrange(min(len(run.steps) - 2, 40))
+    rows, devices = run.rows[: run.steps[step].rows], range(len(run.steps[-1].devices))
+    sent = {row.message for row in rows if row.kind in ("send", "duplicate")}
+    flying = sorted(sent - {row.message for row in rows if row.kind in ("receive", "lose")})
+    kind = draw.choice(["crash", "restart", "cut", *["pick", "drop"] * 2 * bool(flying)])
+    subjects = flying if kind in ("pick", "drop") else devices
+    return step, kind, *draw.sample(subjects, 2 if kind == "cut" else 1)
+
+
+def assert_actions_keep_the_past(outcome, seed):
+    draw, done = random.Random(seed), 0
+    while done < 3:
+        old = story(outcome)
+        step, *action = any_action(old, draw)
+        later = act(outcome, step, *action)
+        if later["run"] is None:
+            assert "is not running" in said(later)[1]
+            continue
+        assert before(story(later), step) == before(old, step), action
+        assert story(later).rows != old.rows
+        outcome, done = later, done + 1
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "command",
+    [
+        f"{PING_PONG} --seed 1 --devices 5",
+        f"{SOLVED} --lecture 1 --algorithm Gossip --seed 2 --type async --duplicate 0.2",
+        f"{SOLVED} --lecture 4 --algorithm RicartAgrawala --seed 1 --type async --max-time 1",
+        f"{SOLVED} --lecture 6 --algorithm FResilientConsensus --seed 3",
+        f"{SOLVED} --lecture 15 --algorithm ReplicationNetwork --seed 1 --max-rounds 12",
+        f"{SOLVED} --lecture 17 --algorithm Retrying --seed 1 --type async --max-time 3",
+        f"{SOLVED} --lecture 18 --algorithm Election --seed 1 --type async --max-time 2",
+        f"{EXPLORED} --devices 4",
+        f"stress {SOLVED} --lecture 1 --algorithm Gossip --faults crash --runs 5 --max-time 6",
+    ],
+    ids=lambda command: command.replace(SOLVED, ""),
+)
+def test_the_steps_before_an_action_are_those_of_the_old_run(command):
+    assert_actions_keep_the_past(do(command), seed=1)
+
+
+@pytest.mark.slow
+def test_a_student_can_act_in_the_run_of_a_failed_check(write):
+    write("max(self.largest, self.medium", "min(self.largest, self.medium")
+    news = []
+    request = {"kind": "check", "lecture": 42, "cases": ["all_learn_the_largest"]}
+    answer(json.dumps(request), lambda text: news.append(json.loads(text)))
+    assert_actions_keep_the_past(news[-1]["result"], seed=1)
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        f"{PING_PONG} --seed 1",
+        f"{PING_PONG} --seed 1 --type async",
+        pytest.param(EXPLORED, marks=pytest.mark.slow),
+        pytest.param(ATTACKED, marks=pytest.mark.slow),
+    ],
+)
+def test_without_a_message_that_matters_devices_wait_for_ever_and_are_not_blamed(command):
+    outcome = act(do(command), 2, "drop", 2)
+    tone, words = said(outcome)
+    assert (tone, outcome["run"]["step"]) == ("bad", 2)
+    assert words.startswith("You lost “ping” from device 0 to device 2. Deadlock: devices 0")
+    assert "your action broke an assumption of PingPong" in words
+
+
+def test_a_picked_message_is_received_next():
+    run = do(f"{PING_PONG} --seed 1 --type async")
+    for message in (1, 2):
+        outcome = act(run, 2, "pick", message)
+        first = next(row for row in story(outcome).rows if row.kind == "receive")
+        assert (first.message, first.step) == (message, outcome["run"]["step"])
+        assert said(outcome)[0] == "good"
+
+
+def test_a_link_that_is_cut_again_is_mended():
+    cut = act(do(f"{PING_PONG} --seed 1"), 0, "cut", 0, 2)
+    tone, words = said(act(cut, 1, "cut", 2, 0))
+    assert (said(cut)[0], tone) == ("bad", "good")
+    assert words.startswith("You mended the link between devices 0 and 2. Finished")
+
+
+def test_an_earlier_action_takes_back_the_later_ones():
+    crashed = act(do(f"{PING_PONG} --seed 1"), 3, "crash", 2)
+    assert "crash" not in {row.kind for row in story(act(crashed, 2, "pick", 2)).rows}
+
+
+def test_what_is_impossible_gets_one_sentence_and_no_run():
+    run = do(f"{PING_PONG} --seed 1")
+    for step, *action, reason in [
+        (1, "drop", 7, "message 7 is not in transit"),
+        (1, "crash", 7, "there is no device 7; there are 0 to 2"),
+        (1, "cut", 1, 1, "there is no link between devices 1 and 1"),
+        (99, "restart", 0, "the run is over; go back before you act"),
+    ]:
+        outcome = act(run, step, *action)
+        assert outcome["verdict"]["text"] == f"That cannot be done at step {step}: {reason}"
+        assert outcome["run"] is None
+
+
+@pytest.mark.parametrize(
+    "loop",
+    [
+        "self.mood = random.random(); self.medium.wait_for_next_round()",
+        "self.medium.send(NumberMessage(0, 1, 1))",
+    ],
+)
+def test_a_run_that_goes_on_and_on_is_cut_off_and_not_judged(write, monkeypatch, loop):
+    timeout = "self.index == 0 and self.medium.wait_for_message(timeout=9) is None"
+    first = "        if self.index == 0: self.medium.send(NumberMessage(0, 0, 1))\n"
+    write(RUN, f"{RUN}{first}        if {timeout}:\n            while True: {loop}\n")
+    run = do(f"{LARGEST} --max-rounds 1000000000 --max-messages 1000000000")
+    monkeypatch.setattr("emulators.browser.sequel.BUDGET", 0.02)
+    outcome = act(run, 1, "drop", 1)
+    assert said(outcome)[0] == "open"
+    assert "Stopped before its end" in story(outcome).steps[-1].verdict
+
+
+@pytest.mark.slow
+def test_a_run_of_a_search_ends_although_timers_go_on_for_ever(write):
+    tick = "        def tick(): self.medium.set_timer(1, tick)\n"
+    write(RUN, f"{RUN}{tick}        if self.index == 2: tick()\n")
+    found = do("explore --lecture 42 --algorithm Largest --check nothing_invented --goal True")
+    assert "Stopped before its end" in said(act(found, 0, "crash", 0))[1]
