@@ -80,9 +80,10 @@ def _of_faults(
     if model.most_losses is not None and losses > model.most_losses:
         yield f"at most {model.most_losses} of the messages can be lost"
     outages = [*_outages(rows, result.emulator.scheduler.now)]
+    changes = [row.kind for row in rows if row.kind in ("partition", "heal")]
     if model.longest_outage is not None and max(outages, default=0) > ticks(model.longest_outage):
         yield f"a cut link, or a device that restarts, is back within {model.longest_outage:g} s"
-    elif "cut" in kinds and sum((row.kind == "partition") - (row.kind == "heal") for row in rows):
+    elif "cut" in kinds and changes.count("partition") > changes.count("heal"):
         yield "a cut link is mended at some time"
     last = max(action.step for action in actions)
     time = max((row.time for row in rows if row.step <= last), default=0)

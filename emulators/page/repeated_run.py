@@ -62,7 +62,12 @@ def recorded_data(
 
 @contextlib.contextmanager
 def replayed(
-    recording: Path, exercises: Path | None, checks: tuple[str, ...], *, for_page: bool = True, most: int = MOST_EVENTS
+    recording: Path,
+    exercises: Path | None,
+    checks: tuple[str, ...],
+    *,
+    for_page: bool = True,
+    most: int = MOST_EVENTS,
 ) -> Iterator[tuple[RunRecorder, Result]]:
     """Context manager: replay a recording silently; yield what has watched it, and its result.
 

@@ -14,7 +14,7 @@ test("a run that a search has found goes on with its own program, although that 
 
   await student.page.focus("#editor .cm-content");
   await student.page.keyboard.type("no Python ");
-  assert.match(await student.type("--lecture 0 --algorithm PingPong"), /demo\.py, line 1/);
+  assert.match(await student.type("--lecture 0 --algorithm PingPong"), /invalid syntax/);
 
   await student.player.locator("#first").click();
   await student.player.locator("#act").click();
