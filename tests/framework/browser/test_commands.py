@@ -98,4 +98,4 @@ def test_a_long_run_is_judged_whole_and_drawn_in_part(monkeypatch):
     monkeypatch.setattr("emulators.browser.commands.MOST_SHOWN", 4)
     outcome = do(PING_PONG)
     assert (said(outcome)[0], len(story(outcome).rows)) == ("good", 4)
-    assert "later events are left out" in story(outcome).steps[-1].verdict
+    assert "later events are left out" in story(outcome).steps[-1].detail
