@@ -31,7 +31,7 @@ _PLACE = '<script id="edition"></script>'
 _ADDRESS = re.compile(r'(?:(?<= src=")|(?<= href="))[^"]+')
 _LENGTH = 16
 """How much of a digest is in an address or a name."""
-_OF_RELEASE = {"example.html", "pyodide.mjs", "pyodide.asm.mjs"}
+_OF_RELEASE = {"example.html", "pyodide.mjs", "pyodide.asm.mjs", "pictures/draw_runs.py"}
 
 
 def page_files(given: Mapping[str, bytes]) -> dict[str, bytes]:
@@ -47,7 +47,7 @@ def edition_files(course: Mapping[str, object], files: Mapping[str, bytes]) -> d
     script = f"self.EDITION={_in_script({'name': name, 'files': digests})};"
     addresses = {file: f"{file}?{(digests[file] or name)[:_LENGTH]}" for file in digests}
     return {
-        **{file: content for file, content in files.items() if file not in _NAMING},
+        **{file: _marked(file, files[file]) for file in files if file not in _NAMING},
         _WORKER: script.encode() + files[_WORKER],
         _INDEX: _page(files[_INDEX].decode(), script, addresses).encode(),
         _MARK: msgspec.json.encode({"version": name, "edition": name, **course}),
@@ -56,6 +56,11 @@ def edition_files(course: Mapping[str, object], files: Mapping[str, bytes]) -> d
 
 def _digest(content: bytes) -> str:
     return base64.urlsafe_b64encode(hashlib.sha256(content).digest()).decode()
+
+
+def _marked(file: str, content: bytes) -> bytes:
+    """Return a file; a page gets its digest as a comment, which stays if a server adds to it."""
+    return content + f"<!--{_digest(content)}-->".encode() if file.endswith(".html") else content
 
 
 def _in_script(value: object) -> str:

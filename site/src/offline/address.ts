@@ -1,7 +1,7 @@
 /** The addresses of the files of an edition. */
 
 /** An edition, as `emulators/handout/site_edition.py` writes it: its name, and the digest of each file.
- * A file without a digest has the name of the edition in its text. */
+ * A file without a digest has the name of the edition in its text. A page has its digest there, because some servers add to pages. */
 export interface Edition { name: string; files: Record<string, string> }
 
 /** The folder of the site. */

@@ -1,7 +1,8 @@
-/** The first script of the page, and part of it: leaves an edition that is out of date, and says why a page cannot start. */
+/** The first script of the page, and part of it: asks early for what is shown first, leaves an edition that is out of date,
+ * and says why a page cannot start. */
 
 import { hasServiceWorker, ownEdition } from "./address.js";
-import { DETOUR, detour, editionNamed, mendCode, published } from "./server.js";
+import { DETOUR, detour, download, editionNamed, mendCode, published } from "./server.js";
 
 const visited = new URL(location.href);
 
@@ -22,6 +23,15 @@ async function goToNewest(): Promise<void> {
   location.replace(detour(visited.href));
 }
 
+/** Bring the course and its first lecture into the browser's cache, before the editor and Python fill the line. */
+function fetchAhead(): void {
+  const { files } = ownEdition();
+  const numbers = Object.keys(files).flatMap((file) => /^lectures\/(\d+)\.json$/.exec(file)?.[1] ?? []).map(Number);
+  const number = new URLSearchParams(visited.hash.slice(1)).get("lecture") ?? Math.min(...numbers);
+  for (const file of ["course.json", `lectures/${number}.json`, `lectures/${number}.html`])
+    if (file in files) download(file).catch(() => undefined);
+}
+
 function failed({ target }: Event): void {
   if (document.body?.dataset.ready || (target !== window && !(target instanceof HTMLScriptElement))) return;
   if (target === window) return void mendCode();
@@ -37,6 +47,7 @@ if (location.protocol === "file:") {
   addEventListener("DOMContentLoaded", () => say("A browser cannot run the course from a folder: put the folder on a web server, and open its address."));
 } else {
   addEventListener("error", failed, true);
+  if (!hasServiceWorker()) fetchAhead();
   if (visited.searchParams.has(DETOUR)) {
     visited.searchParams.delete(DETOUR);
     history.replaceState(null, "", visited);

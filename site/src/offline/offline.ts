@@ -1,9 +1,10 @@
 /** Service worker: answers from the stored edition, so that the site works without a network. */
 
 import { addressOf, ROOT } from "./address.js";
+import { kept } from "./files.js";
 import { isReleaseAtWork, noteReplaced, releasedFile, removeReleased } from "./released.js";
 import { detour, fetchAnew } from "./server.js";
-import { isOutOfDate, keepOnly, kept, type Stored, stored, storeNewest } from "./store.js";
+import { isOutOfDate, keepOnly, type Stored, stored, storeNewest } from "./store.js";
 
 interface WorkerEvent extends MessageEvent<string> {
   waitUntil(work: Promise<unknown>): void;

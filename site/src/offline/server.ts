@@ -38,8 +38,9 @@ export const fetchAnew = (file: string): Promise<Response> => fetched(`${ROOT}${
 /** Fetch a file, and fail if it is not that of the edition. */
 async function checked(address: string, cache: RequestCache, file: string, edition: Edition): Promise<Response> {
   const digest = edition.files[file];
-  const response = await fetched(address, { cache, integrity: digest ? `sha256-${digest.replaceAll("-", "+").replaceAll("_", "/")}` : "" });
-  if (digest === "" && !(await response.clone().text()).includes(edition.name)) throw new Error(`${file} is of another edition`);
+  if (digest && !file.endsWith(".html")) return fetched(address, { cache, integrity: `sha256-${digest.replaceAll("-", "+").replaceAll("_", "/")}` });
+  const response = await fetched(address, { cache });
+  if (!(await response.clone().text()).includes(digest || edition.name)) throw new Error(`${file} is of another edition`);
   return response;
 }
 

@@ -1,7 +1,7 @@
 /** The store of the service worker: one whole edition, which gives way to the next when that is whole too. */
 
 import { addressOf, type Edition, ROOT } from "./address.js";
-import { CACHE } from "./files.js";
+import { CACHE, kept } from "./files.js";
 import { download, editionNamed, fetchAnew, isByHand, published } from "./server.js";
 
 /** The edition that visits get. `behindSince` is when the server first had another one that could not be stored. */
@@ -13,7 +13,6 @@ const DOWNLOADS_AT_ONCE = 4;
 /** An upload takes less. After that, a quota or a server that alters files must not keep a student behind. */
 const MILLISECONDS_BEHIND = 60 * 60 * 1000;
 
-export const kept = (address: string): Promise<Response | undefined> => caches.match(address, { cacheName: CACHE }).catch(() => undefined);
 export const stored = async (): Promise<Stored | undefined> => (await kept(RECORD))?.json();
 export const isOutOfDate = ({ behindSince }: Stored): boolean => Date.now() - (behindSince ?? Infinity) > MILLISECONDS_BEHIND;
 

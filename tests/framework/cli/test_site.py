@@ -86,3 +86,18 @@ def test_a_mistake_in_the_controls_of_a_lecture_is_one_line(tmp_path):
     course = own_course(tmp_path / "own")
     (course / "lectures/lecture43_ring/site.toml").write_text("[[field]]\nlabel = 3")
     assert "site.toml: Expected `str`" in refusal("site", tmp_path / "site", "--course", course)
+
+
+@pytest.mark.slow
+def test_writing_over_a_site_of_the_release_removes_only_what_was_its_own(written, tmp_path):
+    obsolete = ["example.html", "pyodide.mjs", "pyodide.asm.mjs", "pictures/lectures/old.svg"]
+    own = ["CNAME", "slides/1.html", "pictures/teacher.png"]
+    site = tmp_path / "site"
+    for name in obsolete + own:
+        (site / name).parent.mkdir(parents=True, exist_ok=True)
+        (site / name).write_text("earlier")
+    (site / "course.json").write_text('{"text": "![](pictures/lectures/old.svg)"}')
+    (site / "files.json").write_text(json.dumps(["./", *obsolete, *own]))
+    files = written("--lectures", 0)
+    assert {name for name in files if files[name] == b"earlier"} == set(own)
+    assert not (site / "pictures/lectures").exists()
