@@ -40,8 +40,8 @@ async function replaceReleased(): Promise<void> {
 }
 
 /** Store the newest edition, if it can be had whole, and then go on. Two service workers take turns. */
-function store<Result>(then: (newest: Stored) => Promise<Result>): Promise<Result | null> {
-  return navigator.locks.request(ROOT, () => storeNewest().then(then)).catch(() => null);
+async function store<Result>(then: (newest: Stored) => Promise<Result>): Promise<Result | null> {
+  return await navigator.locks.request(ROOT, () => storeNewest().then(then)).catch(() => null);
 }
 
 /** Return the page of the stored edition, or else the server's. */
