@@ -67,7 +67,8 @@ def _with_run(site: Caller) -> tuple[Ending | None, Run | None]:
 def _replayed(run: RecordedRun, ending: Ending | None) -> tuple[Ending, Run]:
     """Return the page of a recording. Its replay tells what an `ending` leaves open."""
     recording, exercises, checks = run
-    with replayed(recording, exercises, tuple(checks), most=MOST_SHOWN) as (recorder, result):
+    repeated = replayed(recording, exercises, tuple(checks), most=MOST_SHOWN, only_exercise=True)
+    with repeated as (recorder, result):
         verdict = verdict_of(result)
         story = recorder.story(result, verdict)
     ending = ending or Ending(str(verdict), verdict.tone)

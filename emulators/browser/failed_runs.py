@@ -50,7 +50,8 @@ def failed_run(evidence: Evidence, happened: str, file: Path) -> tuple[Run | Non
         handle = watched(evidence.config, recorder)[1]
         story = recorder.story_with(replace(evidence.violation, hint=""))  # the site says it
     elif evidence.recording is not None:  # a search has found it
-        with replayed(evidence.recording, file.parent, evidence.checks) as (recorder, result):
+        replay = replayed(evidence.recording, file.parent, evidence.checks, only_exercise=True)
+        with replay as (recorder, result):
             story = recorder.story(result)
             if story.steps[-1].failure is None:
                 story = recorder.story_with(Violation("", "", happened, at_end=True))
@@ -64,7 +65,7 @@ def failed_run(evidence: Evidence, happened: str, file: Path) -> tuple[Run | Non
 
 def watched(config: RunConfig, recorder: RunRecorder) -> tuple[GradedRun, str]:
     """Do a run before a recorder that sees no code of the suite; return it and its handle."""
-    recorder.show_only(exercise_file(config).parent)
+    recorder.show_only(exercise_file(config))
     with TemporaryDirectory() as folder:
         recording = Path(folder, "run.jsonl")
         run = graded_run(config, record=recording, recorder=recorder)

@@ -20,6 +20,7 @@ from emulators.errors import DEADLOCK
 from emulators.page.html_page import page_of
 from emulators.page.run_data import RunRecorder, about_run
 from emulators.picture.description import EventRow
+from emulators.runs.config import exercise_file
 from emulators.runs.prepared_run import Result, prepared
 from emulators.simulation.stepping_emulator import LINK, Action, SteppingEmulator
 from emulators.start.progress import Progress
@@ -72,6 +73,7 @@ class _Turn:
         """Do the run; return it with what was done, and how it ends now."""
         config, listener = self._handle.config(), Caller()
         prepare_data(config)
+        self._recorder.show_only(exercise_file(config))
         with prepared(config, observers=[self._recorder], quiet=True) as run:
             emulator = run.emulator
             assert isinstance(emulator, SteppingEmulator)

@@ -56,7 +56,7 @@ def notebook_html(emulator: Simulation) -> str:
         emulator.properties = own
     style = "width: 100%; height: 640px; border: 0"
     return (
-        f'<iframe sandbox="allow-scripts" name="alone" title="The run, step by step" '
+        f'<iframe sandbox="allow-scripts" title="The run, step by step" '
         f'style="{style}" srcdoc="{html.escape(page(data))}"></iframe>'
     )
 

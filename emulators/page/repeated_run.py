@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from emulators.page.run_data import MOST_EVENTS, RunRecorder
-from emulators.runs.config import RunConfig
+from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.recording_reader import check_damage, read_recording
 from emulators.runs.run import Result, config_of, prepared
 from emulators.runs.stepper import without_output
@@ -31,11 +31,17 @@ def run_again(
 
 @contextlib.contextmanager
 def _repeated(
-    config: RunConfig, recorded: Recorded | None, for_page: bool, most: int = MOST_EVENTS
+    config: RunConfig,
+    recorded: Recorded | None,
+    for_page: bool,
+    most: int = MOST_EVENTS,
+    only_exercise: bool = False,
 ) -> Iterator[tuple[RunRecorder, Result]]:
     recorder = RunRecorder(most=most, explains=True)
     if not for_page:
         recorder.leave_out_devices()
+    if only_exercise:
+        recorder.show_only(exercise_file(config))
     with (
         without_output(),
         rare_garbage_collection(),
@@ -68,15 +74,17 @@ def replayed(
     *,
     for_page: bool = True,
     most: int = MOST_EVENTS,
+    only_exercise: bool = False,
 ) -> Iterator[tuple[RunRecorder, Result]]:
     """Context manager: replay a recording silently; yield what has watched it, and its result.
 
-    The page has the first `most` events.
+    The page has the first `most` events. With `only_exercise` a device stands at a line of the
+    exercise, also while given code runs.
     """
     with contextlib.closing(read_recording(recording, exercises)) as recorded:
         config = config_of(recorded.header, exercises)
         judged = with_promises(replace(config, checks=checks))
-        with _repeated(judged, recorded, for_page, most) as (recorder, result):
+        with _repeated(judged, recorded, for_page, most, only_exercise) as (recorder, result):
             yield recorder, result
         if result.departure:
             check_damage(config, recorded)

@@ -65,10 +65,12 @@ class RunRecorder(Observer):
         """Keep only what a diagram or a table of the events needs, which takes much less time."""
         self._narrator.closely, self._is_playable = (lambda number: number == 0), False
 
-    def show_only(self, *folders: Path) -> None:
-        """Leave out the code and the local variables of all files but those in some folders."""
-        shown = {folder.resolve() for folder in folders}
-        self._narrator.looks.is_shown = cache(lambda file: Path(file).parent.resolve() in shown)
+    def show_only(self, *paths: Path) -> None:
+        """Leave out the code and the local variables of all but some files or folders."""
+        shown = {path.resolve() for path in paths}
+        self._narrator.looks.is_shown = cache(
+            lambda file: Path(file).resolve() in shown or Path(file).parent.resolve() in shown
+        )
 
     def on_event(self, event: RawEvent) -> None:
         """Add an event to the story."""

@@ -16,8 +16,8 @@ export interface Opening { step: number | null; blamed: LineMark | null; canAct:
 export type ToPlayer = { kind: "busy"; isBusy: boolean } | { kind: "focus" };
 
 export type FromPlayer =
-  /** The first picture is on the screen. */
-  | { kind: "drawn" }
+  /** The first picture is on the screen, with so many devices. */
+  | { kind: "drawn"; devices: number }
   | { kind: "moved"; mark: LineMark | null }
   | { kind: "act"; step: number; action: Action; view: string }
   /** Ctrl+Enter, which is the site's key. */

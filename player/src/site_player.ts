@@ -70,8 +70,10 @@ export class SitePlayer extends Player {
     // A frame may learn its size only after this script has run, and then no `resize` tells it.
     new ResizeObserver(() => { this.showLights(); this.show(); }).observe(document.body);
     addEventListener("message", ({ data, source }) => { if (source === parent) this.hear(data); });
-    this.goToStep(this.opening.step ?? this.story.start);
-    requestAnimationFrame(() => requestAnimationFrame(() => tell({ kind: "drawn" })));
+    const { start, steps, captions } = this.story;
+    const isTold = this.opening.plays || captions.length > 0; // else the end has the whole diagram
+    this.goToStep(this.opening.step ?? (start || isTold ? start : steps.at(-1)!.number));
+    requestAnimationFrame(() => requestAnimationFrame(() => tell({ kind: "drawn", devices: this.step.devices.length })));
     if (this.opening.plays && !matchMedia("(prefers-reduced-motion: reduce)").matches) this.play(true);
   }
 

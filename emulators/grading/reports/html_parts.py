@@ -21,7 +21,6 @@ const play = () => {
     run.played = true;
     const frame = document.createElement("iframe");
     frame.title = "The run, step by step";
-    frame.name = "alone";
     frame.setAttribute("sandbox", "allow-scripts");
     frame.srcdoc = player.replace(">DATA<", () => `>${run.textContent}<`);
     run.after(frame);

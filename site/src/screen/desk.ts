@@ -119,7 +119,7 @@ export class Desk {
     if (run) {
       this.#shown = { run, files };
       get("stage").style.visibility = "";
-      this.#stage.show(run);
+      this.#stage.show(run, mark);
     } else this.#kept = mark;
     this.#mark(mark, files);
     if (run || !(this.#shown || this.#lecture.watch)) return "";

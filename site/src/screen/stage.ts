@@ -91,8 +91,10 @@ export class Stage {
 
   /** Take a message of the frame. Its page is made where a student's program runs, so nothing is taken on trust. */
   private hear(message: FromPlayer | null): void {
-    if (message?.kind === "drawn") this.uncover();
-    else if (message?.kind === "moved" && (message.mark === null || isMark(message.mark))) this.listener.moved(message.mark);
+    if (message?.kind === "drawn") {
+      this.place.classList.toggle("crowded", message.devices > 4);
+      this.uncover();
+    } else if (message?.kind === "moved" && (message.mark === null || isMark(message.mark))) this.listener.moved(message.mark);
     else if (message?.kind === "enter" && document.activeElement === this.frame)
       dispatchEvent(new KeyboardEvent("keydown", { key: "Enter", ctrlKey: true, shiftKey: message.shiftKey === true, cancelable: true }));
     else if (message?.kind === "act" && this.canAct && !this.isBusy && isCount(message.step) && isAction(message.action)) {
