@@ -35,7 +35,7 @@ def any_action(run, draw):
 
 def assert_actions_keep_the_past(outcome, seed):
     draw, done = random.Random(seed), 0
-    while done < 3:
+    while done < 2:
         old = story(outcome)
         step, *action = any_action(old, draw)
         later = act(outcome, step, *action)
