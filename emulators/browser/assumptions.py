@@ -34,12 +34,22 @@ def broken_assumptions(result: Result, rows: Sequence[EventRow]) -> Iterator[str
     kinds = {action.kind for action in config.actions}
     if channel := _overtaken(result, rows):
         yield "messages from device {} to device {} keep their order".format(*channel)
-    is_timed = config.declared.in_rounds or model.longest_delay is not None
-    if is_timed and ("pick" in kinds or config.plan is not None):
-        yield "no message is held back for another"
+    if "pick" in kinds or config.plan is not None:
+        bound = model.longest_delay
+        if config.declared.in_rounds or bound == 0:
+            yield "no message is held back for another"
+        elif bound is not None and _longest_delay(rows) > ticks(bound):
+            yield f"no message takes longer than {bound:g} s"
     survived = {kind for kind in kinds if _FAULTS.get(kind) in model.faults}
     if survived:
         yield from _of_faults(model, survived, result, rows)
+
+
+def _longest_delay(rows: Sequence[EventRow]) -> int:
+    """Return the most ticks that have passed between the sending of a message and its receipt."""
+    sent = {row.message: row.time for row in rows if row.kind == "send"}
+    received = (row for row in rows if row.kind == "receive" and row.message in sent)
+    return max((row.time - sent[row.message] for row in received), default=0)
 
 
 def _overtaken(result: Result, rows: Sequence[EventRow]) -> tuple[int, int] | None:

@@ -161,6 +161,7 @@ class _Checklist:
         text = f"All {len(asked)} checks pass." if len(asked) > 1 else "The check passes."
         verdicts = (known[case.name] for case in asked if case.name in known)
         tested = [verdict.case for verdict in verdicts if verdict.outcome is graded.Outcome.PASSED]
-        names = dict.fromkeys(submission.name_of(case.algorithm) for case in tested)
-        said = [f"Checked: {listed(names)}" if names else "", submission.remark]
-        return Verdict(text, GOOD, " ".join(map(sentence, filter(None, said))))
+        own = {case.algorithm: submission.name_of(case.algorithm) for case in tested}
+        said = [f"Checked: {listed(dict.fromkeys(own.values()))}."] if own else []
+        said += [f"Your {own[name]} stands in for {name}." for name in own if own[name] != name]
+        return Verdict(text, GOOD, " ".join(said))

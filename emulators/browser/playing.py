@@ -91,7 +91,7 @@ class _Turn:
         assert listener.verdict is not None
         score = None if result.ended == "interrupted" else listener.score
         told = verdict_from(_excused(listener.verdict, result, story.rows), score)
-        told.text = f"{done}. {told.text}"
+        told.text = f"{done}. At the end: {told.text}"
         return Outcome(told, Run(page_of(story), opening, str(self._handle)))
 
     def _before(self, action: Action, emulator: SteppingEmulator) -> None:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from emulators.course.catalog import current_course
 from emulators.course.device_classes import find_algorithms
 from emulators.start.course_folders import SUITES
-from emulators.start.file_locations import command
+from emulators.start.file_locations import IN_BROWSER, command
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterator
@@ -121,4 +121,5 @@ def _usual(lecture: Lecture, found: list[str]) -> str:
 
 def used_up(budget: float) -> str:
     """Return the hint for a search that has found nothing in so many seconds."""
-    return f"its time of {budget:g} s is used up; with --budget {3 * budget:g} it searches longer"
+    more = f"--budget {3 * budget:g}{' in the command below the log' if IN_BROWSER else ''}"
+    return f"its time of {budget:g} s is used up; with {more} it searches longer"

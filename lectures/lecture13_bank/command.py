@@ -9,7 +9,7 @@ from emulators.cli.option_types import path
 from emulators.cli.parser import Parser
 from emulators.cli.run import run
 from emulators.cli.run_options import STATUSES, add_options_of_run
-from emulators.start.file_locations import command
+from emulators.start.file_locations import IN_BROWSER, command
 from emulators.usage_error import UsageError
 
 
@@ -24,7 +24,8 @@ def main(arguments: list[str]) -> int:
     parser.set_defaults(exercises=program, lecture=13, algorithm="Bank", type="process", quiet=True)
     options = parser.read(arguments)
     if options.exercises == program and not program.is_dir():
-        own = command("--lecture", 13, "--algorithm", "Bank", "--type", "process")
+        network = "async" if IN_BROWSER else "process"
+        own = command("--lecture", 13, "--algorithm", "Bank", "--type", network)
         raise UsageError(f"the finished bank is a solution, and not in this copy; run yours: {own}")
     options.script = options.script or options.file
     if options.script is None and options.json_file and options.json_file.suffix != ".json":

@@ -12,6 +12,9 @@ import { Player } from "./player";
 import type { Action, FromPlayer, Opening, ToPlayer } from "./site_messages";
 import { Tour } from "./tour";
 
+/** A diagram has room for so many messages, so none of them is folded away. */
+const FEW_MESSAGES = 8;
+
 /** The sizes that the words above the pictures try, before they take more room. The style sheet has the least. */
 const SCALES = [1, 0.9, 0.8, 0.7, 0.6];
 
@@ -54,6 +57,7 @@ export class SitePlayer extends Player {
     Object.assign(this.view, JSON.parse(opening.view || "{}"));
     this.view.hasList &&= opening.canAct;
     [this.selected, this.list.device] = [this.view.selected, this.view.listed];
+    if (story.arrows.length <= FEW_MESSAGES) this.spacetime.unfoldFailures();
     find("h1").title = document.title;
     find("#act").hidden = !opening.canAct || !this.last;
     document.body.classList.toggle("failing", story.steps.some((step) => step.failure));

@@ -10,6 +10,7 @@ import type { Run } from "./run";
 export class SpaceTimeView {
   private isWhole = false;
   private isUnfolded = false;
+  private opensUnfolded = false;
   private em = 16;
   private shown?: [step: Step, selected: number, causes: boolean, together: boolean];
   private diagram?: Diagram;
@@ -31,6 +32,11 @@ export class SpaceTimeView {
     });
   }
 
+  /** Let failures open with all messages, and not only with those that lead to them. */
+  unfoldFailures(): void {
+    this.isUnfolded = this.opensUnfolded = true;
+  }
+
   /** Unfold a failure; else make the run so far fit, or go back from there. */
   toggleWhole(): void {
     if (this.diagram?.grid.isFitted) this.isUnfolded = true;
@@ -43,9 +49,9 @@ export class SpaceTimeView {
     const { story } = this.run, focus = focusOf(step);
     const em = this.em = emOf(width, height, parseFloat(getComputedStyle(this.svg).fontSize));
     this.shown = [step, selected, causes, together];
-    this.isUnfolded &&= !!focus;
+    if (!focus) this.isUnfolded = this.opensUnfolded;
     const relation = causes ? relationTo(this.run, step.event) : null;
-    const viewport = { width: width / em, height: height / em, first: step.rows, column: COLUMN, is_unfolded: this.isUnfolded };
+    const viewport = { width: width / em, height: height / em, first: step.rows, column: COLUMN, is_unfolded: this.isUnfolded && !!focus };
     const room = Math.max(1, viewport.width - gridOf(story, step, viewport, selected, !!relation).left - AFTER);
     if (this.isWhole) viewport.column = Math.min(COLUMN, room / step.rows);
     viewport.first = Math.max(0, (focus ? Math.max(...focus.rows) + 1 : step.rows) - room / viewport.column);

@@ -95,6 +95,15 @@ describe("without Python", () => {
     assert.ok(await page.$eval("#editor .cm-scroller", (lines) => lines.scrollWidth <= lines.clientWidth));
   });
 
+  test("lines that come at once, as from the keyboard of a phone, change no others", async () => {
+    await student.write(TEMPLATE);
+    await page.click("#editor .cm-content");
+    await page.keyboard.press("Control+End");
+    await page.keyboard.insertText("a = 1\n\nb = 2\n");
+    assert.ok(await page.evaluate((text) => Object.values(localStorage).some((kept) => kept.includes(JSON.stringify(text).slice(1, -1)) || kept === text),
+      `${TEMPLATE}a = 1\n\nb = 2\n`));
+  });
+
   test("the text of the lecture takes the place of the picture, and gives it back", async () => {
     await page.click("#read");
     assert.match(await page.innerText("#text h1"), /Lecture 1/);
@@ -177,6 +186,11 @@ describe("a student of lecture 1", () => {
     assert.match(await student.text("#task-title"), /^1b\./);
   });
 
+  test("has left the verdict and the algorithm of the last task behind", async () => {
+    assert.equal(await tone("#verdict"), "");
+    assert.match(await student.text("#chosen-options"), /^RingGossip/);
+  });
+
   test("gets full points", async () => {
     await student.press("#points");
     assert.match(await student.text("#points"), /^11 of 11 points/);
@@ -195,6 +209,6 @@ describe("a student of lecture 1", () => {
     await page.click("#editor .cm-content");
     await page.keyboard.type("#");
     assert.equal(await tone("#points"), "");
-    assert.match(await student.text("#checklist"), /passed before your edit/);
+    assert.match(await student.text("#checklist"), /passed before edit/);
   });
 });

@@ -38,12 +38,15 @@ from emulators.picture.telling.state import with_locals_of
 from emulators.picture.telling.student_calls import StudentCalls, beside_run, of_program, stack
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
+from emulators.start.file_locations import IN_BROWSER
 from emulators.trace.events import Observer, RawEvent
 
 _MOST_HANDLED = 40
 """Steps of one device in a row up to which it is traced."""
 _AT_CHANNELS = frozenset({"lose", "duplicate", "delay", "corrupt", "pick"})
-_LEFT_OUT = "Marks, state and code are left out this late in a run; the window shows them"
+_LEFT_OUT = "Marks, state and code are left out this late in a run" + (
+    "" if IN_BROWSER else "; the window shows them"
+)
 _MARKS_ONLY = "State and code are left out by now"
 _BEGINNING = (Part("Nothing has happened yet"),)
 

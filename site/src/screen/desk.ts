@@ -6,7 +6,7 @@ import type { Action, Job, News, Outcome, Request, Run, Verdict } from "../pytho
 import { isSupported, Python } from "../python/python.js";
 import type { Code, Mark } from "./code.js";
 import { Log } from "./log.js";
-import { hintOf, say, showTable, showWorking } from "./report.js";
+import { hintOf, say, sentence, showTable, showWorking } from "./report.js";
 import { Stage } from "./stage.js";
 import { revealRun, unfold } from "./views.js";
 
@@ -63,9 +63,20 @@ export class Desk {
     this.#mark(null, {});
     showTable(null, () => undefined);
     get("stage").style.visibility = watch ? "" : "hidden";
-    if (!watch) return say("Your runs will be shown here.", null);
-    say("An example.", null, [], "Your own runs will take its place.");
-    this.#stage.watch(watch, true);
+    this.#introduce();
+    if (watch) this.#stage.watch(watch, true);
+  }
+
+  /** Take back what was said of the student's run, since that was about another task. */
+  forgetVerdict(): void {
+    if (!this.#isBusy) this.#introduce();
+  }
+
+  /** Say what the picture shows. */
+  #introduce(): void {
+    if (this.#shown) say("Your last run.", null);
+    else if (this.#lecture.watch) say("An example.", null, [], "Your own runs will take its place.");
+    else say("Your runs will be shown here.", null);
   }
 
   /** Return whether Python can take a request; if not, say why. */
@@ -80,6 +91,7 @@ export class Desk {
   async ask(request: Request, files: Files, title: string, hear: (news: News) => void = () => undefined): Promise<Outcome | null> {
     const lecture = this.#lecture;
     this.#isBusy = this.#stage.busy = true;
+    get("stage").classList.toggle("outdated", this.#shown !== null && request.kind !== "act");
     say(`${title} …`, null);
     showWorking(document.body.dataset.python === "loading" ? "It begins as soon as Python is loaded" : "");
     if (request.kind !== "act") this.#log.begin(request.kind === "command" ? request.words : []);
@@ -89,6 +101,7 @@ export class Desk {
       hear(news);
     });
     this.#isBusy = this.#stage.busy = false;
+    get("stage").classList.remove("outdated");
     showWorking(null);
     return lecture === this.#lecture ? outcome : null;
   }
@@ -103,14 +116,14 @@ export class Desk {
     if (!outcome) return;
     if (!isOfRow) showTable(outcome.table, (command) => this.do(command, true));
     if (!outcome.verdict && !outcome.run && !outcome.table) unfold("log", true);
-    this.tell(outcome, files);
+    this.tell(outcome, files, words.includes("--algorithm") ? `(${words[words.indexOf("--algorithm") + 1]})` : "");
   }
 
   /** Show an outcome that some files have had. */
-  tell({ verdict, run }: Outcome, files: Files): void {
+  tell({ verdict, run }: Outcome, files: Files, remark = ""): void {
     const { text, tone, hint, place }: Verdict = verdict ?? { text: "Done.", tone: "open", hint: "", place: null };
     const aside = this.draw(run, place && { place, note: tone === "bad" ? "it goes wrong here" : "it is about this line", isFailure: tone === "bad" }, files);
-    say(text, verdict && tone, [tone === "bad" ? hintOf(hint) : hint, aside]);
+    say(text, verdict && tone, [tone === "bad" ? hintOf(hint) : sentence(hint), aside], remark);
   }
 
   /** Show a run, if there is one, and mark a line; return words that say what else the picture shows. */
@@ -119,6 +132,7 @@ export class Desk {
     if (run) {
       this.#shown = { run, files };
       get("stage").style.visibility = "";
+      get("stage").classList.remove("outdated");
       this.#stage.show(run, mark);
     } else this.#kept = mark;
     this.#mark(mark, files);

@@ -44,6 +44,13 @@ const completions = (names: Names) => (context: CompletionContext) => {
 
 const reading = [basicSetup, python(), indentUnit.of("    "), look, syntaxHighlighting(colours), EditorView.lineWrapping, hangingIndent];
 
+/** Take several lines that come as typed text, as from the keyboard of a phone: left to the browser, other lines may be joined. */
+function insertLines({ inputType, data, isComposing }: InputEvent, view: EditorView): boolean {
+  if (inputType !== "insertText" || isComposing || !data || !/.\r?\n|\n./.test(data)) return false;
+  view.dispatch(view.state.replaceSelection(data), { scrollIntoView: true, userEvent: "input.paste" });
+  return true;
+}
+
 /** Return how much of an element is above the end of the screen, as on a phone, where a button lies over that end. */
 function heightInSight(element: HTMLElement): number {
   const end = innerHeight - (parseFloat(getComputedStyle(document.documentElement).scrollPaddingBottom) || 0);
@@ -61,6 +68,7 @@ export class Editor {
       autocompletion({ override: [completions(names), localCompletionSource, globalCompletion] }),
       pythonLanguage.data.of({ closeBrackets: { brackets: ["(", "[", "{", "'", '"'] } }),
       EditorView.contentAttributes.of({ "aria-label": "Program. To leave it, press Escape and then Tab", tabindex: "0" }),
+      EditorView.domEventHandlers({ beforeinput: insertLines }),
       EditorView.updateListener.of((update) => { if (update.docChanged) changed(); }),
     ];
     this.#view = new EditorView({ parent: place });

@@ -33,6 +33,7 @@ function control({ label, range: [least, most], value, names }: Field): HTMLElem
 export class Options {
   #lecture!: Lecture;
   #task: Task | undefined;
+  #program = "";
 
   constructor(private readonly run: (words: string[]) => void) {
     get("options").oninput = () => this.#summarize();
@@ -52,13 +53,13 @@ export class Options {
     this.offer(lecture.source);
   }
 
-  /** Offer the algorithms of a program. A new one is chosen if the task asks for it, or for none in particular. */
+  /** Offer the algorithms of a program, and that of the task. A new one is chosen unless the task's own is written. */
   offer(program: string): void {
     const list = get<HTMLSelectElement>("algorithm");
-    const [before, found] = [Array.from(list.options, ({ value }) => value), algorithmsIn(program, this.#lecture)];
+    const [task, written] = [this.#task, algorithmsIn(this.#program = program, this.#lecture)];
+    const [before, found] = [Array.from(list.options, ({ value }) => value), [...new Set([...written, task?.algorithm ?? ""])].filter(Boolean)];
     if (found.join() === before.join()) return;
-    const task = this.#task;
-    const added = found.findLast((name) => task && !before.includes(name) && (name === task.algorithm || !task.cases.length));
+    const added = written.findLast((name) => task && !before.includes(name) && !(task.cases.length && written.includes(task.algorithm)));
     const chosen = [added, list.value, task?.algorithm, this.#lecture.algorithm].find((name) => name && found.includes(name));
     list.replaceChildren(...found.map((name) => new Option(name, name, false, name === chosen)));
     this.#summarize();
@@ -66,6 +67,7 @@ export class Options {
 
   chooseFor(task: Task): void {
     this.#task = task;
+    this.offer(this.#program);
     this.take(new URLSearchParams({ algorithm: task.algorithm }));
   }
 

@@ -16,9 +16,14 @@ export function say(text: string | Node, tone: Tone | null, advice: (string | No
   get("said").scrollTop = 0;
 }
 
-/** Return what to try as a sentence of the advice. */
+/** Return a text with a full stop, and with a capital if it begins with a plain word. */
+export function sentence(text: string): string {
+  return text && text.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase()) + (/[.?!…]$/.test(text) ? "" : ".");
+}
+
+/** Return what to try as a part of the advice. */
 export function hintOf(text: string): string | Node {
-  return text && make("span", { className: "aside" }, `Hint: ${text}${/[.?!…]$/.test(text) ? "" : "."}`);
+  return text && make("span", { className: "aside" }, `Hint: ${sentence(text)}`);
 }
 
 /** Offer a button beside what was said. */

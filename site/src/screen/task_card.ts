@@ -64,14 +64,15 @@ export function showChecklist(task: Task, progress: Progress, activity: Activity
   get("checklist").querySelectorAll("button").forEach((row, index) => {
     const { name } = task.cases[index]!;
     const isTested = activity.testing === name;
-    const result = isTested || activity.waiting.has(name) ? undefined : known[name];
-    const isOld = result !== undefined && result.program !== program && result.state !== "blocked";
+    const last = known[name];
+    const isOld = last !== undefined && last.program !== program;
+    const result = isTested || activity.waiting.has(name) || (isOld && !["passed", "failed"].includes(last.state)) ? undefined : last;
     row.dataset.state = isTested ? "testing" : result?.state ?? "unknown";
     row.classList.toggle("old", isOld);
     row.setAttribute("aria-current", String(activity.opened === name));
     row.querySelector(".sign")!.textContent = isTested ? "" : result ? SIGNS[result.state] : "○";
     row.querySelector("small")!.textContent = isTested ? "checking …" : activity.waiting.has(name) ? "waits" : !result ? "not checked yet" :
-      isOld ? `${result.state} before your edit` : remark(name, result);
+      isOld ? `${result.state} before edit` : remark(name, result);
   });
 }
 

@@ -13,6 +13,8 @@ import { isPhone, revealRun } from "./views.js";
 
 export interface TaskEvents { chosen(task: Task): void; progressed(): void }
 
+const HANDING_IN = "To hand your program in, choose “Save as file” in the menu File.";
+
 export class Tasks {
   task!: Task;
   readonly #progress: Progress;
@@ -35,6 +37,7 @@ export class Tasks {
   }
 
   choose(task: Task): void {
+    if (this.isShown && this.task && task !== this.task) this.desk.forgetVerdict();
     this.task = task;
     this.#progress.choose(task);
     showTask(task, this.#progress, this.actions, (own) => this.#open(own), () => this.refresh());
@@ -116,7 +119,10 @@ export class Tasks {
       return;
     }
     this.#activity.opened = "";
-    this.desk.tell(outcome, files);
+    const [earned, most] = this.#progress.points(false);
+    const { verdict } = outcome;
+    const isFull = verdict?.tone === "good" && most > 0 && earned === most;
+    this.desk.tell(isFull ? { ...outcome, verdict: { ...verdict, hint: `${verdict.hint} ${HANDING_IN}` } } : outcome, files);
     const { tasks } = this.lecture;
     const next = tasks[tasks.indexOf(this.task) + 1];
     if (next && isWhole && !wrong && asked.length === this.task.cases.length) offer(`Next: task ${next.label}`, () => {
@@ -135,20 +141,19 @@ export class Tasks {
 
   /** Show the result of a case, with its run or else another one of the same program. */
   #explain(name: string, otherRun: Outcome["run"] = null): void {
-    const { result: { state, happened, hint, runs, lookedAt, place, run }, files } = this.#results.get(name)!;
+    const { result: { state, happened, hint, lookedAt, place, run }, files } = this.#results.get(name)!;
     const [own, task] = [this.#case(name), this.#progress.taskOf(name)];
-    const title = inline(own?.sentence ?? "The given code works as it did.");
-    if (task && task !== this.task) title.prepend(`Task ${task.label}: `);
+    const rule = inline(own?.sentence ?? "The given code works as it did.");
+    const ofOther = task === this.task ? "" : task ? `Task ${task.label}: ` : "Given code: ";
     this.#activity.opened = name;
     this.refresh();
     showOpenedRow();
     const isOld = files[`exercises/${this.lecture.file}`] !== this.desk.code?.text ? "This was before your last edit." : "";
-    if (state === "passed") return say(title, "good", [lookedAt && `Checked: ${lookedAt}.`, happened], isOld);
+    if (state === "passed") return say(ofOther + rule.textContent, "good", [lookedAt && `Checked: ${lookedAt}.`, happened], isOld);
     const mark = place && { place, note: state === "to do" ? "this is still to do" : "it goes wrong here", isFailure: state !== "to do" };
     const aside = this.desk.draw(run ?? otherRun, mark, files);
-    if (state === "to do") return say(`Not written yet: ${happened}`, "open", [hint, aside], isOld);
-    const remark = [run && runs && `(${runs}; the picture shows one)`, isOld].filter(Boolean).join(" ");
-    const advice = [happened, hintOf(hint), aside];
-    say(title, state === "blocked" ? "open" : "bad", advice, remark);
+    if (state === "to do") return say(`${ofOther}Not written yet: ${happened}`, "open", [hint, aside], isOld);
+    const remark = [ofOther && `The check: ${rule.textContent}`, isOld].filter(Boolean).join(" ");
+    say(ofOther + happened, state === "blocked" ? "open" : "bad", [hintOf(hint), aside], remark);
   }
 }

@@ -89,7 +89,7 @@ def test_without_a_message_that_matters_devices_wait_for_ever_and_are_not_blamed
     outcome = act(do(command), 2, "drop", 2)
     tone, words = said(outcome)
     assert (tone, outcome["run"]["step"]) == ("bad", 2)
-    assert words.startswith("You lost “ping” from device 0 to device 2. Deadlock: devices 0")
+    assert words.startswith("You lost “ping” from device 0 to device 2. At the end: Deadlock: devices 0")
     assert "your action broke an assumption of PingPong" in words
 
 
@@ -100,6 +100,15 @@ def test_a_picked_message_is_received_next():
         first = next(row for row in story(outcome).rows if row.kind == "receive")
         assert (first.message, first.step) == (message, outcome["run"]["step"])
         assert said(outcome)[0] == "good"
+
+
+def test_a_pick_within_the_delay_that_is_allowed_excuses_no_failure(tmp_path):
+    template = (ROOT / "exercises/exercise1.py").read_text("utf-8")
+    (tmp_path / "exercise1.py").write_text(template.replace("  todo(", "  print("), "utf-8")
+    run = do(f"--exercises '{tmp_path}' --lecture 1 --algorithm Gossip --seed 1 --type async")
+    tone, words = said(act(run, 2, "pick", 1))
+    assert tone == "bad"
+    assert "assum" not in words
 
 
 def test_a_link_that_is_cut_again_is_mended():
