@@ -208,8 +208,15 @@ def location_of_function(function: object) -> SourceLocation | None:
 def location_of_frame(
     frame: FrameType | None, is_given: IsGiven = nothing_given
 ) -> SourceLocation | None:
-    """Return the line of the student's code that a running or suspended function has reached."""
+    """Return the line of the student's code that a running function has reached."""
     return location_among(_lines_of_frame(frame), is_given)
+
+
+def location_of_frames(
+    frames: Iterable[FrameType], is_given: IsGiven = nothing_given
+) -> SourceLocation | None:
+    """Return the line of the student's code at which a function with these frames is suspended."""
+    return location_among(((frame.f_code, frame.f_lineno) for frame in frames), is_given)
 
 
 def location_of_method(

@@ -607,7 +607,7 @@ class IsolatedDevice(EmulatorStub):
     def source_line(self) -> SourceLocation | None:
         """The line of the student's code at which a device stands that will not be continued."""
         coroutine = self.main.coroutine
-        return errors.location_of_frame(coroutine.frame()) if coroutine else None
+        return errors.location_of_frames(coroutine.frames()) if coroutine else None
 
 
 class LazyInbox:

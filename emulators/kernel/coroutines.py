@@ -44,7 +44,10 @@ class Coroutine(Protocol):
         """Return the stack frame at which the function is suspended, or None."""
 
     def frames(self) -> Iterable[FrameType]:
-        """Return all stack frames of the suspended function, the innermost first."""
+        """Return all stack frames of the suspended function, the innermost first.
+
+        In a browser this is the only way to them: to follow `f_back` from `frame` can end Python.
+        """
 
 
 class CoroutineBackend(Protocol):

@@ -20,7 +20,7 @@ from emulators.errors import (
     IsGiven,
     SourceLocation,
     StudentError,
-    location_of_frame,
+    location_of_frames,
     nothing_given,
 )
 from emulators.kernel.coroutines import CoroutineBackend
@@ -391,8 +391,8 @@ class Simulation(EmulatorStub):
     def place(self, port: Port, is_given: IsGiven = nothing_given) -> SourceLocation | None:
         """Return the line of the student's code at which a suspended device waits."""
         task = port.main
-        frame = task.coroutine.frame() if task and task.coroutine else None
-        return location_of_frame(frame, is_given)
+        frames = task.coroutine.frames() if task and task.coroutine else ()
+        return location_of_frames(frames, is_given)
 
     # -- results
 

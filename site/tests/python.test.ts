@@ -12,7 +12,7 @@ import { LAPTOP, Student } from "./student.js";
 
 const SUBJECT = "--lecture 0 --algorithm D --devices 2";
 const RUN = `${SUBJECT} --type async --seed 1`;
-const PATIENCE = { timeout: 300_000 };
+const PATIENCE = { timeout: 120_000 };
 
 let browser: Browser;
 let server: Server;
@@ -39,13 +39,13 @@ async function run(program: string, command = RUN): Promise<string> {
 }
 
 const log = () => student.text("#output");
-const waitFor = (selector: string, hasText: RegExp) => student.page.locator(selector, { hasText }).waitFor({ state: "attached", ...PATIENCE });
 
 /** Run a program until the log has a text, then stop it; return verdict and advice. */
 async function stop(program: string, printed: RegExp, command = RUN, milliseconds = 0): Promise<string> {
   await student.write(program);
+  await student.waitForPython();
   await student.begin(command);
-  await waitFor("#output", printed);
+  await student.page.locator("#output", { hasText: printed }).waitFor({ state: "attached", ...PATIENCE });
   await student.page.waitForTimeout(milliseconds);
   await student.press("#stop");
   return student.text("#said");
@@ -74,6 +74,12 @@ test("an error inside the library names the line of the program", async () => {
 
 test("a device may wait in the middle of a generator", async () => {
   assert.match(await run(device("next(self.medium.wait_for_next_round() or 1 for _ in 'a')")), /^Finished/);
+});
+
+test("a search finds an error, and a device that waits for ever", async () => {
+  assert.match(await run(device("1 / 0"), `explore ${SUBJECT}`), /ZeroDivisionError/);
+  assert.match(await run(device("while not self.medium.receive():", "    self.medium.wait_for_next_round()"), `explore ${SUBJECT}`), /deadlock/i);
+  assert.match(await log(), /demo\.py(:|, line )[45]/);
 });
 
 for (const [what, line, sentence] of [
@@ -121,11 +127,12 @@ test("the settings that a program makes do not reach the next", async () => {
 });
 
 test("Stop names the line of a call that never returns, also while the file is loaded", async () => {
-  assert.match(await stop("print('before')\nsum(range(10**13))\n", /before/, RUN, 200), /line 2 of demo\.py/);
+  assert.match(await stop(`${device("pass")}print('before')\nsum(range(10**13))\n`, /before/, RUN, 200), /line 6 of demo\.py/);
 });
 
 test("after Stop the next program runs, and one that ends Python gets a sentence", async () => {
   const program = device("import sys; sys.setrecursionlimit(10**6)", "class Node:", "    def __repr__(self): return repr([self])", "repr(Node())");
   assert.match(await run(program), /recursion/i);
+  assert.match(`${await student.text("#said")}${await log()}`, /line 6\b/);
   assert.deepEqual(student.errors, []);
 });

@@ -21,13 +21,14 @@ export const isSupported = (): boolean => "Suspending" in WebAssembly;
 
 const only = (verdict: Verdict): Outcome => ({ verdict, run: null, table: null });
 
+const named = ({ file, line }: Place) => `line ${line} of ${file.split("/").pop()}`;
+
 /** Return the verdict on a job that is stopped. */
 function stopped({ seen: place, ifStopped }: Work, isSilent: boolean): Verdict {
   if (!place) return ifStopped ?? { text: "Stopped", tone: "open", hint: "", place };
-  const line = `line ${place.line} of ${place.file.split("/").pop()}`;
-  if (isSilent) return { text: `Stopped in a single operation that took long, in or after ${line}`, tone: "bad",
+  if (isSilent) return { text: `Stopped in a single operation that took long, in or after ${named(place)}`, tone: "bad",
     hint: "look for a huge number in a call or a power, as in sum(range(10**13))", place };
-  return ifStopped ?? { text: `Stopped; the program was last seen in ${line}`, tone: "open", hint: "", place };
+  return ifStopped ?? { text: `Stopped; the program was last seen in ${named(place)}`, tone: "open", hint: "", place };
 }
 
 export class Python {
@@ -101,8 +102,11 @@ export class Python {
   #start(): Worker {
     const worker = new Worker(workerAddress("worker.js"), { type: "module" });
     worker.onmessage = ({ data }: MessageEvent<Report>) => this.#hear(worker, data);
-    worker.onerror = (event) => this.#hear(worker, { kind: "ended", verdict: {
-      text: `Python has ended: ${event.message || "its files cannot be fetched"}`, tone: "bad", hint: "", place: null } });
+    worker.onerror = (event) => {
+      event.preventDefault();
+      const text = `Python has ended: ${event.message || "its files cannot be fetched"}`;
+      this.#hear(worker, { kind: "ended", verdict: { text, tone: "bad", hint: "", place: null } });
+    };
     return worker;
   }
 
@@ -139,7 +143,8 @@ export class Python {
   /** Go on without a worker that has ended: with a new one, unless it could not even be loaded. */
   #lose(verdict: Verdict): void {
     const wasAtWork = this.#isReady && this.isBusy;
-    this.#end(only(verdict));
+    const place = verdict.place ? null : this.#work?.seen;
+    this.#end(only(place ? { ...verdict, text: `${verdict.text}; the program was last seen in ${named(place)}`, place } : verdict));
     if (wasAtWork) return this.#replaceWorker();
     this.#worker?.terminate();
     this.#worker = null;
