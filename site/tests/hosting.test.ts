@@ -1,0 +1,263 @@
+/** The site on any web server: types, caches, new editions, neighbours, and no network. */
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { chmodSync, cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer, type Server } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, test, type TestContext } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
+import { gzipSync } from "node:zlib";
+import type { BrowserContext, Page } from "playwright-core";
+import { isFirefox, launch, program, SITE } from "./browser.js";
+import { LAPTOP, Student } from "./student.js";
+
+type Files = Record<string, Buffer | string>;
+
+const browser = await launch();
+after(() => browser.close());
+
+const YEAR = { "cache-control": "max-age=31536000" };
+const NO_PYTHON = { python: false };
+const NAMING = ["index.html", "worker.js", "course.json"];
+const names: string[] = JSON.parse(readFileSync(join(SITE, "files.json"), "utf8")).slice(1);
+const FIRST: Files = Object.fromEntries(names.map((name) => [name, readFileSync(join(SITE, name))]));
+const course = JSON.parse(String(FIRST["course.json"]));
+const LAST: number = course.lectures.at(-1).number;
+const LECTURE = `lectures/${LAST}.json`;
+
+/** The next edition: its style and its last lecture say "second". */
+const SECOND = ((): Files => {
+  const files: Files = { ...FIRST, "site.css": `${FIRST["site.css"]}body{--edition:second}`,
+    [LECTURE]: JSON.stringify({ ...JSON.parse(String(FIRST[LECTURE])), source: "# second" }) };
+  const digest = (content: Buffer | string) => `${createHash("sha256").update(content).digest("base64url")}=`;
+  const changes = [[course.version, "2".repeat(16)], ...["site.css", LECTURE].map((name) => [digest(FIRST[name]!), digest(files[name]!)])];
+  for (const name of NAMING)
+    for (const [old, next] of changes) files[name] = String(files[name]).replaceAll(old, next).replaceAll(old.slice(0, 16), next.slice(0, 16));
+  return files;
+})();
+
+/** What matters of the first release: a page that registers its service worker, which answers from any cache. */
+const RELEASED: Files = {
+  "index.html": `<body data-ready=true>released<script>fetch("course.json").then((answer) => answer.json())
+    .then(({ version }) => navigator.serviceWorker.register("offline.js?" + version))</script>`,
+  "course.json": '{"version": "old"}',
+  "offline.js": `oninstall = (event) => event.waitUntil(caches.open(location.search)
+      .then((cache) => cache.addAll(["./", "course.json"])).then(() => skipWaiting()));
+    onactivate = (event) => event.waitUntil(clients.claim());
+    onfetch = (event) => event.respondWith(caches.match(event.request, { ignoreSearch: true })
+      .then((stored) => (stored && !event.request.url.endsWith("/course.json") ? stored : fetch(event.request))));`,
+};
+
+async function listening(server: Server): Promise<number> {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return (server.address() as AddressInfo).port;
+}
+
+/** A web server behind a cache that keeps each answer for good, by its address. It knows few types, and compresses texts. */
+class Host {
+  address = "";
+  isDown = false;
+  /** The files that were asked for. */
+  asked: string[] = [];
+
+  private constructor(readonly sites: Record<string, Files>, readonly context: BrowserContext) {}
+
+  static async of(t: TestContext, sites: Record<string, Files>, headers: Record<string, string> = YEAR): Promise<Host> {
+    const host = new Host(sites, await browser.newContext({ viewport: LAPTOP }));
+    const cached = new Map<string, Buffer | string | undefined>();
+    const server = createServer(({ url = "" }, response) => {
+      if (host.isDown) return void response.destroy();
+      const path = url.slice(1).split("?")[0]!;
+      const folder = Object.keys(sites).findLast((name) => `${path}/`.startsWith(name)) ?? "";
+      const name = path.slice(folder.length) || "index.html";
+      const content = cached.get(url) ?? sites[folder]?.[name];
+      cached.set(url, content);
+      host.asked.push(name);
+      if (content === undefined) return void response.writeHead(404).end();
+      const type = { html: "text/html", css: "text/css", js: "text/javascript" }[name.split(".").pop()!];
+      const encoding = type ? { "content-type": type, "content-encoding": "gzip", vary: "accept-encoding, cookie" } : name.endsWith(".xz") && { "content-encoding": "xz" };
+      response.writeHead(200, { ...encoding, ...headers }).end(type ? gzipSync(content, { level: 1 }) : content);
+    });
+    host.address = `http://127.0.0.1:${await listening(server)}/`;
+    t.after(async () => {
+      await host.context.close();
+      server.close().closeAllConnections();
+    });
+    return host;
+  }
+
+  visit(path = "a/"): Promise<Student> {
+    return Student.visit(this.context, this.address + path, NO_PYTHON);
+  }
+
+  /** Visit a course, and stay until it is stored. */
+  async stay(path = "a/"): Promise<Student> {
+    const student = await this.visit(path);
+    await until(() => student.page.evaluate(() => navigator.serviceWorker.controller?.scriptURL.startsWith(new URL("offline.js", location.href).href)));
+    return student;
+  }
+}
+
+async function until(isTrue: () => Promise<unknown>): Promise<void> {
+  for (const end = Date.now() + 60_000; !await isTrue().catch(() => false);) {
+    assert.ok(Date.now() < end, `it never came true: ${isTrue}`);
+    await sleep(50);
+  }
+}
+
+/** Let a page look for a new edition until it offers one. */
+const untilOffered = ({ page }: Student) => until(() => page.evaluate(() => dispatchEvent(new Event("online")) && document.getElementById("edition") !== null));
+const styleOf = ({ page }: Student) => page.evaluate(() => getComputedStyle(document.body).getPropertyValue("--edition") || "first");
+const cacheNames = (page: Page) => page.evaluate(() => caches.keys());
+const storedIn = (page: Page) => page.evaluate(async () =>
+  (await Promise.all((await caches.keys()).map(async (name) => (await caches.open(name)).keys()))).flat().map(({ url }) => url));
+
+/** Return the edition of the style and that of the last lecture. */
+async function editionsOf(student: Student): Promise<string[]> {
+  await student.goTo(LAST);
+  await student.page.waitForSelector(".cm-line", { state: "attached" });
+  return [await styleOf(student), await student.text(".cm-content") === "# second" ? "second" : "first"];
+}
+
+/** Start a web server on a free port, and return its address. */
+async function started(t: TestContext, command: (port: number) => string[]): Promise<string> {
+  const probe = createServer();
+  const port = await listening(probe);
+  await once(probe.close(), "close");
+  const [name, ...words] = command(port);
+  const server = spawn(name!, words, { stdio: "ignore" });
+  t.after(() => server.kill());
+  await until(() => fetch(`http://127.0.0.1:${port}/`));
+  return `http://127.0.0.1:${port}/`;
+}
+
+test("nginx serves the site from a subfolder, and each large file once", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "nginx-"));
+  chmodSync(folder, 0o755);
+  cpSync(SITE, join(folder, "www/course"), { recursive: true });
+  const address = await started(t, (port) => {
+    const temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((kind) => `${kind}_temp_path ${folder}/${kind};`);
+    writeFileSync(join(folder, "nginx.conf"), `daemon off; master_process off; pid ${folder}/pid; events {}
+      http { include /etc/nginx/mime.types; default_type application/octet-stream; gzip on; gzip_types *; gzip_comp_level 1;
+        add_header cache-control no-store; access_log ${folder}/access.log; ${temporary.join(" ")}
+        server { listen 127.0.0.1:${port}; root ${folder}/www; } }`);
+    return [program("nginx"), "-p", folder, "-e", join(folder, "error.log"), "-c", join(folder, "nginx.conf")];
+  });
+  const context = await browser.newContext();
+  t.after(() => context.close().then(() => rmSync(folder, { recursive: true, force: true })));
+  const student = await Student.visit(context, `${address}course`);
+  await student.page.waitForSelector("body[data-python=ready], body[data-python=broken]", { timeout: 300_000 });
+  assert.match(await student.text("#python"), /ready/);
+  await until(() => student.page.evaluate(() => navigator.serviceWorker.controller !== null));
+  const asked: string[] = readFileSync(join(folder, "access.log"), "utf8").match(/(?<=GET \/course\/)[^? ]+/g)!;
+  assert.deepEqual(asked.filter((name) => name.endsWith(".xz")).sort(), names.filter((name) => name.endsWith(".xz")));
+  assert.ok(asked.indexOf("framework.zip.xz") < asked.indexOf("offline.js"), "storing waits for Python");
+});
+
+test("after one visit every file is there without a network, also from a server that adds to pages", async (t) => {
+  const served = Object.fromEntries(names.map((name) => [name, name.endsWith(".html") ? Buffer.from(`${FIRST[name]}<!-- added -->`) : FIRST[name]!]));
+  const host = await Host.of(t, { "a/": served }, { "cache-control": "no-store" });
+  await (await host.stay()).page.close();
+  host.isDown = true;
+  const student = await host.visit("a/index.html?from=mail");
+  assert.deepEqual(await editionsOf(student), ["first", "first"]);
+  await student.player.locator("svg").first().waitFor();
+  const sizes = await student.page.evaluate((files) => Promise.all(files.map(async (name) => (await (await fetch(name)).blob()).size)), names);
+  assert.deepEqual(sizes, names.map((name) => served[name]!.length));
+});
+
+test("a new edition passes caches of a year, whole, and an open page keeps its own", async (t) => {
+  const host = await Host.of(t, { "a/": FIRST });
+  const early = await host.stay();
+  [host.sites["a/"], host.asked] = [SECOND, []];
+  await untilOffered(early);
+  assert.deepEqual([...new Set(host.asked)].sort(), [...NAMING, LECTURE, "offline.js", "site.css"].sort());
+  const late = await host.visit();
+  assert.deepEqual([await editionsOf(late), await editionsOf(early)], [["second", "second"], ["first", "first"]]);
+  await early.page.close();
+  await late.page.reload();
+  await until(async () => (await storedIn(late.page)).filter((address) => address.includes(LECTURE)).length === 1);
+});
+
+test("an upload that is half done is not taken, and does not spoil the edition", async (t) => {
+  const host = await Host.of(t, { "a/": FIRST });
+  await (await host.stay()).page.close();
+  [host.sites["a/"], host.asked] = [{ ...SECOND, [LECTURE]: FIRST[LECTURE]! }, []];
+  const student = await host.visit();
+  await until(async () => host.asked.filter((name) => name === LECTURE).length >= 3);
+  assert.deepEqual(await editionsOf(await host.visit()), ["first", "first"]);
+  assert.equal(await student.page.locator("#edition").count(), 0);
+  host.sites["a/"] = SECOND;
+  await untilOffered(student);
+  assert.deepEqual(await editionsOf(await host.visit()), ["second", "second"]);
+});
+
+test("files that were changed by hand arrive with a version that was", async (t) => {
+  const host = await Host.of(t, { "a/": FIRST });
+  const early = await host.stay();
+  host.sites["a/"] = { ...FIRST, "site.css": SECOND["site.css"]!, [LECTURE]: SECOND[LECTURE]!, "course.json": JSON.stringify({ ...course, version: "mine" }) };
+  await untilOffered(early);
+  assert.deepEqual(await editionsOf(await host.visit()), ["second", "second"]);
+});
+
+test("a page of the first release gives way to the new site with its program, and only this course's cache goes", async (t) => {
+  const host = await Host.of(t, { "a/": RELEASED }, { "cache-control": "no-cache" });
+  const student = await host.stay(`a/#lecture=${LAST}`);
+  await student.page.evaluate(async (file) => {
+    localStorage.setItem(`program:${file}`, "# mine");
+    await (await caches.open("?other")).put("/b/course.json", new Response("{}"));
+    await (await caches.open("application")).put("site.js", new Response("throw 1"));
+  }, course.lectures.at(-1).file);
+  host.sites["a/"] = FIRST;
+  // A browser would look for a new service worker by itself, but at an address that the cache on the way knows.
+  await student.page.evaluate(() => void navigator.serviceWorker.register("offline.js?later"));
+  await until(async () => await student.text(".cm-content") === "# mine" && !(await cacheNames(student.page)).includes("?old"));
+  assert.deepEqual((await cacheNames(student.page)).sort(), ["?other", "application", `course at ${host.address}a/`]);
+  assert.equal(student.page.url(), `${host.address}a/#lecture=${LAST}`);
+});
+
+test("a course in a folder of another one keeps apart from it", async (t) => {
+  const host = await Host.of(t, { "a/": FIRST, "a/inner/": SECOND });
+  await (await host.stay()).page.close();
+  await (await host.stay("a/inner/")).page.close();
+  host.isDown = true;
+  assert.deepEqual([await editionsOf(await host.visit()), await editionsOf(await host.visit("a/inner/"))], [["first", "first"], ["second", "second"]]);
+});
+
+test("an address without its last slash gets one, if the server adds none", async (t) => {
+  const host = await Host.of(t, { "a/": FIRST });
+  const page = await host.context.newPage();
+  await page.addInitScript("delete WebAssembly.Suspending");
+  await page.goto(`${host.address}a#lecture=${LAST}`, { waitUntil: "commit" });
+  await page.waitForSelector(`body[data-lecture="${LAST}"]`);
+});
+
+test("a frame without an origin has the course if the server allows it, and else a link", async (t) => {
+  const around = { "index.html": '<iframe sandbox="allow-scripts" src="/a/" width=1300 height=700></iframe>' };
+  for (const [headers, shown] of [[{ "access-control-allow-origin": "*" }, "body[data-ready]"], [{}, "[role=alert] a"]] as const) {
+    const host = await Host.of(t, { "a/": { ...FIRST, "index.html": String(FIRST["index.html"]).replace("<head>", "<head><script>delete WebAssembly.Suspending</script>") }, "around/": around }, headers);
+    const page = await host.context.newPage();
+    await page.goto(`${host.address}around/`);
+    await page.frameLocator("iframe").locator(shown).waitFor();
+  }
+});
+
+test("a page that is opened as a file says what it needs", async (t) => {
+  const page = await browser.newPage();
+  t.after(() => page.close());
+  await page.goto(pathToFileURL(join(SITE, "index.html")).href);
+  assert.match((await page.textContent("body"))!, /^[^.]* web server[^.]*\.$/);
+});
+
+test("a browser without JavaScript is told so", { skip: isFirefox && "its driver cannot turn JavaScript off" }, async (t) => {
+  const page = await browser.newPage({ javaScriptEnabled: false });
+  t.after(() => page.close());
+  await page.goto(pathToFileURL(join(SITE, "index.html")).href);
+  assert.match((await page.innerText("body")).trim(), /^[^.]* JavaScript[^.]*\.$/);
+});
