@@ -2,7 +2,8 @@
  * and says why a page cannot start. */
 
 import { hasServiceWorker, ownEdition } from "./address.js";
-import { DETOUR, detour, download, editionNamed, mendCode, published } from "./server.js";
+import { fetchAhead } from "./files.js";
+import { DETOUR, detour, editionNamed, mendCode, published } from "./server.js";
 
 const visited = new URL(location.href);
 
@@ -23,13 +24,13 @@ async function goToNewest(): Promise<void> {
   location.replace(detour(visited.href));
 }
 
-/** Bring the course and its first lecture into the browser's cache, before the editor and Python fill the line. */
-function fetchAhead(): void {
+/** Ask for the course and its first lecture before the editor and Python fill the line. */
+function askEarly(): void {
   const { files } = ownEdition();
   const numbers = Object.keys(files).flatMap((file) => /^lectures\/(\d+)\.json$/.exec(file)?.[1] ?? []).map(Number);
   const number = new URLSearchParams(visited.hash.slice(1)).get("lecture") ?? Math.min(...numbers);
   for (const file of ["course.json", `lectures/${number}.json`, `lectures/${number}.html`])
-    if (file in files) download(file).catch(() => undefined);
+    if (file in files) fetchAhead(file);
 }
 
 function failed({ target }: Event): void {
@@ -47,7 +48,7 @@ if (location.protocol === "file:") {
   addEventListener("DOMContentLoaded", () => say("A browser cannot run the course from a folder: put the folder on a web server, and open its address."));
 } else {
   addEventListener("error", failed, true);
-  if (!hasServiceWorker()) fetchAhead();
+  if (!hasServiceWorker()) askEarly();
   if (visited.searchParams.has(DETOUR)) {
     visited.searchParams.delete(DETOUR);
     history.replaceState(null, "", visited);

@@ -21,3 +21,14 @@ export async function fetchFile(file: string): Promise<Response> {
   keep(address, response.clone()).catch(() => undefined);
   return response;
 }
+
+/** The texts that the first script of the page has asked for. That script has its own copy of this module. */
+const ahead = (globalThis as { AHEAD?: Map<string, Promise<string | undefined>> }).AHEAD ??= new Map<string, Promise<string | undefined>>();
+
+/** Begin to fetch a text that will soon be asked for. */
+export function fetchAhead(file: string): void {
+  ahead.set(file, download(file).then((response) => response.text()).catch(() => undefined));
+}
+
+/** Return the text of a file, as `fetchFile` has it. One that was fetched ahead waits for no other task of the page. */
+export const fetchText = async (file: string): Promise<string> => await ahead.get(file) ?? (await fetchFile(file)).text();
