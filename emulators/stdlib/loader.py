@@ -230,8 +230,9 @@ class Loader:
             return None
         package = spec.submodule_search_locations is not None
         path = Path(spec.origin)
-        if isinstance(spec.loader, zipimporter):  # as in a browser
-            self._program.setdefault(path, _unzipped(spec.loader, name))
+        source: object = spec.loader
+        if isinstance(source, zipimporter):  # as in a browser
+            self._program.setdefault(path, _unzipped(source, name))
         module = self._load(path, name, package)
         if name == "concurrent.futures._base":
             module.LOGGER.addFilter(_is_worth_logging)

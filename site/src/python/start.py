@@ -15,7 +15,7 @@ greenlet = sys.modules["greenlet"] = types.ModuleType("greenlet")
 greenlet.__file__ = "/course/emulators/browser/greenlet.py"
 exec(compile(globals()["GREENLET"], greenlet.__file__, "exec"), vars(greenlet))
 
-from emulators.browser.jobs import work as work  # noqa: E402, PLC0414  (the worker calls it)
+from emulators.browser import work as work  # noqa: E402, PLC0414  (the worker calls it)
 from emulators.browser.limits import adapt_library  # noqa: E402
 from emulators.kernel.coroutines import GreenletCoroutine  # noqa: E402
 

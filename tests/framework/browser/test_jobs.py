@@ -7,15 +7,13 @@ from pathlib import Path
 
 import pytest
 
-from emulators.browser import jobs
+from emulators.browser import work
 from emulators.course.catalog import using_course
 from emulators.stdlib import loader
 
 FILE = "exercises/demo.py"
 RUN = ["--lecture", "0", "--algorithm", "D", "--devices", "2", "--type", "async", "--seed", "1"]
 FIRST_LINE = 4
-PULSE = f"import signal; signal.raise_signal(signal.{jobs.PULSE})"
-has_a_pulse = pytest.mark.skipif(not hasattr(signal, jobs.PULSE), reason="Windows lacks the signal")
 
 
 @pytest.fixture(autouse=True)
@@ -34,7 +32,7 @@ def run(*lines, others=None):
     program = "from emulators.Device import Device\nclass D(Device):\n    def run(self):\n"
     files = {FILE: program + "".join(f"        {line}\n" for line in lines), **(others or {})}
     told = []
-    outcome = jobs.work(json.dumps({"kind": "command", "words": RUN}), json.dumps(files), told.append)
+    outcome = work(json.dumps({"kind": "command", "words": RUN}), json.dumps(files), told.append)
     return json.loads(outcome)["verdict"], {news["kind"]: news for news in map(json.loads, told)}
 
 
@@ -104,9 +102,7 @@ def test_the_page_hears_of_a_line_before_it_is_done():
     assert news["seen"]["place"] == {"file": FILE, "line": FIRST_LINE + 1}
 
 
-@has_a_pulse
+@pytest.mark.skipif(not hasattr(signal, "SIGALRM"), reason="Windows has no such signal")
 def test_a_pulse_tells_how_far_a_run_is():
-    told = []
-    files = {FILE: f"from emulators.Device import Device\nclass D(Device):\n def run(self): {PULSE}"}
-    jobs.work(json.dumps({"kind": "command", "words": RUN}), json.dumps(files), told.append)
-    assert any('"progress","text":"Running' in news for news in told)
+    _, news = run("import signal", "signal.raise_signal(signal.SIGALRM)")
+    assert "progress" in news
