@@ -115,7 +115,7 @@ def test_a_link_that_is_cut_again_is_mended():
     cut = act(do(f"{PING_PONG} --seed 1"), 0, "cut", 0, 2)
     tone, words = said(act(cut, 1, "cut", 2, 0))
     assert (said(cut)[0], tone) == ("bad", "good")
-    assert words.startswith("You mended the link between devices 0 and 2. Finished")
+    assert words.startswith("You mended the link between devices 0 and 2. At the end: Finished")
 
 
 def test_an_earlier_action_takes_back_the_later_ones():
