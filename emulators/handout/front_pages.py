@@ -21,6 +21,7 @@ MANUAL = {
     "window": "the same with diagrams, branches and breakpoints",
     "pictures": "what do the marks mean? how do I show my own?",
     "pages": "how do I show a run to others?",
+    "on-the-site": "how do I solve a lecture in the browser?",
     "networks": "what if messages are lost and devices crash?",
     "real-networks": "does it work in real processes, on several machines?",
     "properties": "was the run right?",
