@@ -27,7 +27,7 @@ SIZES = ("until Python", "until stored")
 
 def compare(earlier: Path, today: Path) -> None:
     """Visit two sites in turns, and print a table for each network."""
-    command = ["node", str(Path(__file__).with_suffix(".mjs")), str(TURNS), earlier, today]
+    command = ["node", *map(str, (Path(__file__).with_suffix(".mjs"), TURNS, earlier, today))]
     networks = json.loads(subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout)
     for network, sides in networks.items():
         rows = []
