@@ -117,6 +117,8 @@ const styleOf = ({ page }: Student) => page.evaluate(() => getComputedStyle(docu
 const cacheNames = (page: Page) => page.evaluate(() => caches.keys());
 const storedIn = (page: Page) => page.evaluate(async () =>
   (await Promise.all((await caches.keys()).map(async (name) => (await caches.open(name)).keys()))).flat().map(({ url }) => url));
+const withoutServiceWorker = (host: Host) => host.context.addInitScript(
+  "for (const [owner, name] of [[navigator, 'serviceWorker'], [window, 'caches']]) Object.defineProperty(owner, name, { get() { throw new Error('blocked'); } })");
 
 /** Return the edition of the style and that of the last lecture. */
 async function editionsOf(student: Student): Promise<string[]> {
@@ -204,6 +206,19 @@ test("files that were changed by hand arrive with a version that was", async (t)
   host.sites["a/"] = { ...FIRST, "site.css": SECOND["site.css"]!, [LECTURE]: SECOND[LECTURE]!, "course.json": JSON.stringify({ ...course, version: "mine" }) };
   await untilOffered(early);
   assert.deepEqual(await editionsOf(await host.visit()), ["second", "second"]);
+});
+
+test("without a service worker the next visit has the new edition, and an open page takes nothing of it", async (t) => {
+  const host = await Host.of(t, { "a/": FIRST });
+  await withoutServiceWorker(host);
+  const early = await host.visit();
+  [host.sites["a/"], host.asked] = [SECOND, []];
+  await early.page.selectOption("#lecture", String(LAST));
+  await early.page.getByText(/reload the page/i).first().waitFor();
+  await untilOffered(early);
+  const late = await host.visit(`a/#lecture=${LAST}`);
+  await until(async () => await styleOf(late) === "second" && await late.text(".cm-content") === "# second");
+  assert.doesNotMatch(late.page.url(), /\?/);
 });
 
 test("a page of the first release gives way to the new site with its program, and only this course's cache goes", async (t) => {

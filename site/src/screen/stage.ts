@@ -2,6 +2,7 @@
 
 import { ACTIONS, type FromPlayer, type LineMark, type Opening, SITE, type ToPlayer } from "../../../player/src/site_messages.js";
 import { make } from "../elements.js";
+import { fetchText } from "../offline/files.js";
 import type { Action, Run } from "../python/messages.js";
 import "./stage.css";
 
@@ -42,7 +43,7 @@ export class Stage {
   /** Show a page of the site. One that `plays` moves by itself. */
   async watch(address: string, plays: boolean): Promise<void> {
     const turn = ++this.turn;
-    const page = await fetch(address).then((response) => (response.ok ? response.text() : null)).catch(() => null);
+    const page = await fetchText(address).catch(() => null);
     if (turn !== this.turn) return;
     if (page !== null) return this.open(page, { step: null, blamed: null, canAct: false, plays, view: "" });
     this.frame = null;
