@@ -19,6 +19,9 @@ from emulators.runs.verdict import verdict_of
 from emulators.start.progress import Progress
 from emulators.usage_error import UsageError, warn
 
+_MOST_OF_PLAIN_RUN = 2_000
+"""Events in the picture of a run that has neither a failure nor a score to explain."""
+
 
 def do(request: Command) -> Outcome:
     """Do a command, which prints what it always does; return its verdict, run and table."""
@@ -58,16 +61,17 @@ def _with_run(site: Caller) -> tuple[Ending | None, Run | None]:
         return ending or Ending(f"{run.title}: {run.about}", OPEN), Run(page_of(run))
     try:
         with Progress("Drawing the run"):
-            return _replayed(run, ending)
+            is_notable = ending is None or ending.tone == BAD or site.score is not None
+            return _replayed(run, ending, MOST_SHOWN if is_notable else _MOST_OF_PLAIN_RUN)
     except UsageError as error:
         warn(f"the run cannot be shown: {error}")
         return ending, None
 
 
-def _replayed(run: RecordedRun, ending: Ending | None) -> tuple[Ending, Run]:
+def _replayed(run: RecordedRun, ending: Ending | None, most: int) -> tuple[Ending, Run]:
     """Return the page of a recording. Its replay tells what an `ending` leaves open."""
     recording, exercises, checks = run
-    repeated = replayed(recording, exercises, tuple(checks), most=MOST_SHOWN, only_exercise=True)
+    repeated = replayed(recording, exercises, tuple(checks), most=most, only_exercise=True)
     with repeated as (recorder, result):
         verdict = verdict_of(result)
         story = recorder.story(result, verdict)

@@ -95,7 +95,7 @@ def test_an_unknown_word_gets_a_suggestion():
 
 
 def test_a_long_run_is_judged_whole_and_drawn_in_part(monkeypatch):
-    monkeypatch.setattr("emulators.browser.commands.MOST_SHOWN", 4)
+    monkeypatch.setattr("emulators.browser.commands._MOST_OF_PLAIN_RUN", 4)
     outcome = do(PING_PONG)
     assert (said(outcome)[0], len(story(outcome).rows)) == ("good", 4)
     assert "later events are left out" in story(outcome).steps[-1].detail

@@ -89,7 +89,9 @@ def test_without_a_message_that_matters_devices_wait_for_ever_and_are_not_blamed
     outcome = act(do(command), 2, "drop", 2)
     tone, words = said(outcome)
     assert (tone, outcome["run"]["step"]) == ("bad", 2)
-    assert words.startswith("You lost “ping” from device 0 to device 2. At the end: Deadlock: devices 0")
+    assert words.startswith(
+        "You lost “ping” from device 0 to device 2. At the end: Deadlock: devices 0"
+    )
     assert "your action broke an assumption of PingPong" in words
 
 

@@ -9,7 +9,6 @@ import subprocess
 import sys
 import zipfile
 
-from emulators.handout import site_python
 from tests.framework.commands import ROOT, command
 from tests.framework.test_references import LINK, anchors, prose
 
@@ -106,8 +105,8 @@ def without_python(folder, monkeypatch):
         (folder / name).write_bytes(b"")
     (folder / "pyodide-lock.json").write_text("{}")
     zipfile.ZipFile(folder / "python_stdlib.zip", "w").close()
-    monkeypatch.setattr(site_python, "_fetch_python", lambda _: folder)
-    monkeypatch.setattr(site_python, "_compressed", bytes)
+    monkeypatch.setattr("emulators.handout.site_python._fetch_python", lambda _: folder)
+    monkeypatch.setattr("emulators.handout.site_python._compressed", bytes)
 
 
 def files_of_site(folder):
