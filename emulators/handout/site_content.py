@@ -83,6 +83,7 @@ class _SiteLecture(msgspec.Struct):
     controls: _Controls
     algorithms: list[str]
     parts: list[str]
+    in_rounds: list[str]
     tasks: list[SiteTask]
     given: dict[str, str]
     watch: str
@@ -139,6 +140,7 @@ def _lecture(number: int, files: Mapping[str, bytes], watch: str) -> _SiteLectur
         controls=_controls(course.declaration(number)),
         algorithms=algorithms,
         parts=parts,
+        in_rounds=[name for name, declared in lecture.algorithms.items() if declared.in_rounds],
         tasks=[*site_tasks(number, texts, cases, tree, first_and_all, description)],
         given=_given_code(template, _text(number), files),
         watch=watch,

@@ -81,6 +81,19 @@ describe("without Python", () => {
     assert.equal(await student.text("#hint"), "Hint 3 of 3");
   });
 
+  test("hints that were asked for are there after a reload", async () => {
+    await page.reload();
+    await page.waitForSelector("body[data-ready]");
+    assert.equal(await page.locator("#task-text .hint").count(), 2);
+  });
+
+  test("an algorithm that is made for rounds gets the synchronous network", async () => {
+    await student.goTo(6);
+    assert.equal(await student.text("#chosen-options"), "King, sync");
+    await student.goTo(1);
+    assert.equal(await student.text("#chosen-options"), "Gossip, async");
+  });
+
   test("every button that needs Python says why it cannot work", async () => {
     for (const button of ["#main", "#points", "#go", "#explore", "#stress", "#checklist button"]) {
       await page.evaluate(() => document.getElementById("verdict")!.replaceChildren());
@@ -197,9 +210,24 @@ describe("a student of lecture 1", () => {
     assert.deepEqual([await tone("#points"), await tone("#verdict")], ["good", "good"]);
   });
 
+  test("has the chosen trouble in a search", async () => {
+    await page.click("#show-options");
+    await page.selectOption("#algorithm", "Gossip");
+    await page.selectOption("#trouble", "loses messages");
+    await student.press("#explore");
+    assert.equal(await tone("#verdict"), "bad");
+  });
+
+  test("is told whose verdict it is after going to another task during a check", async () => {
+    await page.evaluate(() => { for (const button of ["#main", "#tasks [data-task='2']"]) document.querySelector<HTMLElement>(button)!.click(); });
+    await student.waitForEnd();
+    assert.match(await student.text("#verdict"), /^Task 1b: All 2 checks pass/);
+    assert.equal(await page.isVisible("#next-task"), false);
+  });
+
   test("finds task and progress again at the next visit", async () => {
     const later = await Student.visit(context, `${server.address}course/`, { python: false });
-    assert.match(await later.text("#task-title"), /^1b\./);
+    assert.match(await later.text("#task-title"), /^2\./);
     assert.match(await later.text("#lecture option:checked"), /^1 Gossip ✓/);
     await later.page.close();
   });

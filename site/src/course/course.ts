@@ -18,12 +18,13 @@ export interface Task {
 }
 
 /** One lecture. `algorithm` is the one to begin with, `algorithms` are the classes of its template that can be run,
- * and `parts` those that cannot. `given` has the code that the template builds on, by path.
+ * and `parts` those that cannot; those `in_rounds` are made for the synchronous network.
+ * `given` has the code that the template builds on, by path.
  * `watch` is the address of a page with its captioned run or another right one, if there is any.
  * `hidden` says in words which cases students do not get. */
 export interface Lecture {
   number: number; title: string; text: string; file: string; source: string; algorithm: string; controls: Controls;
-  algorithms: string[]; parts: string[]; tasks: Task[]; given: Record<string, string>; watch: string; hidden: string;
+  algorithms: string[]; parts: string[]; in_rounds: string[]; tasks: Task[]; given: Record<string, string>; watch: string; hidden: string;
 }
 
 /** A lecture in the list of all. `points` are the most that its cases give, without bonus. */

@@ -38,7 +38,7 @@ export class Desk {
     };
     this.#python = isSupported() ? new Python(changed) : null;
     if (!this.#python) changed("none", NO_PYTHON);
-    get("stop").onclick = () => this.#python?.stop();
+    get("stop").onclick = ({ detail }) => { if (detail < 2) this.#python?.stop(); }; // not the rest of a double click on the main button
   }
 
   /** The student's files as they are now. */
@@ -97,13 +97,18 @@ export class Desk {
     if (request.kind !== "act") this.#log.begin(request.kind === "command" ? request.words : []);
     const outcome = await this.#python!.ask({ request, files }, (news) => {
       if (news.kind === "output" && lecture === this.#lecture) this.#log.add(news.lines);
-      if (news.kind === "progress" && request.kind !== "check") showWorking(news.text, news.share);
+      if (news.kind === "progress" && request.kind !== "check") this.showProgress(lecture, news.text, news.share);
       hear(news);
     });
     this.#isBusy = this.#stage.busy = false;
     get("stage").classList.remove("outdated");
     showWorking(null);
     return lecture === this.#lecture ? outcome : null;
+  }
+
+  /** Show how far Python is with a request of a lecture, which the student may have left. */
+  showProgress(lecture: Lecture, text: string, share: number | null): void {
+    showWorking(lecture === this.#lecture ? text : `For lecture ${lecture.number}: ${text}`, share);
   }
 
   /** Do a command. The table stays if the command is that of one of its rows. */

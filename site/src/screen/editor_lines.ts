@@ -10,15 +10,22 @@ export interface LineMark { line: number; note: string; isFailure: boolean }
 const DEEPEST = 14;
 const indentOf = (text: string) => Math.min(DEEPEST, text.length - text.trimStart().length);
 
+/** A line does not wrap behind its indentation, but may behind a bracket in a long word. */
+const [LINE_START, BRACKET] = [Decoration.mark({ class: "line-start" }), Decoration.mark({ class: "bracket" })];
+
 function indents({ state, viewport }: EditorView): DecorationSet {
   const found = [];
   for (let position = viewport.from; position <= viewport.to;) {
     const { from, to, text } = state.doc.lineAt(position);
     const width = indentOf(text) + 2;
     found.push(Decoration.line({ attributes: { style: `padding-left: calc(${width}ch + 4px); text-indent: -${width}ch` } }).range(from));
+    const start = text.search(/\S/);
+    if (start > 0) found.push(LINE_START.range(from, from + start + (text.codePointAt(start)! > 0xffff ? 2 : 1)));
+    for (const word of text.matchAll(/\S{28,}/g))
+      for (const { index } of word[0].matchAll(/[([](?![)\]])/g)) found.push(BRACKET.range(from + word.index + index, from + word.index + index + 1));
     position = to + 1;
   }
-  return Decoration.set(found);
+  return Decoration.set(found, true);
 }
 
 export const hangingIndent = ViewPlugin.define((view) => ({

@@ -34,14 +34,19 @@ export class Options {
   #lecture!: Lecture;
   #task: Task | undefined;
   #program = "";
+  /** The network that the chosen algorithm is made for. */
+  #usual = "";
 
   constructor(private readonly run: (words: string[]) => void) {
-    get("options").oninput = () => this.#summarize();
+    get("options").oninput = () => {
+      this.#suitNetwork();
+      this.#summarize();
+    };
   }
 
   show(lecture: Lecture): void {
     this.#lecture = lecture;
-    this.#task = undefined;
+    [this.#task, this.#usual] = [undefined, ""];
     const { field: fields, button: buttons } = lecture.controls;
     get<HTMLFormElement>("options").reset();
     choice("algorithm").replaceChildren();
@@ -62,6 +67,7 @@ export class Options {
     const added = written.findLast((name) => task && !before.includes(name) && !(task.cases.length && written.includes(task.algorithm)));
     const chosen = [added, list.value, task?.algorithm, this.#lecture.algorithm].find((name) => name && found.includes(name));
     list.replaceChildren(...found.map((name) => new Option(name, name, false, name === chosen)));
+    this.#suitNetwork();
     this.#summarize();
   }
 
@@ -81,12 +87,13 @@ export class Options {
     for (const [name, own] of choices()) {
       const value = link.get(name);
       if (value !== null && (own instanceof HTMLInputElement || Array.from(own.options).some((option) => option.value === value))) own.value = value;
+      if (name === "algorithm") this.#suitNetwork();
     }
     this.#summarize();
   }
 
   /** The words of a command that say what to run. */
-  get subject(): string[] {
+  get #subject(): string[] {
     const { number, controls } = this.#lecture;
     const inputs = get("fields").querySelectorAll<Choice>("input, select");
     const chosen = controls.field.map((field, index) => ({ ...field, value: Number(inputs[index]!.value) }));
@@ -100,7 +107,19 @@ export class Options {
   /** The words of the command for one run. */
   get oneRun(): string[] {
     const seed = choice("seed").value;
-    return [...this.subject, "--type", choice("type").value, ...words(choice("trouble").value), ...seed ? ["--seed", seed] : []];
+    return [...this.#subject, "--type", choice("type").value, ...words(choice("trouble").value), ...seed ? ["--seed", seed] : []];
+  }
+
+  /** Return the words of a search, in the chosen network and with the chosen kind of trouble. */
+  search(command: "explore" | "stress"): string[] {
+    const [network, trouble] = [choice("type").value, get<HTMLSelectElement>("trouble").selectedOptions[0]!.dataset[command]];
+    return [command, ...this.#subject, ...network === this.#usual ? [] : ["--type", network], ...words(trouble ?? "")];
+  }
+
+  /** Choose the network of the algorithm, if that is made for another one than the last. */
+  #suitNetwork(): void {
+    const usual = this.#lecture.in_rounds.includes(choice("algorithm").value) ? "sync" : "async";
+    if (usual !== this.#usual) choice("type").value = this.#usual = usual;
   }
 
   #summarize(): void {

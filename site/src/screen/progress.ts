@@ -6,8 +6,9 @@ import { stored } from "../work/storage.js";
 
 /** The last result of a case, and the fingerprint of the program that had it. */
 export interface Known { state: CaseResult["state"]; blocker: string; program: string }
-/** `task` is the one at hand, `done` are those without cases that the student has ticked, and `points` have no bonus. */
-interface Kept { task: string; done: string[]; cases: Record<string, Known>; points: number }
+/** `task` is the one at hand, `done` are those without cases that the student has ticked, `hints` counts those that are
+ * shown of each task, and `points` have no bonus. */
+interface Kept { task: string; done: string[]; hints: Record<string, number>; cases: Record<string, Known>; points: number }
 
 /** Return a short text that differs for different programs (FNV-1a). */
 export function fingerprint(program: string): string {
@@ -20,10 +21,10 @@ const keyOf = (lecture: number) => `progress:${lecture}`;
 
 function read(lecture: number): Kept {
   try {
-    const { task, done, cases, points } = JSON.parse(stored.get(keyOf(lecture)) ?? "");
-    return { task: String(task), done: [...done], cases: { ...cases }, points: Number(points) || 0 };
+    const { task, done, hints, cases, points } = JSON.parse(stored.get(keyOf(lecture)) ?? "");
+    return { task: String(task), done: [...done], hints: { ...hints }, cases: { ...cases }, points: Number(points) || 0 };
   } catch {
-    return { task: "", done: [], cases: {}, points: 0 };
+    return { task: "", done: [], hints: {}, cases: {}, points: 0 };
   }
 }
 
@@ -61,6 +62,14 @@ export class Progress {
     const cases = this.cases.filter((own) => own.bonus === bonus);
     const sum = (numbers: number[]) => Number(numbers.reduce((total, number) => total + number, 0).toFixed(2));
     return [sum(cases.map(({ name, points }) => known[name]?.state === "passed" ? points : 0)), sum(cases.map(({ points }) => points))];
+  }
+
+  hintsOf({ label, hints }: Task): number {
+    return Math.min(hints.length, read(this.lecture.number).hints[label] ?? 0);
+  }
+
+  noteHints({ label }: Task, shown: number): void {
+    this.#change((kept) => { kept.hints[label] = shown; });
   }
 
   choose({ label }: Task): void {

@@ -23,7 +23,7 @@ export function showTask(task: Task, progress: Progress, actions: TextActions, o
   get("task-text").replaceChildren(rendered(task.text, actions));
   get("task-text").scrollTop = 0;
   foldText(false);
-  offerHint(task, 0, actions);
+  showHints(task, progress, actions);
   const tick = make("input", { type: "checkbox", checked: progress.isDone(task), onchange: () => {
     progress.tick(task, tick.checked);
     ticked();
@@ -34,22 +34,21 @@ export function showTask(task: Task, progress: Progress, actions: TextActions, o
   get("checklist").replaceChildren(...(rows.length ? rows : [own]).map((row) => make("li", {}, row)));
 }
 
-/** Let the button give the next hint of a task, of which so many are shown; after the last it hides them. */
-function offerHint(task: Task, shown: number, actions: TextActions): void {
-  const { hints } = task;
-  const text = get("task-text");
+/** Show the hints of a task that were asked for, and let the button give the next; after the last it hides them. */
+function showHints(task: Task, progress: Progress, actions: TextActions): void {
+  const [{ hints }, shown, text] = [task, progress.hintsOf(task), get("task-text")];
+  const before = [...text.querySelectorAll(".hint")];
+  for (const hint of before.slice(shown)) hint.remove();
+  hints.slice(0, shown).forEach((hint, index) => {
+    if (!before[index]) text.append(make("div", { className: "hint", role: "status" }, make("b", {}, `Hint ${index + 1}`), rendered(hint, actions)));
+  });
   get("hint").hidden = !hints.length;
   get("hint").textContent = shown === hints.length ? "Hide hints" : hints.length > 1 ? `Hint ${shown + 1} of ${hints.length}` : "Hint";
   get("hint").onclick = () => {
-    if (shown === hints.length) {
-      for (const hint of text.querySelectorAll(".hint")) hint.remove();
-      return offerHint(task, 0, actions);
-    }
-    const hint = make("div", { className: "hint", role: "status" }, make("b", {}, `Hint ${shown + 1}`), rendered(hints[shown]!, actions));
+    progress.noteHints(task, (shown + 1) % (hints.length + 1));
     foldText(false);
-    text.append(hint);
-    text.scrollTop = hint.offsetTop - 4;
-    offerHint(task, shown + 1, actions);
+    showHints(task, progress, actions);
+    text.scrollTop = (text.querySelector<HTMLElement>(".hint:last-child")?.offsetTop ?? 0) - 4;
   };
 }
 

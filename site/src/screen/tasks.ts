@@ -6,7 +6,7 @@ import { get } from "../elements.js";
 import type { CaseResult, Outcome } from "../python/messages.js";
 import type { Desk, Files } from "./desk.js";
 import { fingerprint, Progress } from "./progress.js";
-import { hintOf, offer, say, showTable, showWorking } from "./report.js";
+import { hintOf, offer, say, showTable } from "./report.js";
 import { listTasks, showTaskBar } from "./task_bar.js";
 import { foldText, showChecklist, showOpenedRow, showTask, type Activity } from "./task_card.js";
 import { isPhone, revealRun } from "./views.js";
@@ -82,20 +82,29 @@ export class Tasks {
         told.push(name);
         this.#enter(name, result, files);
         if (result.state === "failed" && [name, ""].includes(activity.opened) && this.isShown) this.#explain(name);
-      } else showWorking(this.#about(name, names), 1 - activity.waiting.size / names.length);
+      } else this.desk.showProgress(this.lecture, this.#about(name, names), 1 - activity.waiting.size / names.length);
       this.refresh();
     });
     Object.assign(activity, { waiting: new Set(), testing: "" });
-    if (outcome) this.#conclude(outcome, [...new Set(told)], names, files);
-    if (outcome && !wasDone && this.#progress.isDone(task)) this.desk.code?.work.remember(`Task ${task.label} passed`);
+    if (outcome) this.#conclude(outcome, [...new Set(told)], names, files, cases === task.cases ? task : null);
+    if (outcome && !wasDone && this.#progress.isDone(task)) this.desk.code?.work.remember(`Task ${task.label} passed`, this.#programIn(files));
     this.refresh();
   }
 
   #enter(name: string, result: CaseResult, files: Files): void {
     this.#activity.waiting.delete(name);
     this.#results.set(name, { result, files });
-    this.#progress.enter(name, result, files[`exercises/${this.lecture.file}`] ?? "");
+    this.#progress.enter(name, result, this.#programIn(files));
     this.events.progressed();
+  }
+
+  #programIn(files: Files): string {
+    return files[`exercises/${this.lecture.file}`] ?? "";
+  }
+
+  /** Return a remark if the editor no longer has the program of some files. */
+  #remarkOnAge(files: Files): string {
+    return this.#programIn(files) === this.desk.code?.text ? "" : "This was before your last edit.";
   }
 
   #case(name: string): Case | undefined {
@@ -109,8 +118,8 @@ export class Tasks {
     return `${asked.includes(name) ? "Task" : "First task"} ${task.label}: ${inline(own.sentence).textContent}`;
   }
 
-  /** Say how a check has ended: what fails first, or else what Python says of the whole. */
-  #conclude(outcome: Outcome, told: string[], asked: string[], files: Files): void {
+  /** Say how the check of a task, or of all, has ended: what fails first, or else what Python says of the whole. */
+  #conclude(outcome: Outcome, told: string[], asked: string[], files: Files, task: Task | null): void {
     const first = (state: CaseResult["state"]) => told.find((name) => this.#results.get(name)!.result.state === state);
     const isWhole = asked.every((name) => told.includes(name));
     const wrong = first("failed") ?? first("could not run") ?? first("to do") ?? first("blocked");
@@ -119,13 +128,14 @@ export class Tasks {
       return;
     }
     this.#activity.opened = "";
-    const [earned, most] = this.#progress.points(false);
-    const { verdict } = outcome;
-    const isFull = verdict?.tone === "good" && most > 0 && earned === most;
-    this.desk.tell(isFull ? { ...outcome, verdict: { ...verdict, hint: `${verdict.hint} ${HANDING_IN}` } } : outcome, files);
+    const [[earned, most], age] = [this.#progress.points(false), this.#remarkOnAge(files)];
+    const verdict = outcome.verdict && { ...outcome.verdict };
+    if (verdict && task && task !== this.task) verdict.text = `Task ${task.label}: ${verdict.text}`;
+    if (verdict?.tone === "good" && most > 0 && earned === most && !age) verdict.hint += ` ${HANDING_IN}`;
+    this.desk.tell({ ...outcome, verdict }, files, age);
     const { tasks } = this.lecture;
     const next = tasks[tasks.indexOf(this.task) + 1];
-    if (next && isWhole && !wrong && asked.length === this.task.cases.length) offer(`Next: task ${next.label}`, () => {
+    if (next && isWhole && !wrong && task === this.task) offer(`Next: task ${next.label}`, () => {
       this.choose(next);
       get("task-text").focus();
     });
@@ -148,7 +158,7 @@ export class Tasks {
     this.#activity.opened = name;
     this.refresh();
     showOpenedRow();
-    const isOld = files[`exercises/${this.lecture.file}`] !== this.desk.code?.text ? "This was before your last edit." : "";
+    const isOld = this.#remarkOnAge(files);
     if (state === "passed") return say(ofOther + rule.textContent, "good", [lookedAt && `Checked: ${lookedAt}.`, happened], isOld);
     const mark = place && { place, note: state === "to do" ? "this is still to do" : "it goes wrong here", isFailure: state !== "to do" };
     const aside = this.desk.draw(run ?? otherRun, mark, files);

@@ -14,6 +14,7 @@ export function showText(isShown = !document.body.classList.contains("reading"))
 
 /** Bring report and picture into sight. */
 export function revealRun(): void {
+  document.dispatchEvent(new Event("run-revealed"));
   if (!isWide()) showText(false);
   if (isPhone()) get("report").scrollIntoView({ block: "nearest" });
 }
