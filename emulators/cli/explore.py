@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 from emulators import input_limits
 from emulators.blame import raise_if_ours
 from emulators.check.guard import raise_mistake
-from emulators.cli.caller import caller, hand_over_run, hand_over_verdict
+from emulators.cli.caller import caller, hand_over_run, hand_over_verdict, has_caller
 from emulators.cli.last_line import print_last
 from emulators.cli.listing import print_if_asked
 from emulators.cli.option_types import devices, natural_number, positive_number, seconds
@@ -284,6 +284,8 @@ def _answer(question: SearchOptions, options: argparse.Namespace, progress: Prog
     else:
         answer = Explorer(question).follow(parse_schedule(options.schedule))
     example = answer.counterexample
+    if has_caller():  # it shows the run, which is lost if somebody stops waiting
+        return answer
     if example is not None and _can_be_repeated(example) and not question.in_rounds:
         with Progress("Looking for what would have prevented it"):
             prevention = preventing_delay(example, question.random_run_checks)

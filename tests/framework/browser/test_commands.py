@@ -99,3 +99,10 @@ def test_a_long_run_is_judged_whole_and_drawn_in_part(monkeypatch):
     outcome = do(PING_PONG)
     assert (said(outcome)[0], len(story(outcome).rows)) == ("good", 4)
     assert "later events are left out" in story(outcome).steps[-1].detail
+
+
+@pytest.mark.slow
+def test_explore_shows_what_it_has_found_without_a_further_search(write, monkeypatch):
+    monkeypatch.delattr("emulators.cli.explore.preventing_delay")
+    write(*WRONG)
+    assert story(do(f"explore {LARGEST} --type async")).steps[-1].failure
