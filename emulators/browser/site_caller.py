@@ -87,8 +87,8 @@ class SiteCaller(Caller):
                 )
         if "record" in options.typed:
             self.remarks.append(
-                f"{options.record} is no file on your computer: --replay finds it until you press "
-                "Stop or leave the page"
+                f"the recording {options.record} is no file on your computer: --replay may no "
+                "longer find it after you edit your program, press Stop or leave the page"
             )
 
 
