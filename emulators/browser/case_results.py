@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from emulators.browser.failed_runs import failed_run
 from emulators.browser.messages import CaseResult, Place
+from emulators.browser.wording import sentence, sentences
 from emulators.errors import SourceLocation, is_library_file
 from emulators.grading.grader import Judging
 from emulators.grading.verdict import Evidence, Outcome, Verdict
@@ -31,7 +32,7 @@ def result_of(verdict: Verdict, judging: Judging) -> CaseResult:
     if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED:
         hint = _how_to_go_on(verdict, judging.submission.others)
         return CaseResult("to do", happened=happened, hint=hint, place=place)
-    hint = _FAULTS.get(verdict.outcome) or sentence(verdict.hint)
+    hint = _FAULTS.get(verdict.outcome) or sentences(verdict.hint)
     if verdict.outcome is not Outcome.FAILED:
         return CaseResult("could not run", happened=happened, hint=hint, place=place)
     result = CaseResult("failed", 0, happened, hint, looked_at=verdict.looked_at, place=place)
@@ -60,14 +61,6 @@ def _place_of(location: SourceLocation | None) -> Place | None:
     )
 
 
-def sentence(text: str) -> str:
-    """Return the first line of a text with a full stop, and a capital if it begins with a word."""
-    line = text.strip().partition("\n")[0].rstrip(" :")
-    if line.partition(" ")[0].rstrip(",:").isalpha():
-        line = line[0].upper() + line[1:]
-    return f"{line}." if line and not line.endswith((".", "?", "!", "…")) else line
-
-
 def _how_to_go_on(verdict: Verdict, others: Sequence[str]) -> str:
     """Return the hint for what is to do; that of its case is about a failure.
 
@@ -76,7 +69,7 @@ def _how_to_go_on(verdict: Verdict, others: Sequence[str]) -> str:
     if verdict.place:
         return "Write this part, and leave no todo in it."
     if verdict.hint not in ("", verdict.case.hint):
-        return sentence(verdict.hint)
+        return sentences(verdict.hint)
     if others:
         return f"If {' or '.join(others)} is meant for this, call it {verdict.case.algorithm}."
     return ""

@@ -9,11 +9,12 @@ from functools import lru_cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from emulators.browser.case_results import OF_COURSE, result_of, sentence, with_run
+from emulators.browser.case_results import OF_COURSE, result_of, with_run
 from emulators.browser.failed_runs import evidence_of
 from emulators.browser.messages import CaseNews, CaseResult, Check, Outcome, Tell, Verdict
 from emulators.browser.sample_runs import SampleRuns
 from emulators.browser.verdicts import refusal
+from emulators.browser.wording import sentence
 from emulators.check.judgement import GOOD, OPEN
 from emulators.course.catalog import default_exercises
 from emulators.errors import UsageError, listed

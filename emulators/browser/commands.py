@@ -9,6 +9,7 @@ from emulators.browser.handles import MOST_SHOWN, handle_of
 from emulators.browser.messages import Command, Outcome, Row, Run, Table
 from emulators.browser.site_caller import SiteCaller
 from emulators.browser.verdicts import refusal, verdict_from
+from emulators.browser.wording import sentences
 from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.cli.caller import Caller, Ending, RecordedRun
 from emulators.cli.main import main
@@ -33,7 +34,7 @@ def do(request: Command) -> Outcome:
             return Outcome(refusal(site.refusal))
         ending, run = _with_run(site)
     ending = ending or _without_verdict(status)
-    hint = "; ".join(filter(None, [ending.hint, *site.remarks]))
+    hint = sentences(ending.hint, *site.remarks)
     return Outcome(verdict_from(ending._replace(hint=hint), site.score), run, _table(site))
 
 

@@ -16,6 +16,7 @@ from emulators.browser.limits import Breakpoints
 from emulators.browser.messages import Outcome, Tainted, Verdict
 from emulators.browser.pulse import Pulse
 from emulators.browser.requests import as_json, outcome_of
+from emulators.browser.wording import sentences
 from emulators.check.judgement import BAD
 from emulators.cli.signal_handlers import handling
 from emulators.simulation.watchdog import strictly
@@ -52,7 +53,7 @@ def _watched(request: str, files: dict[str, str], tell: Callable[[object], objec
         job.enter_context(handling({PULSE: Pulse(tell, last_line.renew)}))
         outcome = outcome_of(request, tell)
     if breakpoints.remark and (verdict := outcome.verdict):
-        verdict.hint = "; ".join(filter(None, [verdict.hint, breakpoints.remark]))
+        verdict.hint = sentences(verdict.hint, breakpoints.remark)
     return outcome
 
 

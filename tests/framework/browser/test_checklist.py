@@ -232,3 +232,13 @@ def test_a_mutant_gets_the_points_of_grade_and_a_run_with_a_line(exercises, name
     lines = Path(result["place"]["file"]).read_text("utf-8").splitlines()
     assert "self.medium." in lines[result["place"]["line"] - 1]
     assert result["run"]["step"] > 0
+
+
+@pytest.mark.slow
+def test_a_warning_follows_a_question_as_a_sentence_of_its_own(write):
+    write("pass\n" + PROGRAM.replace(LAST, "pass"))
+    Path("tests/lectures/test_lecture42.py").write_text(
+        SUITE.replace('"somebody is not told"', 'run.wrong("not told", hint="who listens?")')
+    )
+    hint = check("second").results["second"]["hint"]
+    assert hint.startswith("Who listens? The run also warned: ")

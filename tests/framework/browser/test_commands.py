@@ -46,7 +46,7 @@ def test_a_search_ends_with_its_budget_and_says_what_was_searched(monkeypatch, s
     monkeypatch.setattr("emulators.browser.site_caller.SiteCaller.budget", 0.3)
     words = said(do(f"{search} {PING_PONG} --devices 9"))[1]
     assert searched in words
-    assert "its time of 0.3 s is used up" in words
+    assert "its time of 0.3 s is used up" in words.lower()
 
 
 @pytest.mark.slow
@@ -105,4 +105,4 @@ def test_a_long_run_is_judged_whole_and_drawn_in_part(monkeypatch):
 def test_explore_shows_what_it_has_found_without_a_further_search(write, monkeypatch):
     monkeypatch.delattr("emulators.cli.explore.preventing_delay")
     write(*WRONG)
-    assert story(do(f"explore {LARGEST} --type async")).steps[-1].failure
+    assert story(do(f"explore {LARGEST} --type async")).steps[-1].tone == "bad"
