@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import argparse
 import tempfile
 from pathlib import Path
 
 from emulators.browser.handles import MOST_SHOWN, handle_of
 from emulators.browser.messages import Command, Outcome, Row, Run, Table
 from emulators.browser.site_caller import SiteCaller
-from emulators.browser.verdicts import refusal, verdict_from
+from emulators.browser.verdicts import not_written, refusal, verdict_from
 from emulators.browser.wording import sentences
 from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.cli.caller import Caller, Ending, RecordedRun
@@ -16,6 +17,7 @@ from emulators.cli.main import main
 from emulators.page.html_page import page_of
 from emulators.page.repeated_run import replayed
 from emulators.runs.advice import advice_on
+from emulators.runs.config import RunConfig, UnknownAlgorithm
 from emulators.runs.verdict import verdict_of
 from emulators.start.progress import Progress
 from emulators.usage_error import UsageError, warn
@@ -30,6 +32,8 @@ def do(request: Command) -> Outcome:
         site = SiteCaller(Path(folder))
         with site.listening():
             status = _status_of(request.words)
+        if isinstance(site.refusal, UnknownAlgorithm) and (asked := _asked_for(site.options)):
+            return Outcome(not_written(asked))
         if site.refusal is not None:
             return Outcome(refusal(site.refusal))
         ending, run = _with_run(site)
@@ -45,6 +49,13 @@ def _status_of(words: list[str]) -> int:
         if isinstance(end.code, str):
             print(end.code)
         return int(bool(end.code))
+
+
+def _asked_for(options: argparse.Namespace) -> RunConfig | None:
+    """Return the class that some options name, if that is in the student's program of a lecture."""
+    lecture, algorithm, exercises = map(vars(options).get, ("lecture", "algorithm", "exercises"))
+    is_own = lecture is not None and exercises is None
+    return RunConfig(options.lecture, algorithm) if is_own and algorithm else None
 
 
 def _without_verdict(status: int) -> Ending:

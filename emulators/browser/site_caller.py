@@ -43,6 +43,7 @@ class SiteCaller(Caller):
     """Caller for a browser, which has one process, no window, and no files that a student sees.
 
     Runs are recorded in a `folder`. `remarks` say what has become of the files that were asked for.
+    `options` are those of the command.
     """
 
     budget = 20.0
@@ -51,6 +52,7 @@ class SiteCaller(Caller):
         super().__init__()
         self._folder = folder
         self.remarks: list[str] = []
+        self.options = argparse.Namespace()
 
     def objection(self, words: str) -> UsageError | None:
         """Return that a command or an option needs an installation, if it does."""
@@ -64,6 +66,7 @@ class SiteCaller(Caller):
 
     def adjust(self, command: str, options: argparse.Namespace) -> None:
         """Refuse options that need an installation, and let a command record its run."""
+        self.options = options
         _refuse(command, options)
         self._leave_out_files(options)
         if "jobs" in options:

@@ -5,12 +5,15 @@ from __future__ import annotations
 from emulators.browser.messages import Place, Verdict
 from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.cli.caller import Ending
+from emulators.course.device_classes import find_algorithms
 from emulators.errors import is_library_file
-from emulators.runs.config import UnloadableFile
-from emulators.usage_error import UsageError
+from emulators.runs.config import RunConfig, UnloadableFile, exercise_file
+from emulators.usage_error import UsageError, closest_match
 
 _LONGEST = 1200
 """Characters of a verdict; an exception or an input that it quotes may have any number."""
+_NEAR = 0.8
+"""How similar a misspelt name is: the classes of one lecture often have a word in common."""
 
 
 def verdict_from(ending: Ending, score: Ending | None = None) -> Verdict:
@@ -29,3 +32,12 @@ def refusal(error: UsageError) -> Verdict:
     """Return the verdict on what could not begin."""
     place = error.place if isinstance(error, UnloadableFile) else None
     return verdict_from(Ending(" ".join(str(error).split()), BAD, "", place))
+
+
+def not_written(config: RunConfig) -> Verdict:
+    """Return the verdict on a run of a class that the program does not have."""
+    near = closest_match(config.algorithm, find_algorithms(exercise_file(config)), _NEAR)
+    are_two = {near, config.algorithm} <= config.declaration.algorithms.keys()
+    question = f"Did you mean {near}? " if near and not are_two else ""
+    hint = f"{question}Write {config.algorithm}, or choose another class under Options."
+    return Verdict(f"Your program has no class {config.algorithm} yet.", OPEN, hint)

@@ -106,3 +106,11 @@ def test_explore_shows_what_it_has_found_without_a_further_search(write, monkeyp
     monkeypatch.delattr("emulators.cli.explore.preventing_delay")
     write(*WRONG)
     assert story(do(f"explore {LARGEST} --type async")).steps[-1].tone == "bad"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("name", "question"), [("PingRing", ""), ("Pingpong", "Did you mean")])
+def test_a_class_that_is_not_written_yet_is_no_failure(name, question):
+    tone, words = said(do(f"--lecture 0 --algorithm {name}"))
+    assert tone == "open"
+    assert words.startswith(f"Your program has no class {name} yet. | {question or 'Write'} ")
