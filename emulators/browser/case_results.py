@@ -49,7 +49,7 @@ def with_run(result: CaseResult, evidence: Evidence, file: Path) -> CaseResult:
     except Exception:  # a picture is not worth a verdict
         return result
     hint = result.hint or (_OF_RUN if run else "")
-    return replace(result, hint=hint, run=run, place=result.place or guilty)
+    return replace(result, hint=hint, run=run, place=result.place or _place_of(guilty))
 
 
 def _place_of(location: SourceLocation | None) -> Place | None:

@@ -6,6 +6,7 @@ import argparse
 import tempfile
 from pathlib import Path
 
+from emulators.browser.guilty_line import guilty_line
 from emulators.browser.handles import MOST_SHOWN, handle_of
 from emulators.browser.messages import Command, Outcome, Row, Run, Table
 from emulators.browser.site_caller import SiteCaller
@@ -17,7 +18,7 @@ from emulators.cli.main import main
 from emulators.page.html_page import page_of
 from emulators.page.repeated_run import replayed
 from emulators.runs.advice import advice_on
-from emulators.runs.config import RunConfig, UnknownAlgorithm
+from emulators.runs.config import RunConfig, UnknownAlgorithm, exercise_file
 from emulators.runs.verdict import verdict_of
 from emulators.start.progress import Progress
 from emulators.usage_error import UsageError, warn
@@ -93,6 +94,7 @@ def _replayed(run: RecordedRun, ending: Ending | None, most: int) -> tuple[Endin
         return ending, Run(page_of(story))
     if ending.tone != GOOD:
         hint, place = advice_on(result.emulator)
+        place = place or guilty_line(story, recorder, exercise_file(result.config))
         ending = ending._replace(hint=ending.hint or hint, place=ending.place or place)
     return ending, Run(page_of(story), None, handle_of(recording, checks, exercises))
 

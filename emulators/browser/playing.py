@@ -8,6 +8,7 @@ from collections.abc import Sequence
 import msgspec
 
 from emulators.browser.assumptions import broken_assumptions, is_unforeseen
+from emulators.browser.guilty_line import guilty_line
 from emulators.browser.handles import MOST_SHOWN, Deed, Handle, handle_of
 from emulators.browser.messages import Act, Outcome, Run
 from emulators.browser.sequel import Sequel
@@ -90,7 +91,9 @@ class _Turn:
         done, opening = self._effect(story.rows[self._first_row :])
         assert listener.verdict is not None
         score = None if result.ended == "interrupted" else listener.score
-        told = verdict_from(_excused(listener.verdict, result, story.rows), score)
+        place = listener.verdict.place or guilty_line(story, self._recorder, exercise_file(config))
+        ending = listener.verdict._replace(place=place)
+        told = verdict_from(_excused(ending, result, story.rows), score)
         told.text = f"{done}. At the end: {told.text}"
         return Outcome(told, Run(page_of(story), opening, str(self._handle)))
 

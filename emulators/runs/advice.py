@@ -27,13 +27,12 @@ def advice_on(run: Simulation) -> tuple[str, SourceLocation | None]:
     if run.todos:
         seen = (observer.place for observer in run.observers if isinstance(observer, FirstTodo))
         return "", next(seen, None)
-    waiting = next(filter(None, run.standing.values()), None)
     if run.failures:
-        first = run.failures[0]
+        first, waiting = run.failures[0], next(filter(None, run.standing.values()), None)
         return first.hint, waiting if first.problem == DEADLOCK else first.place
     violations = [*filter(None, (guard.judge.violation for guard in run.properties))]
     if not violations:
         return "", None
     cause = min(violations, key=lambda violation: violation.at_end)
     _, sending = run.findings.last_sender or (None, None)
-    return cause.hint, (sending or waiting) if cause.at_end else None
+    return cause.hint, sending if cause.at_end else None

@@ -242,3 +242,10 @@ def test_a_warning_follows_a_question_as_a_sentence_of_its_own(write):
     )
     hint = check("second").results["second"]["hint"]
     assert hint.startswith("Who listens? The run also warned: ")
+
+
+@pytest.mark.slow
+def test_devices_that_wait_before_anybody_has_sent_are_shown_with_their_line(write):
+    Path(FILE).write_text(PROGRAM.replace('print("hello")', LAST))
+    result = check("first").results["first"]
+    assert result["place"] == {"file": FILE, "line": 7}

@@ -114,3 +114,12 @@ def test_a_class_that_is_not_written_yet_is_no_failure(name, question):
     tone, words = said(do(f"--lecture 0 --algorithm {name}"))
     assert tone == "open"
     assert words.startswith(f"Your program has no class {name} yet. | {question or 'Write'} ")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("command", ["", "explore", "stress --runs 20"])
+def test_a_violated_property_has_the_last_line_of_the_guilty_device(write, course, command):
+    write(*WRONG)
+    place = do(f"{command} {LARGEST}")["verdict"]["place"]
+    lines = (course / place["file"]).read_text("utf-8").splitlines()
+    assert "self.medium." in lines[place["line"] - 1]
