@@ -6,15 +6,18 @@ from collections.abc import Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from emulators.browser.failed_runs import watched
 from emulators.browser.messages import Run
-from emulators.check.judgement import BAD
+from emulators.check.judgement import BAD, GOOD
 from emulators.grading.graded_run import GradedRun
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
 from emulators.page.html_page import page_of
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import RunConfig, usual_devices
+from emulators.runs.unasked import with_promises
 
 _SMALL = range(3, 6)
 """Numbers of devices that a picture shows best."""
@@ -24,6 +27,7 @@ _MOST_MESSAGES = 1_000
 """Of a run that is repeated for its picture."""
 _OF_UNFINISHED = 30
 """Messages after which the run of an unfinished program is stopped."""
+_PASSED = "the program has passed the checks"
 
 
 class _Sample(NamedTuple):
@@ -38,7 +42,7 @@ class SampleRuns:
 
     def __init__(self) -> None:
         self._best: dict[str, _Sample] = {}
-        self._last: tuple[RunConfig, Run | None] | None = None
+        self._last: tuple[Sequence[RunConfig], Run | None] | None = None
 
     def add(self, case: Case, run: GradedRun) -> None:
         """Take note of a run that a case has judged."""
@@ -56,9 +60,11 @@ class SampleRuns:
         name = submission.name_of(first.algorithm)
         samples = (self._best[case.name] for case in cases if case.name in self._best)
         own = [sample for sample in samples if sample.config.algorithm == name]
-        best = min(own, key=lambda sample: sample.rank).config if own else None
+        best = [min(own, key=lambda sample: sample.rank).config] if own else []
         with suppress(Exception):  # a picture is not worth a verdict
-            return self._shown(best or _plain(first, submission, _MOST_MESSAGES))
+            # A case may stop a run before its promises are kept, or not ask for them at all.
+            configs = [*best, _plain(first, submission, _MOST_MESSAGES)]
+            return self._shown(*map(with_promises, configs), configs[0])
         return None
 
     def as_it_is(self, case: Case, submission: Submission) -> Run | None:
@@ -67,9 +73,11 @@ class SampleRuns:
             return self._shown(_plain(case, submission, _OF_UNFINISHED), may_fail=True)
         return None
 
-    def _shown(self, config: RunConfig, may_fail: bool = False) -> Run | None:
-        if self._last is None or self._last[0] != config:
-            self._last = config, _shown(config, may_fail)
+    def _shown(self, *configs: RunConfig, may_fail: bool = False) -> Run | None:
+        """Return the first of some runs that can be shown."""
+        if self._last is None or self._last[0] != configs:
+            runs = (_shown(config, may_fail) for config in configs)
+            self._last = configs, next(filter(None, runs), None)
         return self._last[1]
 
 
@@ -87,8 +95,16 @@ def _plain(case: Case, submission: Submission, messages: int) -> RunConfig:
 def _shown(config: RunConfig, may_fail: bool) -> Run | None:
     """Do a run, and return its page; none if nothing is sent, or if it fails and may not."""
     recorder = RunRecorder(most=_MOST_EVENTS, explains=True)
-    run, handle = watched(config, recorder)
+    try:
+        run, handle = watched(config, recorder)
+    except Exception:  # of a promise that does not fit the program
+        return None
     if run.hangs or not run.statistics.sent:
         return None
     story = recorder.story_with(None)
-    return Run(page_of(story), None, handle) if may_fail or story.steps[-1].tone != BAD else None
+    *steps, end = story.steps
+    if not may_fail and end.tone == BAD:
+        return None
+    if not may_fail and not end.lights:  # only the cases have judged the program
+        story = replace(story, steps=(*steps, replace(end, tone=GOOD, detail=_PASSED)))
+    return Run(page_of(story), None, handle)

@@ -12,6 +12,7 @@ from emulators.browser import answer
 from emulators.course.catalog import using_course
 from emulators.grading.mutants import mutants
 from emulators.grading.suites import suite
+from tests.framework.browser.page import story
 from tests.framework.commands import ROOT, command
 
 SUITE = '''
@@ -107,6 +108,7 @@ def test_a_right_program_passes_and_is_shown_at_work_without_its_prints(write, c
     assert checked.results["second"]["lookedAt"] == "8 runs, sync and async, 2 to 3 devices"
     assert "3 devices" in checked.run["page"]
     assert checked.run["handle"]
+    assert story({"run": checked.run}).steps[-1].tone == "good"
     assert capsys.readouterr().out == ""
 
 
@@ -249,3 +251,10 @@ def test_devices_that_wait_before_anybody_has_sent_are_shown_with_their_line(wri
     Path(FILE).write_text(PROGRAM.replace('print("hello")', LAST))
     result = check("first").results["first"]
     assert result["place"] == {"file": FILE, "line": 7}
+
+
+@pytest.mark.slow
+def test_the_run_of_a_program_that_passes_is_judged_by_its_promises(course):
+    shutil.copy("tests/solutions/exercise42.py", "exercises")
+    end = story({"run": check("all_learn_the_largest").run}).steps[-1]
+    assert (end.tone, end.detail) == ("good", "all that was checked holds")
