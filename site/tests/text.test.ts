@@ -7,6 +7,7 @@ import { after, before, describe, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
 import { commandIn, offerFor } from "../src/course/commands.js";
 import type { Lecture } from "../src/course/course.js";
+import { barriersIn } from "./accessibility.js";
 import { launch, serve, SITE, type Server } from "./browser.js";
 import { LAPTOP, Student } from "./student.js";
 
@@ -72,6 +73,29 @@ describe("in the page", () => {
     await page.waitForFunction(() => document.activeElement?.closest("dialog.page") && document.activeElement.textContent === "Take home");
     await page.click("dialog.page > button");
     assert.equal(new URL(page.url()).hash, "#lecture=1");
+  });
+
+  const openRules = async () => {
+    await page.click("#task-text a >> text=the rules");
+    await page.waitForSelector("dialog.page h1");
+  };
+
+  test("a student can type while a passage is open", async () => {
+    await openRules();
+    await page.click(".cm-content");
+    await page.keyboard.type("# rule 1");
+    assert.match(await page.innerText(".cm-content"), /# rule 1/);
+    const [passage, program] = await Promise.all(["dialog.page", "#program"].map((part) => page.locator(part).boundingBox()));
+    assert.ok(passage!.x >= program!.x + program!.width);
+    assert.deepEqual(await barriersIn(page), []);
+  });
+
+  test("a passage gives way to Escape, a run and the text of the lecture", async () => {
+    for (const act of [() => page.press("#main", "Escape"), () => page.click("#main"), () => page.click("#read")]) {
+      await openRules();
+      await act();
+      await page.waitForSelector("dialog.page", { state: "detached", timeout: 10_000 });
+    }
   });
 
   test("HTML that could act stays text", async () => {

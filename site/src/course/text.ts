@@ -1,6 +1,6 @@
 /** Markdown of the course as elements, in which commands are buttons and links lead to what the site has. */
 
-import { make } from "../elements.js";
+import { get, make } from "../elements.js";
 import { addressOf } from "../offline/address.js";
 import { addButtons, type ButtonActions } from "./buttons.js";
 import { loadLecture, loadPage } from "./loading.js";
@@ -71,20 +71,38 @@ function goTo(place: HTMLElement): void {
   place.scrollIntoView({ block: "start" });
 }
 
-/** Show a page of the manual, or a passage of a lecture, in front of everything else. */
-async function showPage(markdown: Promise<string>, path: string, anchor: string, actions: TextActions): Promise<void> {
+/** Open a dialog in the place of the picture, until that place is needed. On a phone it lies in front of everything. */
+function openDialog(content: HTMLElement): HTMLDialogElement {
   document.querySelector<HTMLDialogElement>("dialog.page[open]")?.close();
-  const content = make("div", { className: "prose", tabIndex: 0, autofocus: true }, make("p", { role: "status" }, "Loading …"));
+  const listening = new AbortController();
+  const { signal } = listening;
   const close = () => dialog.close();
-  const dialog = make("dialog", { className: "page", ariaLabel: "A page of the course", onclose: () => dialog.remove() },
-    make("button", { type: "button", onclick: close }, "Close"), content);
-  /** Whatever leads out of the page closes it. */
-  const leaving = <Given extends unknown[], Result>(act: (...given: Given) => Result) => (...given: Given) => { close(); return act(...given); };
+  const dialog = make("dialog", { className: "page", ariaLabel: "A page of the course" }, make("button", { type: "button", onclick: close }, "Close"), content);
+  dialog.onclose = () => {
+    listening.abort();
+    dialog.remove();
+  };
   dialog.onclick = ({ target, defaultPrevented }) => {
     if (target === dialog || (!defaultPrevented && (target as Element).closest("a[href^='#']"))) close();
   };
-  document.body.append(dialog);
-  dialog.showModal();
+  document.addEventListener("keydown", ({ key, defaultPrevented }) => {
+    if (key === "Escape" && !defaultPrevented && !document.querySelector("dialog:modal")) close();
+  }, { signal });
+  document.addEventListener("run-revealed", close, { signal });
+  get("read").addEventListener("click", close, { signal });
+  addEventListener("hashchange", close, { signal });
+  document.querySelector("main")!.append(dialog);
+  if (matchMedia("(min-width: 800px)").matches) dialog.show();
+  else dialog.showModal();
+  return dialog;
+}
+
+/** Show a page of the manual, or a passage of a lecture. */
+async function showPage(markdown: Promise<string>, path: string, anchor: string, actions: TextActions): Promise<void> {
+  const content = make("div", { className: "prose", tabIndex: 0, autofocus: true }, make("p", { role: "status" }, "Loading …"));
+  const dialog = openDialog(content);
+  /** Whatever leads out of the page closes it. */
+  const leaving = <Given extends unknown[], Result>(act: (...given: Given) => Result) => (...given: Given) => { dialog.close(); return act(...given); };
   try {
     content.replaceChildren(rendered(await markdown, {
       run: leaving((words: string[]) => actions.run(words)), showFile: leaving((file: string) => actions.showFile(file)),
