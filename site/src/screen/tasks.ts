@@ -163,7 +163,7 @@ export class Tasks {
     const mark = place && { place, note: state === "to do" ? "this is still to do" : "it goes wrong here", isFailure: state !== "to do" };
     const aside = this.desk.draw(run ?? otherRun, mark, files);
     if (state === "to do") return say(`${ofOther}Not written yet: ${happened}`, "open", [hint, aside], isOld);
-    const remark = [ofOther && `The check: ${rule.textContent}`, isOld].filter(Boolean).join(" ");
+    const remark = [ofOther && `The check: ${rule.textContent}`, run && !place && "No single line is known to be guilty.", isOld].filter(Boolean).join(" ");
     say(ofOther + happened, state === "blocked" ? "open" : "bad", [hintOf(hint), aside], remark);
   }
 }
