@@ -61,6 +61,7 @@ export class SitePlayer extends Player {
     find("h1").title = document.title;
     find("#act").hidden = !opening.canAct || !this.last;
     document.body.classList.toggle("failing", story.steps.some((step) => step.failure));
+    document.body.classList.toggle("scored", story.steps.some((step) => step.score));
     document.body.classList.toggle("captioned", story.captions.length > 0);
   }
 

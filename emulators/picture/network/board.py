@@ -80,7 +80,7 @@ class Boards:
         indices = range(len(step.devices))
         accused = step.failure.devices if step.failure and step.is_focused else ()
         guilty = tuple(index for index in accused if index in indices)
-        shown = step.devices, step.network, step.blocks, step.failure, guilty
+        shown = step.devices, step.network, step.blocks, step.failure, guilty, step.is_end
         if shown != self._shown:
             self._shown, self._board = shown, self._at_rest(step, guilty)
         board, acting = self._board, tuple[Shape, ...]()
@@ -101,6 +101,10 @@ class Boards:
     def _at_rest(self, step: Step, guilty: Sequence[int]) -> Board:
         """Return the board of a step without its acting device and its messages."""
         views, network = step.devices, step.network
+        if step.score and step.is_end:  # the room is needed for what explains the score
+            views = tuple(
+                replace(view, condition="") if view.flags == ("ended",) else view for view in views
+            )
         labels = tuple([view.label for view in views])
         stage, line = _stage(network, labels)
         few = views if len(views) <= MOST_DEVICES else ()
