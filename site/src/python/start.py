@@ -1,11 +1,13 @@
 """The start of Python in the worker of the page, which gives it the text of `GREENLET`."""
 
+import gc
 import importlib
 import os
 import signal
 import sys
 import types
 
+gc.disable()  # imports make no garbage, and looking for it takes long
 os.chdir("/course")
 sys.path.insert(0, "/course")
 signal.signal(signal.SIGALRM, lambda number, frame: None)  # a pulse just before or after a job
@@ -22,6 +24,7 @@ from emulators.kernel.coroutines import GreenletCoroutine  # noqa: E402
 GreenletCoroutine.frames = greenlet.greenlet.frames
 adapt_library()
 importlib.import_module("emulators.cli.run")
+gc.enable()
 
 _LATER = [
     *("page.run_data", "page.html_page", "browser.commands", "grading.suites", "grading.runs"),
