@@ -36,6 +36,7 @@ from emulators.usage_error import UsageError
 
 _MOST_DEVICES = 12
 """Of an example."""
+_HELP = "docs/on-the-site.md"
 _TEXT_OF_A_LECTURE = re.compile(r"docs/lectures/\d+\.md")
 _TITLE = re.compile(r"\A\s*# .*")
 _WITHOUT_WORDS = "Read the program, change it, and run it."
@@ -201,12 +202,12 @@ def _given_code(template: str, text: str, files: Mapping[str, bytes]) -> dict[st
 
 
 def _pages_and_pictures(numbers: Sequence[int], files: Mapping[str, bytes]) -> dict[str, bytes]:
-    """Return the pages that the texts of lectures link to, and the pictures that all these show."""
+    """Return the help and the pages that lectures link to, and the pictures that all these show."""
     texts = [name for name in map(_text, numbers) if name in files]
     linked = {path for name in texts for path, _ in links.targets(name, files[name])}
     pages = [
         path
-        for path in sorted(linked)
+        for path in sorted({*linked, _HELP})
         if path in files and path.endswith(".md") and not _TEXT_OF_A_LECTURE.fullmatch(path)
     ]
     readable = {name: files[name] for name in (*texts, *pages)}

@@ -7,6 +7,7 @@ from types import ModuleType
 from typing import TYPE_CHECKING
 
 from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from lectures.lecture10_blockchain import signatures  # noqa: F401  (so that students get it)
 from lectures.lecture10_blockchain.picture import PICTURE
 
 if TYPE_CHECKING:

@@ -17,6 +17,7 @@ import { isWide, revealRun, showText, unfold } from "./screen/views.js";
 import { forReload, stored } from "./work/storage.js";
 
 const [LAST_LECTURE, OPTIONS] = ["lecture", "options"];
+const HELP = "[How to work on this site](../on-the-site.md)";
 
 function complain(error: unknown): never {
   say(error instanceof Error ? error.message : String(error), "bad", ["Check your connection, and load the page again."]);
@@ -80,7 +81,7 @@ async function open(number: number, label: string | null): Promise<Code> {
   options.show(lecture);
   own.show(label);
   desk.show(lecture);
-  get("text").replaceChildren(rendered(lecture.text, actions), ...lecture.hidden ? [make("p", {}, lecture.hidden)] : []);
+  get("text").replaceChildren(rendered(lecture.text, actions), ...lecture.hidden ? [make("p", {}, lecture.hidden)] : [], rendered(HELP, actions));
   get("text").scrollTop = 0;
   const code = await editing;
   desk.code = code;

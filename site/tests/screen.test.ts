@@ -108,6 +108,13 @@ describe("without Python", () => {
     assert.ok(await page.$eval("#editor .cm-scroller", (lines) => lines.scrollWidth <= lines.clientWidth));
   });
 
+  test("the help is at the end of each lecture's text", async () => {
+    await page.click("#read");
+    await page.click("#text a:text('How to work on this site')");
+    await page.waitForSelector("dialog h1:text('Working on the site')");
+    await page.click("#read");
+  });
+
   test("lines that come at once, as from the keyboard of a phone, change no others", async () => {
     await student.write(TEMPLATE);
     await page.click("#editor .cm-content");

@@ -136,3 +136,11 @@ def test_a_handout_has_no_answers_and_no_dead_links(handout):
     names = [name for name in files_in(handout) if not name.startswith("lectures/lecture14")]
     assert list(filter(answers.search, names)) == []
     assert dead_links(handout) == []
+
+
+def test_a_handout_has_the_modules_that_its_texts_name(handout):
+    texts = (file.read_bytes() for file in handout.glob("docs/lectures/*.md"))
+    named = {name for text in texts for name in re.findall(rb"`(lectures(?:\.\w+){2})`", text)}
+    files = {f"{name.decode().replace('.', '/')}.py" for name in named}
+    assert files
+    assert [file for file in files if not (handout / file).is_file()] == []
