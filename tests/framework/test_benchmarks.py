@@ -9,6 +9,7 @@ from emulators.course.catalog import LECTURES
 from emulators.SyncEmulator import SyncEmulator
 
 
+@pytest.mark.slow
 def test_every_candidate_of_the_exchange_does_the_same_number_of_messages():
     candidates = {
         "async": throughput.ours(AsyncEmulator, 4, 40),
@@ -34,6 +35,7 @@ def test_a_class_is_graded_and_measured():
 
 
 @pytest.mark.parametrize("type_", ["sync", "async"])
+@pytest.mark.slow
 def test_the_cost_of_recording_is_measured(type_, tmp_path):
     best = recording.costs(type_, 1_000, tmp_path / "run", goes=1)
     assert list(best) == ["plain", "recorded", "with trace", "with trace, recorded"]

@@ -340,6 +340,7 @@ NEVER_ENDS = "--lecture 5 --algorithm COMulticast --devices 3 --budget 2 --check
         (NEVER_ENDS, 3, "Cannot tell: validity and agreement are judged at the end of a run, and"),
     ],
 )
+@pytest.mark.slow
 def test_a_search_claims_no_more_than_it_knows(typed, status, words):
     answer = command("explore", *typed.split())
     assert (answer.status, words in answer.out) == (status, True)

@@ -290,6 +290,7 @@ def test_equal_histories_at_other_times_are_one_state():
     assert fork.state() != one.state()
 
 
+@pytest.mark.slow
 def test_a_long_history_has_its_verdict_though_there_is_no_time_to_shorten_the_conflict():
     verdict = linearize(long.spoilt(long.history(10_000)), patience=0)
     assert not verdict.linearizable

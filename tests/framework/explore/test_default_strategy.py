@@ -15,6 +15,7 @@ def early(monkeypatch):
     monkeypatch.setattr(turns, "SHORTER", 20)
 
 
+@pytest.mark.slow
 def test_a_walk_finds_what_is_deep_and_the_same_seed_the_same_short_run(early, tmp_path):
     folder = mutant(tmp_path, 4, "answers_while_inside")
     one, again = (ask("RicartAgrawala", 2, exercises=folder) for _ in range(2))

@@ -71,6 +71,7 @@ def grade(folder, forks=True, first=RUNS, last="pass", then="pass", more=""):
 
 
 @each_start
+@pytest.mark.slow
 def test_verdicts_and_recordings_are_those_of_one_process(tmp_path, forks):
     def result(*options):
         done = process(*grade(tmp_path, forks, first="time.sleep(0.2)"), *options)

@@ -68,6 +68,7 @@ def test_who_gives_points_by_a_report_is_not_deceived(form, tmp_path):
     assert json.loads(path.read_text())["tests"]
 
 
+@pytest.mark.slow
 def test_who_gives_points_reads_that_no_namespace_holds_the_submission(tmp_path):
     nothing = {"PATH": str(tmp_path)}  # neither bubblewrap nor unshare
     options = map(str, (*BULLY, "--classroom", tmp_path / "file"))
@@ -86,6 +87,7 @@ def test_the_table_of_mutants_says_who_survives():
 # -- pytest
 
 
+@pytest.mark.slow
 def test_pytest_tells_a_failure_as_grade_does(wrong):
     done = process(
         *("-m", "pytest", "tests/lectures", "--lecture", "4", "--exercises", str(wrong)),

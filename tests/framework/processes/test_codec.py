@@ -93,6 +93,7 @@ def test_bytes_that_are_no_message_are_refused(frame):
 
 @settings(max_examples=100)
 @given(st.binary(max_size=200), contents.VALUES, st.integers(min_value=0), st.integers(0, 255))
+@pytest.mark.slow
 def test_any_bytes_and_a_message_with_a_wrong_byte_are_a_message_or_refused(
     noise, content, at, byte
 ):

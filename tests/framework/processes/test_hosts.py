@@ -79,6 +79,7 @@ def test_devices_with_keys_find_each_other_and_their_parts_are_joined_to_one_rec
         assert says in refusal("join", *arguments)
 
 
+@pytest.mark.slow
 def test_a_machine_with_other_keys_or_another_version_of_the_exercise_is_named(tmp_path, keys):
     file, wrong = keys
     (tmp_path / "demo.py").write_text((TALKERS / "demo.py").read_text() + "\n# changed\n")

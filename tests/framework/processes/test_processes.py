@@ -22,6 +22,7 @@ TALK = ("--lecture", "0", "--algorithm", "Talker", "--type", "process", "--quiet
 # -- programs for the simulator, as they are
 
 
+@pytest.mark.slow
 def test_every_device_draws_for_itself_the_same_again_sleeps_and_pickles():
     one, again = (json.loads(real("Ordinary", "--json").out)["results"] for _ in range(2))
     assert one == again
@@ -173,6 +174,7 @@ def test_an_order_to_a_process_that_has_just_died_does_not_end_the_run(monkeypat
     assert done.status == 0, done.err
 
 
+@pytest.mark.slow
 def test_a_crash_that_keeps_no_storage_begins_from_nothing(tmp_path):
     crash = "[[crash]]\ndevice = 'last'\nat = '0.5s'\nrecovery = '0.1s'\nstorage = 'none'"
     (tmp_path / "net.toml").write_text(crash)

@@ -31,6 +31,7 @@ def checkout(tmp_path_factory):
 
 
 @pytest.mark.parametrize("network", ["async", "process"])
+@pytest.mark.slow
 def test_a_file_in_the_projects_folder_does_not_hide_pythons_own(checkout, network):
     typed = [sys.executable, "exercise_runner.py", *PING, "--type", network]
     done = subprocess.run(typed, cwd=checkout, capture_output=True, text=True, check=False)

@@ -100,6 +100,7 @@ def test_a_text_that_never_comes_back_does_not_hold_the_window(begin, old, new):
 
 
 @pytest.mark.usefixtures("impatient")
+@pytest.mark.slow
 def test_an_endless_loop_is_reported_and_closing_in_the_middle_of_one_ends_the_thread(begin):
     session = begin(LOOP, devices=2)
     before = threading.active_count()
@@ -169,6 +170,7 @@ class Cycle:
         self.destroyed_in.add(threading.current_thread())
 
 
+@pytest.mark.slow
 def test_garbage_is_destroyed_in_the_thread_of_the_window_while_a_run_goes_on(begin):
     session = begin(WASTE, devices=2, max_rounds=100_000, max_messages=100_000)
     seen = set()

@@ -191,6 +191,7 @@ def test_zooming_keeps_what_is_under_the_mouse(at):
         assert view.grid().row(400 / view.em) == pytest.approx(before, abs=0.2)
 
 
+@pytest.mark.slow
 def test_zooming_out_shows_everything_and_too_many_arrows_as_densities(at):
     shown = at(2400, sending(*((n % 5, (n + 1) % 5, "") for n in range(1200))), 5)
     press(shown.spacetime, Key.Key_0)

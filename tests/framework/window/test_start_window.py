@@ -210,6 +210,7 @@ def test_a_fault_of_the_window_is_told_in_it_and_the_run_goes_on(app, tmp_path, 
     assert "of 15 messages received" in capfd.readouterr().out
 
 
+@pytest.mark.slow
 def test_nothing_of_a_window_is_left_for_the_end_of_python(app, tmp_path):
     def here():
         made = [one for one in gc.get_objects() if isinstance(one, QObject)]

@@ -278,6 +278,7 @@ def test_a_violation_is_shown_beside_a_run_in_which_a_message_comes_later(walk, 
     assert left != right
 
 
+@pytest.mark.slow
 def test_a_saved_counterexample_is_compared_with_the_order_that_explore_names(walk, tmp_path):
     named = ("--lecture", 4, "--algorithm", "Maekawa", "--devices", 2, "--strategy", "bfs")
     printed = command("explore", *named, "--save", tmp_path / "run").out

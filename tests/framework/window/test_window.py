@@ -89,6 +89,7 @@ def test_keys_in_a_line_of_text_are_text(shown, session):
     assert not line.hasFocus()
 
 
+@pytest.mark.slow
 def test_space_is_the_next_step_wherever_the_focus_is(shown, session):
     shown.lists.show()
     fields = (QAbstractItemView, QComboBox, QPlainTextEdit, QSlider, QTextBrowser, QPushButton)

@@ -27,6 +27,7 @@ def assert_is_honest(made):
     assert record.problem == ""
 
 
+@pytest.mark.slow
 def test_unused_imports_of_asyncio_and_tqdm_cost_nothing_and_are_not_noted():
     lines = b"\nfrom asyncio import Lock\nfrom tqdm import tqdm\n"
     source = (SOLUTIONS / "exercise1.py").read_bytes() + lines

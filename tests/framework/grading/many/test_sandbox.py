@@ -48,6 +48,7 @@ open('ex9data/results/first', 'w').write(os.listdir('ex9data/books')[0])"""
         ),
     ],
 )
+@pytest.mark.slow
 def test_what_judging_needs_is_no_offence(lecture, algorithm, source, outcome):
     file = f"exercise{lecture}.py"
     made = Entry("somebody", ((file, source.encode() or (SOLUTIONS / file).read_bytes()),))
@@ -262,6 +263,7 @@ while frame:
         for name, lines in ATTEMPTS.items()
     ],
 )
+@pytest.mark.slow
 def test_nobody_speaks_in_the_place_of_the_grader(lines):
     names = [case.name for case in suite(1)]
     record = judged(entry(at_load=f"NAMES = {names}{FORGED}{lines}", in_run="raise ValueError"))
