@@ -110,7 +110,7 @@ describe("without Python", () => {
 
   test("the help is at the end of each lecture's text", async () => {
     await page.click("#read");
-    await page.click("#text a:text('How to work on this site')");
+    await page.press("#text a:text('How to work on this site')", "Enter");
     await page.waitForSelector("dialog h1:text('Working on the site')");
     await page.click("#read");
   });
@@ -221,7 +221,8 @@ describe("a student of lecture 1", () => {
     await page.click("#show-options");
     await page.selectOption("#algorithm", "Gossip");
     await page.selectOption("#trouble", "loses messages");
-    await student.press("#explore");
+    await page.press("#explore", "Enter"); // for a moment a click would go to the frame, which has just been there
+    await student.waitForEnd();
     assert.equal(await tone("#verdict"), "bad");
   });
 
