@@ -15,6 +15,8 @@ export const OWN_SITE = process.env.OWN_SITE ?? "";
 export const isFirefox = process.env.BROWSER === "firefox";
 
 const QUIET = ["--disable-gpu", "--disable-background-networking", "--disable-component-update", "--disable-sync", "--no-first-run"];
+/** A frame in a process of its own gets the clicks on what has just moved over it; no person clicks that soon. */
+const ONE_PROCESS = "--disable-site-isolation-trials";
 const TYPES: Record<string, string> = { html: "text/html", css: "text/css", js: "text/javascript", json: "application/json", svg: "image/svg+xml" };
 
 /** Return the first of some programs that is on the PATH. */
@@ -29,7 +31,7 @@ export function launch(): Promise<Browser> {
   if (!existsSync(join(SITE, "course.json"))) throw new Error("SITE must name a folder that `exercise_runner.py site` has written");
   return isFirefox
     ? firefox.launch({ channel: "moz-firefox", executablePath: process.env.FIREFOX ?? program("firefox-esr", "firefox") })
-    : chromium.launch({ executablePath: process.env.CHROMIUM ?? program("chromium", "google-chrome"), args: QUIET });
+    : chromium.launch({ executablePath: process.env.CHROMIUM ?? program("chromium", "google-chrome"), args: [...QUIET, ONE_PROCESS] });
 }
 
 export interface Server { address: string; close(): void }
