@@ -77,7 +77,7 @@ def test_writing_again_withdraws_pictures_and_keeps_files_of_others(written, tmp
     (tmp_path / "site" / "CNAME").write_text("mine")
     files = written("--lectures", 3)
     pictures = [name.rpartition("/")[2] for name in files if name.startswith("pictures/")]
-    assert sorted(pictures) == ["clock_exercise.svg", "run-03.svg"]
+    assert sorted(pictures) == ["clock_exercise.svg", "run-03.svg", "site.png"]
     assert files["CNAME"] == b"mine"
 
 

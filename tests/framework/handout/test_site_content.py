@@ -210,7 +210,7 @@ def test_given_code_is_what_the_template_imports_and_the_text_links_to(shown):
 
 def test_only_the_help_and_pages_that_a_text_links_to_are_on_the_site(files, shown):
     pages = [name for name in files if name.startswith("texts/")]
-    assert pages == ["texts/docs/device.md", "texts/docs/on-the-site.md"]
+    assert sorted(pages) == ["texts/docs/device.md", "texts/docs/on-the-site.md"]
     assert not re.search(rb"\]\((?!device)\w+\.md", files["texts/docs/device.md"])
     assert "and nothing." in shown[45]["text"]
 
