@@ -1,4 +1,4 @@
-"""The guilty line: the one of a student's program that the failure of a run is about."""
+"""The guilty line: the line of a student's program at which a run goes wrong."""
 
 from __future__ import annotations
 

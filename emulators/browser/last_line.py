@@ -1,4 +1,4 @@
-"""The last line of a program: the page has to know it before Python stops answering."""
+"""The line that a program has run last, which the page needs if Python stops answering."""
 
 from __future__ import annotations
 

@@ -9,7 +9,7 @@ import msgspec
 
 from emulators.browser.assumptions import broken_assumptions, is_unforeseen
 from emulators.browser.guilty_line import guilty_line
-from emulators.browser.handles import MOST_SHOWN, Deed, Handle, handle_of
+from emulators.browser.handles import MOST_SHOWN, Deed, Handle
 from emulators.browser.messages import Act, Outcome, Run
 from emulators.browser.sequel import Sequel
 from emulators.browser.verdicts import refusal, verdict_from
@@ -26,8 +26,6 @@ from emulators.runs.prepared_run import Result, prepared
 from emulators.simulation.stepping_emulator import LINK, Action, SteppingEmulator
 from emulators.start.progress import Progress
 from emulators.usage_error import UsageError
-
-__all__ = ["act", "handle_of"]
 
 _OVER = "the run is over; go back before you act"
 

@@ -1,4 +1,4 @@
-"""Signatures of Schnorr in plain Python, for a place without the package `cryptography`.
+"""Schnorr signatures in plain Python, for use where the package `cryptography` is missing.
 
 They are as long as those of Ed25519. The prime is far too small to protect anything real.
 

@@ -1,4 +1,4 @@
-"""Tile of a game's score, which stands above the network. player/src/score_tile.ts puts it, too."""
+"""Tile of a game's score, above the network. The player's side is player/src/score_tile.ts."""
 
 from __future__ import annotations
 

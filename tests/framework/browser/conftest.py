@@ -1,4 +1,4 @@
-"""Courses in which the page asks."""
+"""Fixtures: a course of one's own, and a student's program in it."""
 
 import shutil
 
