@@ -25,6 +25,15 @@ const INCIDENTS: Record<Incident, string> = {
   crowded: "The storage is full: your former program is kept only while this page is open.",
 };
 
+/** Open a tab, and return whether that was allowed. Some browsers refuse with an exception. */
+function opensTab(address: string): boolean {
+  try {
+    return window.open(address) !== null;
+  } catch {
+    return false;
+  }
+}
+
 export class Work {
   readonly #shelf: Shelf = { stored, inherited, versions: new Versions(stored) };
   readonly #programs = new Map<string, Program>();
@@ -249,7 +258,7 @@ export class Work {
 
   async #openTab(): Promise<void> {
     const address = await this.#address();
-    if (address && !window.open(address)) showToCopy("Open in its own tab", "This frame may not open a tab. Copy this address, which has your program, into a new one.", address);
+    if (address && !opensTab(address)) showToCopy("Open in its own tab", "This frame may not open a tab. Copy this address, which has your program, into a new one.", address);
   }
 
   /** Wait for a result; if it is refused, say why. */
