@@ -1,0 +1,126 @@
+"""The curves that count as each law of growth, and the decoys that count as none."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import NamedTuple
+
+import numpy as np
+from numpy.typing import NDArray
+
+Array = NDArray[np.float64]
+
+CONSTANT, LOGARITHMIC, ROOT, LINEAR, N_LOG_N, QUADRATIC = LAWS = range(6)
+GROWTHS = ("constant", "logarithmic", "square root", "linear", "n log n", "quadratic")
+SYMBOLS = ("a constant", "log #", "√#", "#", "# log #", "#²")
+"""How a sentence calls each law. Here and in every other text, # stands for the variable."""
+
+LOWER_TERMS = {LINEAR: (0.0, 0.8), N_LOG_N: (2.0, 0.5), QUADRATIC: (5.0, 0.25)}
+"""How many of its lower term a law may subtract, and the least share of the growth it keeps.
+
+A tree has n log n - 2n for the sum of its depths, and (n - 2)(n - 3) subtracts 5n. Without a least
+share, no noisy line could be told from a parabola that hardly bends.
+"""
+
+
+class Term(NamedTuple):
+    """A function of the size as textbooks write it."""
+
+    law: int
+    text: str
+    at: Callable[[Array], Array]
+
+    @property
+    def stepped(self) -> bool:
+        """Whether it is rounded to whole numbers."""
+        return "⌈" in self.text or "⌊" in self.text
+
+
+def log(n: Array) -> Array:
+    """Return the logarithm to base 2, and 0 below 1."""
+    return np.log2(np.maximum(n, 1))
+
+
+PLAIN = (
+    Term(CONSTANT, "", np.ones_like),
+    Term(LOGARITHMIC, "log₂ #", log),
+    Term(ROOT, "√#", np.sqrt),
+    Term(LINEAR, "#", lambda n: n),
+    Term(N_LOG_N, "# log₂ #", lambda n: n * log(n)),
+    Term(QUADRATIC, "#²", np.square),
+)
+TERMS = (
+    *PLAIN[1:],
+    Term(LOGARITHMIC, "⌈log₂ #⌉", lambda n: np.ceil(log(n))),
+    Term(LOGARITHMIC, "⌊log₂ #⌋", lambda n: np.floor(log(n))),
+    Term(LOGARITHMIC, "log₂(# - 1)", lambda n: log(n - 1)),
+    Term(LOGARITHMIC, "log₂(# + 1)", lambda n: log(n + 1)),
+    Term(LOGARITHMIC, "⌈log₂(# - 1)⌉", lambda n: np.ceil(log(n - 1))),
+    Term(LOGARITHMIC, "⌊log₂(# + 1)⌋", lambda n: np.floor(log(n + 1))),
+    Term(ROOT, "⌈√#⌉", lambda n: np.ceil(np.sqrt(n))),
+    Term(ROOT, "⌊√#⌋", lambda n: np.floor(np.sqrt(n))),
+    Term(ROOT, "√(# - 1)", lambda n: np.sqrt(n - 1)),
+    Term(ROOT, "√(# + 1)", lambda n: np.sqrt(n + 1)),
+    Term(LINEAR, "⌊#/2⌋", lambda n: np.floor(n / 2)),
+    Term(LINEAR, "⌈#/2⌉", lambda n: np.ceil(n / 2)),
+    Term(N_LOG_N, "#⌈log₂ #⌉", lambda n: n * np.ceil(log(n))),
+    Term(N_LOG_N, "#⌊log₂ #⌋", lambda n: n * np.floor(log(n))),
+    Term(N_LOG_N, "(# - 1)⌈log₂ #⌉", lambda n: (n - 1) * np.ceil(log(n))),
+    Term(N_LOG_N, "(# - 1) log₂ #", lambda n: (n - 1) * log(n)),
+    Term(N_LOG_N, "(# + 1) log₂ #", lambda n: (n + 1) * log(n)),
+    Term(QUADRATIC, "#⌊#/2⌋", lambda n: n * np.floor(n / 2)),
+    Term(QUADRATIC, "#⌈#/2⌉", lambda n: n * np.ceil(n / 2)),
+)
+
+
+def lower_term(law: int) -> Term:
+    """Return the term that may stand beside a law of LOWER_TERMS."""
+    return PLAIN[LOGARITHMIC if law == LINEAR else LINEAR]
+
+
+def family(law: int, sizes: Array, measured: Array | None = None) -> list[Array]:
+    """Return the curves of a law: any sum of positive multiples of them, plus a constant, has it.
+
+    Shares of the growth are taken over the measured sizes, which by default are the sizes.
+    """
+    curves = [term.at(sizes) for term in TERMS if term.law == law]
+    if law not in LOWER_TERMS:
+        return curves
+    subtracted, share = LOWER_TERMS[law]
+    span = sizes if measured is None else measured
+    lower = lower_term(law).at
+    added = (1 / share - 1) * np.ptp(PLAIN[law].at(span)) / np.ptp(lower(span))
+    return [curve + factor * lower(sizes) for curve in curves for factor in (-subtracted, added)]
+
+
+class Decoy(NamedTuple):
+    """A curve that has none of the laws."""
+
+    symbol: str
+    verdict: str
+    curve: Array
+    far: bool = False  # so unlike the laws that it has to be ruled out before one is named
+
+
+FASTER = "it grows faster than #²"
+PLACES = 24
+"""At how many sizes, at most, a decoy may level off or jump: that bounds the time of a call."""
+
+
+def decoys(n: Array) -> list[Decoy]:
+    """Return the decoys over these sizes. Those with one symbol come in an order that is fixed."""
+    places = n[np.unique(np.linspace(1, len(n) - 2, PLACES).astype(int))]
+    middle = np.sqrt(n[0] * n[-1])
+    limit = "a curve that levels off", "it levels off"
+    return [
+        Decoy("#^1.5", "it grows like #^1.5", n**1.5, far=True),
+        Decoy("#³", FASTER, n**3, far=True),
+        Decoy("2^#", FASTER, np.exp2(n - n[-1]), far=True),
+        Decoy(*limit, -1 / n, far=True),
+        Decoy("#² log #", FASTER, n * n * log(n)),
+        Decoy("log² #", "it grows like log² #", log(n) ** 2),
+        Decoy("# log² #", "it grows like # log² #", n * log(n) ** 2),
+        Decoy("log log #", "it grows like log log #", log(log(n))),
+        *(Decoy(*limit, np.minimum(n, at), far=at <= 1.3 * middle) for at in places),
+        *(Decoy("a jump", "it jumps", 1.0 * (n > at), far=True) for at in (n[0], *places)),
+    ]

@@ -1,0 +1,249 @@
+"""The law of growth that measurements obey, or why none is named: see docs/design/laws.md."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import NamedTuple
+
+import numpy as np
+from scipy import optimize
+
+from emulators.experiments import formulas
+from emulators.experiments.curves import (
+    CONSTANT,
+    FASTER,
+    GROWTHS,
+    LAWS,
+    LINEAR,
+    LOWER_TERMS,
+    PLAIN,
+    QUADRATIC,
+    SYMBOLS,
+    Array,
+    Decoy,
+    decoys,
+    family,
+    lower_term,
+)
+from emulators.experiments.sample import Curve, Sample, closest
+
+FEWEST_SIZES = 5
+"""With fewer, a curve of three parameters fits nearly anything."""
+NARROWEST = 3
+"""The least ratio of largest to smallest size: from 17 to 32, ⌈log₂ n⌉ is a constant."""
+REJECTED = 0.002
+"""The p-value below which a rival is ruled out."""
+SUSPECT = 0.02
+"""The p-value below which a better curve keeps a law from being named."""
+REFUTED = 1e-5
+"""The p-value below which a decoy shows that a law does not fit."""
+FLAT = 0.2
+"""A constant is named if growth by this share of its level is ruled out."""
+RIPPLE = 0.25
+"""Residuals beyond the noise may be this share of a law's growth, or of a constant's level."""
+FURTHEST = 100
+"""Advice goes up to so many times the largest size."""
+MARGIN = 1.7
+"""Advice aims at so many times the gap that just rules a rival out, so that it mostly does."""
+
+
+class Fit(NamedTuple):
+    """A law of growth with its formula, or the doubt that keeps one from being named."""
+
+    growth: str  # one of GROWTHS, or ""
+    formula: str  # with a growth: "2n - 2", "about 5.8√n - 2.9"
+    doubt: str  # without one: "cannot tell n from n log n: measure up to 200"
+    possible: tuple[str, ...]  # the growths that are not ruled out
+
+
+def fit(sizes: Sequence[int], runs: Sequence[Sequence[float | None]], variable: str = "n") -> Fit:
+    """Name the law of runs[i][s], the value at sizes[i] with seed s, or None if that run failed."""
+    table = np.full((len(sizes), max(map(len, runs), default=0)), np.nan)
+    for row, values in zip(table, runs, strict=True):
+        row[: len(values)] = [np.nan if value is None else value for value in values]
+    table[np.isinf(table)] = np.nan
+    kept = np.isfinite(table).any(axis=1)
+    with np.errstate(all="ignore"):
+        found = _fit(np.array(sizes, dtype=float)[kept], table[kept])
+    formula, doubt = (formulas.named(text, variable) for text in (found.formula, found.doubt))
+    return found._replace(formula=formula, doubt=doubt)
+
+
+def _fit(sizes: Array, runs: Array) -> Fit:
+    count = f"{len(sizes)} size{'' if len(sizes) == 1 else 's'}"
+    too_few = _open(f"from {count}: measure at least {FEWEST_SIZES}", LAWS)
+    if len(sizes) <= formulas.SPARE:
+        return too_few
+    if sizes[-1] < NARROWEST * sizes[0]:
+        size = _round_sizes(2 * NARROWEST * sizes[0])[0]
+        advice = f"{FEWEST_SIZES} sizes or more, " * (len(sizes) < FEWEST_SIZES) + f"up to {size}"
+        return _open(f"from # = {sizes[0]:.0f} to {sizes[-1]:.0f}: measure {advice}", LAWS)
+    unit = float(np.nanmax(np.abs(runs))) or 1.0
+    sample = Sample(sizes, runs / unit)
+    formula = formulas.exact(sizes, sample.means)
+    # Means of whole numbers that vary can be on a line by luck, but hardly at many sizes.
+    if formula and not (sample.noisy and len(sizes) < len(formula) + FEWEST_SIZES):
+        return _exact_fit(formula, sample, unit)
+    return too_few if len(sizes) < FEWEST_SIZES else _noisy_fit(sample, unit)
+
+
+def _exact_fit(formula: formulas.Formula, sample: Sample, unit: float) -> Fit:
+    factor, term = formula[0]
+    if factor < 0 and term.law != CONSTANT:
+        return _lawless("it falls" if sample.means[-1] < sample.means.max() else "it levels off")
+    if term.law > QUADRATIC:
+        return _lawless(FASTER)
+    return _named(formula, sample, unit, exactly=not sample.noisy)
+
+
+def _noisy_fit(sample: Sample, unit: float) -> Fit:
+    sizes = sample.sizes
+    curves = [sample.fitted(family(law, sizes)) for law in LAWS]
+    others = [(decoy, sample.fitted([decoy.curve])) for decoy in [*decoys(sizes), _power(sample)]]
+    law = min(LAWS[1:], key=lambda law: curves[law].misfit)
+    verdict = _refutation(sample, curves[law], others)
+    if verdict:
+        return _lawless(verdict)
+    if min(sample.chance(sample.fitted([term.at(sizes)]), []) for term in PLAIN[1:]) > SUSPECT:
+        return _flat_fit(sample, unit)
+    best = curves[law]
+    rivals = {other: _rival(other, law, sizes) for other in LAWS if other != law}
+    chances = {other: sample.chance(best, rival) for other, rival in rivals.items()}
+    left = sorted((o for o in chances if chances[o] > REJECTED), key=lambda o: -chances[o])
+    if left:
+        pair = " from ".join(SYMBOLS[each] for each in sorted((law, left[0])))
+        return _open(f"{pair}: {_advice(sample, law, best, left)}", [law, *left])
+    further = f"measure up to {_round_sizes(4 * sizes[-1])[0]}"
+    own = family(law, sizes)
+    for higher in LAWS[law + 1 :]:
+        if sample.chance(sample.fitted([*own, PLAIN[higher].at(sizes)]), own) < SUSPECT / 2:
+            return _open(f"{SYMBOLS[law]} from {SYMBOLS[higher]}: {further}", LAWS[law:])
+    for decoy, curve in sorted(others, key=lambda other: other[1].misfit):
+        better = curve.misfit < best.misfit and sample.chance(curve, own) < SUSPECT
+        if better or (decoy.far and sample.chance(best, [decoy.curve]) > SUSPECT):
+            near = LAWS[max(law - 1, 0) : law + 2] if better else [law]
+            return _open(f"{SYMBOLS[law]} from {decoy.symbol}: {further}", near)
+    if _ripples(sample, best, float(np.ptp(best.values / sample.weights)) / 2):
+        return _open(f"{SYMBOLS[law]} from an irregular curve: {further}", LAWS)
+    return _named(_approximation(sample, law), sample, unit, exactly=False)
+
+
+def _rival(law: int, favourite: int, sizes: Array) -> list[Array]:
+    """Return the family of a rival, with any amount of n unless that is the favourite."""
+    return family(law, sizes) + [sizes] * (law > LINEAR and favourite != LINEAR)
+
+
+def _power(sample: Sample) -> Decoy:
+    """Return the power of the size that fits best."""
+    sizes = sample.sizes / sample.sizes[-1]
+    power = optimize.minimize_scalar(
+        lambda power: sample.fitted([sizes**power / power]).misfit, bounds=(-2, 6.1)
+    ).x
+    if power < 0:
+        return Decoy("a curve that levels off", "it levels off", -(sizes**power))
+    symbol = f"#^{power:.2f}".rstrip("0").rstrip(".")
+    return Decoy(symbol, FASTER if power > 2 else f"it grows like {symbol}", sizes**power)
+
+
+def _refutation(sample: Sample, best: Curve, others: Sequence[tuple[Decoy, Curve]]) -> str:
+    """Return what the means do that no law does, if that is beyond doubt."""
+    sizes = sample.sizes
+    falls = [sample.fitted([curve]) for curve in (1 / sizes, -np.log(sizes), -sizes)]
+    fall = min(falls, key=lambda curve: curve.misfit)
+    if fall.misfit < best.misfit and sample.chance(fall, []) < REFUTED:
+        return "it falls"
+    decoy, curve = min(others, key=lambda other: other[1].misfit)
+    # A sum of two laws looks like a power between them, so such a power has to fit exactly.
+    between = decoy.verdict.startswith("it grows like")
+    if between and curve.misfit > 1e-9 * sample.fitted([]).misfit:
+        return ""
+    chances = (sample.chance(curve, _rival(law, CONSTANT, sizes)) for law in LAWS)
+    return decoy.verdict if all(chance < REFUTED for chance in chances) else ""
+
+
+def _flat_fit(sample: Sample, unit: float) -> Fit:
+    """Judge means that show no growth."""
+    flat = sample.fitted([])
+    level = float(flat.values[0] / sample.weights[0])
+    if _ripples(sample, flat, abs(level)):
+        if not (sample.repeated and sample.misfits(flat, REFUTED)):
+            return _open("a constant from an irregular curve: take more seeds", LAWS)
+        return _lawless("it goes up and down")
+    left = []
+    for law in LAWS[1:]:
+        curve = PLAIN[law].at(sample.sizes)
+        rise = closest(curve / np.ptp(curve) * sample.weights, [], sample.weights).residuals
+        length = float(np.linalg.norm(rise))
+        distance = FLAT * abs(level) * length - abs(rise @ sample.target) / length
+        if sample.tail(distance, rise / length, flat) > REJECTED:
+            left.append(law)
+    if left:
+        return _open(f"a constant from {SYMBOLS[left[0]]}: take more seeds", [CONSTANT, *left])
+    if sample.chance(sample.fitted([1 / sample.sizes]), []) < SUSPECT / 2:
+        return _open("a constant from a curve that falls: take more seeds", [CONSTANT])
+    return _named([(level, PLAIN[CONSTANT])], sample, unit, exactly=False)
+
+
+def _ripples(sample: Sample, curve: Curve, scale: float) -> bool:
+    """Say whether the residuals of a curve are both more than noise and large."""
+    spread = np.sqrt(curve.misfit) / np.linalg.norm(sample.weights)
+    return sample.misfits(curve) and bool(spread > RIPPLE * scale)
+
+
+def _approximation(sample: Sample, law: int) -> formulas.Formula:
+    """Return the formula of a law with only those lower terms that are significant."""
+    sizes = sample.sizes
+    terms = [PLAIN[law], *([lower_term(law)] if law in LOWER_TERMS else []), PLAIN[CONSTANT]]
+    best = sample.fitted(family(law, sizes))
+    while True:
+        inverse = np.linalg.pinv(np.array([term.at(sizes) * sample.weights for term in terms]).T)
+        factors = inverse @ sample.target
+        chances = [
+            sample.tail(float(abs(row @ sample.target)), row, best)
+            for row in inverse[1:] / np.linalg.norm(inverse[1:], axis=1, keepdims=True)
+        ]
+        if max(chances, default=0) < SUSPECT / 2:
+            return list(zip(factors.tolist(), terms, strict=True))
+        del terms[1 + int(np.argmax(chances))]
+
+
+def _advice(sample: Sample, law: int, best: Curve, rivals: Sequence[int]) -> str:
+    """Return up to which size as many sizes as now would rule the rivals out, if any would."""
+    sizes = sample.sizes
+    if CONSTANT in rivals:
+        return "take more seeds"
+    gap = sample.gap(best, _rival(rivals[0], law, sizes))
+    direction = gap / (np.linalg.norm(gap) or 1)
+    offset = (best.values / sample.weights - best.factors @ family(law, sizes))[0]
+    for size in _round_sizes(2 * sizes[-1]):
+        if size > FURTHEST * sizes[-1]:
+            break
+        stretch = np.log(size / sizes[0]) / np.log(sizes[-1] / sizes[0])
+        wider = np.round(sizes[0] * (sizes / sizes[0]) ** stretch)
+        weights = sample.weights * (sizes / wider) ** (sample.power / 2)
+        values = (offset + best.factors @ family(law, wider, sizes)) * weights
+        misfit = min(closest(values, _rival(rival, law, wider), weights).misfit for rival in rivals)
+        if sample.tail(np.sqrt(misfit) / MARGIN, direction, best) < REJECTED:
+            return f"measure up to {size}"
+    return "take more seeds"
+
+
+def _round_sizes(least: float) -> list[int]:
+    """Return the sizes 1, 2 and 5 times a power of ten, from the least on for some decades."""
+    decade = int(np.log10(least))
+    sizes = (digit * 10**power for power in range(decade, decade + 4) for digit in (1, 2, 5))
+    return [size for size in sizes if size >= least]
+
+
+def _named(formula: formulas.Formula, sample: Sample, unit: float, *, exactly: bool) -> Fit:
+    growth = GROWTHS[formula[0][1].law]
+    text = formulas.written(formula, unit, sample.sizes, exactly=exactly)
+    return Fit(growth, text, "", (growth,))
+
+
+def _open(doubt: str, laws: Iterable[int]) -> Fit:
+    return Fit("", "", f"cannot tell {doubt}", tuple(GROWTHS[law] for law in sorted(laws)))
+
+
+def _lawless(verdict: str) -> Fit:
+    return Fit("", "", f"no law fits: {verdict}", ())

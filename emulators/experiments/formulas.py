@@ -1,0 +1,121 @@
+"""Formulas: the one that values obey exactly, and how a formula is written."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from fractions import Fraction
+from itertools import combinations
+
+import numpy as np
+
+from emulators.experiments.curves import CONSTANT, LINEAR, PLAIN, QUADRATIC, TERMS, Array, Term
+
+Formula = list[tuple[float, Term]]
+"""A sum of multiples of terms, the leading one first."""
+
+EXACT = 1e-10
+"""The share of their range by which exact values may be off."""
+ROUNDING = 1e-14
+"""The share of its size by which floating point may have moved a value."""
+SPARE = 2
+"""How many more sizes than parameters make an exact fit more than luck; a step needs one more."""
+LEVELS = 3
+"""How many levels tell a staircase from a jump."""
+DENOMINATOR = 1000
+"""The largest denominator of a coefficient that is written exactly."""
+
+POWERS = (Term(QUADRATIC + 1, "#⁴", lambda n: n**4), Term(QUADRATIC + 1, "#³", lambda n: n**3))
+
+
+def exact(sizes: Array, values: Array) -> Formula:
+    """Return the shortest formula that gives the values; nothing if none does or two laws do."""
+    tolerance = EXACT * np.ptp(values) + ROUNDING * np.abs(values).max()
+    columns = {term: term.at(sizes) for term in (*POWERS, *TERMS, PLAIN[CONSTANT])}
+    for group in _shapes():
+        shapes = [(*shape, PLAIN[CONSTANT]) for shape in group if _testable(shape, columns)]
+        if not shapes:
+            continue
+        tables = np.array([[columns[term] for term in shape] for shape in shapes])
+        units = np.abs(tables).max(axis=2, keepdims=True)
+        factors = values @ np.linalg.pinv(tables / units) / units[:, :, 0]
+        errors = np.abs(np.einsum("st,stn->sn", factors, tables) - values).max(axis=1)
+        found = [
+            list(zip(factors[index].tolist(), shapes[index], strict=True))
+            for index in np.flatnonzero(errors <= tolerance)
+        ]
+        found = [formula for formula in found if not _cancels(formula)]
+        if found:
+            return found[0] if len({formula[0][1].law for formula in found}) == 1 else []
+    return []
+
+
+def _shapes() -> Iterator[list[tuple[Term, ...]]]:
+    """Yield the terms that a formula may have beside its constant, the simplest kinds first."""
+    yield [()]
+    for terms in (PLAIN[1:], TERMS):
+        yield [(term,) for term in terms]
+    for terms in (PLAIN[1:], TERMS):
+        yield [tuple(sorted(pair, key=lambda term: -term.law)) for pair in combinations(terms, 2)]
+    yield [(POWERS[1], PLAIN[QUADRATIC], PLAIN[LINEAR])]
+    yield [(*POWERS, PLAIN[QUADRATIC], PLAIN[LINEAR])]
+
+
+def _testable(shape: Sequence[Term], columns: dict[Term, Array]) -> bool:
+    """Say whether there are enough sizes for an exact fit of these terms to mean something."""
+    steps = sum(term.stepped for term in shape)
+    return len(columns[PLAIN[CONSTANT]]) >= len(shape) + 1 + SPARE + steps and all(
+        np.count_nonzero(np.diff(columns[term])) + 1 >= LEVELS for term in shape
+    )
+
+
+def _cancels(formula: Formula) -> bool:
+    """Say whether a term of the leading law is subtracted, as in ⌈n/2⌉ - ⌊n/2⌋."""
+    leading = [factor for factor, term in formula if term.law == formula[0][1].law]
+    return min(leading) < 0 < max(leading)
+
+
+def written(formula: Formula, unit: float, sizes: Array, *, exactly: bool) -> str:
+    """Return a formula times a unit: in fractions if it holds exactly with them, else rounded."""
+    largest = max(abs(factor) * float(term.at(sizes).max()) for factor, term in formula)
+    parts = []
+    for share, term in formula:
+        factor = float(np.nan_to_num(share * unit))
+        slack = 100 * ROUNDING * largest / float(term.at(sizes).max()) * unit
+        if abs(factor) > slack or not parts:
+            whole = abs(factor - round(factor)) <= slack
+            fraction = Fraction(factor).limit_denominator(1 if whole else DENOMINATOR)
+            exactly = exactly and abs(fraction - factor) <= slack and abs(factor) < 1 / ROUNDING
+            parts.append((factor, fraction, term))
+    text = ""
+    for factor, fraction, term in parts:
+        size = _exactly(abs(fraction), term) if exactly else _times(_rounded(abs(factor)), term)
+        text += (" - " if factor < 0 else " + ") + size
+    text = text.removeprefix(" + ") if text.startswith(" + ") else text.replace(" - ", "-", 1)
+    return ("" if exactly else "about ") + text
+
+
+def _exactly(factor: Fraction, term: Term) -> str:
+    if DENOMINATOR % factor.denominator == 0:
+        return _times(f"{float(factor):.15g}", term)
+    if "log₂ #" in term.text and not term.stepped:
+        return _times(f"({factor})", term)
+    return f"{_times(str(factor.numerator), term)}/{factor.denominator}"
+
+
+def _rounded(factor: float) -> str:
+    return f"{float(f'{factor:.3g}' if factor >= 10 else f'{factor:.2g}'):g}"
+
+
+def _times(number: str, term: Term) -> str:
+    if number == "1" and term.text:
+        return term.text
+    return number + (" " if term.text.startswith("log") or "e" in number else "") + term.text
+
+
+def named(text: str, variable: str) -> str:
+    """Return a text with the variable for each #; a word is set off from its factor."""
+    if len(variable) > 1:
+        for before in "0123456789)":
+            text = text.replace(f"{before}#", f"{before}·#")
+        text = text.replace("#⌈", "#·⌈").replace("#⌊", "#·⌊")
+    return text.replace("#", variable).strip()

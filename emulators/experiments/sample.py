@@ -1,0 +1,156 @@
+"""Measured values with their noise: curves fitted to them, and tests of one against another."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+import numpy as np
+from scipy import optimize, special
+
+from emulators.experiments.curves import Array
+
+TINY = 1e-12
+"""The share of the largest value below which a difference is floating point."""
+NOISE_POWERS = np.linspace(-1, 4, 21)
+"""The powers of the size with which the variance may grow: 4 is a noisy factor of n²."""
+CORRELATED = 1.5
+"""From how many standard errors on, a seed is taken to err alike at neighbouring sizes."""
+MISFIT = 0.02
+"""The p-value below which residuals are taken for more than the noise of the seeds."""
+MOST_AUTOCORRELATION = 0.8
+"""Smooth residuals have nearly 1, at which even the smallest would leave every test open."""
+
+
+class Curve(NamedTuple):
+    """A fitted curve. All but its factors is in units of the noise."""
+
+    factors: Array
+    values: Array
+    residuals: Array
+    basis: Array  # orthonormal columns: the directions in which the fit was free
+
+    @property
+    def misfit(self) -> float:
+        """The sum of the squared residuals."""
+        return float(self.residuals @ self.residuals)
+
+
+def closest(target: Array, curves: Sequence[Array], weights: Array) -> Curve:
+    """Return the constant plus positive multiples of curves that is closest to weighted values."""
+    level = weights / np.linalg.norm(weights)
+    residuals = target - level * (level @ target)
+    if not curves:
+        return Curve(np.zeros(0), target - residuals, residuals, level[:, None])
+    table = (np.array(curves) * weights).T
+    floor = TINY * np.linalg.norm(table, axis=0)
+    table -= np.outer(level, level @ table)
+    units = np.linalg.norm(table, axis=0)
+    units[units <= floor] = np.inf
+    table /= units
+    factors = optimize.nnls(table, residuals, maxiter=100 * len(curves))[0]
+    residuals = residuals - table @ factors
+    basis = np.linalg.qr(np.column_stack([level, table[:, factors > 0]]))[0]
+    return Curve(factors / units, target - residuals, residuals, basis)
+
+
+class Sample:
+    """The means of runs, each weighted by its noise. No run may be larger than about 1."""
+
+    def __init__(self, sizes: Array, runs: Array) -> None:
+        counts = np.isfinite(runs).sum(axis=1)
+        self.sizes = sizes
+        self.repeated = bool(counts.max() > 1)
+        self.means: Array = np.nanmean(runs, axis=1)
+        deviations = np.nan_to_num(runs - self.means[:, None])
+        deviations[np.abs(deviations) < TINY] = 0
+        self.noisy = bool(deviations.any())
+        self.seeds = int(np.median(counts[counts > 1])) if self.noisy else 1
+        self.freedoms = np.maximum(counts - 1, 1)
+        variances = (deviations**2).sum(axis=1) / self.freedoms
+        self.power = self._noise_power(variances, counts - 1)
+        self.weights: Array = np.sqrt(counts / (sizes / sizes[-1]) ** self.power)
+        self.target = self.means * self.weights
+        # Column s is the part that seed s has in the error of each mean.
+        self.errors = deviations * (self.weights / np.sqrt(counts * self.freedoms))[:, None]
+        self.variances = (self.errors**2).sum(axis=1)
+        self.variances[counts == 1] = self.variances.max()
+        self.correlated = self.noisy and self._correlation() > CORRELATED
+
+    def _noise_power(self, variances: Array, freedoms: Array) -> float:
+        """Return the likeliest power of the size for the variance, or else that of a count."""
+        logs = np.log(self.sizes / self.sizes[-1])
+        if not self.noisy:
+            levels = np.abs(self.means)
+            power = np.polyfit(logs, np.log(levels + levels.max() / 1000 + TINY), 1)[0]
+            return float(np.clip(power, 0, 2))
+        scales = np.exp(-np.outer(NOISE_POWERS, logs)) @ (variances * freedoms)
+        costs = freedoms.sum() * np.log(scales) + NOISE_POWERS * (freedoms @ logs)
+        return float(NOISE_POWERS[costs.argmin()])
+
+    def _correlation(self) -> float:
+        """Return how alike a seed errs at neighbouring sizes, in standard errors."""
+        rows = self.errors[self.errors.any(axis=1)]
+        rows = rows / np.linalg.norm(rows, axis=1, keepdims=True)
+        return float((rows[1:] * rows[:-1]).sum() * np.sqrt((self.seeds - 1) / len(rows)))
+
+    def fitted(self, curves: Sequence[Array]) -> Curve:
+        """Return the member of a family that is closest to the means."""
+        return closest(self.target, curves, self.weights)
+
+    def gap(self, curve: Curve, rival: Sequence[Array]) -> Array:
+        """Return the part of a curve that no member of a rival family can imitate."""
+        return closest(curve.values, rival, self.weights).residuals
+
+    def chance(self, curve: Curve, rival: Sequence[Array]) -> float:
+        """Return the p-value of a rival family: can noise give the means so much of the gap?"""
+        gap = self.gap(curve, rival)
+        length = np.linalg.norm(gap)
+        if length <= 1000 * TINY * np.linalg.norm(self.target):
+            return 1.0
+        return self.tail(float(gap @ self.target / length), gap / length, curve)
+
+    def tail(self, distance: float, direction: Array, curve: Curve) -> float:
+        """Return the chance that noise moves the means so far from a curve in a unit direction."""
+        estimates = self._seed_variances(direction, curve) if self.noisy else []
+        if self.misfits(curve):
+            estimates.append(self._residual_variance(direction, curve))
+        return max(
+            float(special.stdtr(freedom, -distance / max(np.sqrt(variance), TINY)))
+            for variance, freedom in estimates
+        )
+
+    def misfits(self, curve: Curve, level: float = MISFIT) -> bool:
+        """Say whether the seeds fail to explain the residuals of a curve."""
+        if not self.noisy:
+            return True
+        freedom = self._freedom(curve)
+        ratio = special.fdtri(freedom, freedom * max(self.seeds - 1, 1), 1 - level)
+        return bool(curve.misfit > ratio * self._noise_around(curve))
+
+    def _freedom(self, curve: Curve) -> int:
+        return max(len(self.sizes) - int(curve.basis.shape[1]), 1)
+
+    def _noise_around(self, curve: Curve) -> float:
+        """Return the misfit that the seeds would give a curve that is right."""
+        return float(((self.errors - curve.basis @ (curve.basis.T @ self.errors)) ** 2).sum())
+
+    def _seed_variances(self, direction: Array, curve: Curve) -> list[tuple[float, float]]:
+        """Return the variance in a direction by the seeds, with its degrees of freedom."""
+        sandwich = float(((direction @ self.errors) ** 2).sum())
+        pooled = self._noise_around(curve) / self._freedom(curve)
+        if self.correlated:
+            return [(max(sandwich, pooled), self.seeds - 1)]
+        parts = direction**2 * self.variances + TINY**2
+        welch = parts.sum() ** 2 / (parts**2 / self.freedoms).sum()
+        return [(max(sandwich, pooled, parts.sum()), welch)]
+
+    def _residual_variance(self, direction: Array, curve: Curve) -> tuple[float, float]:
+        """Return the variance in a direction by the residuals, with its degrees of freedom."""
+        residuals, freedom = curve.residuals, self._freedom(curve)
+        unexplained = np.maximum(1 - (curve.basis**2).sum(axis=1), TINY)
+        variance = max(curve.misfit / freedom, direction**2 @ (residuals**2 / unexplained))
+        alike = residuals[1:] @ residuals[:-1] / (curve.misfit + TINY**2)
+        alike = np.clip(alike, 0, MOST_AUTOCORRELATION)
+        inflation = (1 + alike) / (1 - alike)
+        return variance * inflation, max(freedom / inflation, min(freedom, 3))
