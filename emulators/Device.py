@@ -202,7 +202,7 @@ class WorkerDevice(Device):
     @property
     def has_work(self) -> bool:
         """Whether there is work to do: decided at random, then true until the work is done."""
-        if not self._has_work and self._medium._emulator.draw(2) == 1:
+        if not self._has_work and self._medium._emulator.finds_work():
             self.ask_to_work()
         has_work: Any = self._has_work
         return CallableFlag(has_work) if self._calls else has_work  # type: ignore[return-value]

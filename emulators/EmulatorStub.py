@@ -136,6 +136,10 @@ class EmulatorStub:
         """Return a random number from 0 to `count` - 1."""
         raise NotImplementedError
 
+    def finds_work(self) -> bool:
+        """Return whether an idle device that looks for work now gets some."""
+        return self.draw(2) == 1
+
     def ask(self, index: int) -> None:
         """Record that device `index` wants to enter the critical section."""
 

@@ -108,9 +108,9 @@ class _Onlooker:
         """Return the devices to which a device has a channel."""
         return self._emulator.neighbors(index)
 
-    def draw(self, count: int) -> int:
+    def finds_work(self) -> bool:
         """Return that a worker gets no new work."""
-        return 0
+        return False
 
     def __getattr__(self, name: str) -> NoReturn:
         raise StudentError("a property only looks at devices: it cannot use their medium")

@@ -58,7 +58,7 @@ from emulators.usage_error import UsageError, closest_match
 if TYPE_CHECKING:
     from emulators.cli.parser import Options
 
-_REFUSED = (*OF_ONE_RUN, "latency", "max_rounds", "max_messages")
+_REFUSED = (*OF_ONE_RUN, "latency", "load", "max_rounds", "max_messages")
 _BUDGET = 60.0
 """Real seconds of a search, unless more are given."""
 

@@ -85,6 +85,13 @@ def time_range(text: str) -> tuple[float, float]:
     return values
 
 
+def load(text: str) -> str:
+    """Check the text of ``--load``."""
+    if text not in ("low", "high"):
+        raise argparse.ArgumentTypeError(f"{text!r} is neither low nor high")
+    return text
+
+
 def path(text: str) -> Path:
     """Convert the text of an option to a path."""
     from pathlib import Path

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 _CONFIGURED = (
     *("lecture", "algorithm", "type", "devices", "seed", "exercises", "latency"),
-    *("max_rounds", "max_time", "max_messages"),
+    *("max_rounds", "max_time", "max_messages", "load"),
 )
 
 

@@ -48,6 +48,7 @@ def add_options_of_run(
         "--out",
         "--file",
         "--course",
+        "--load",
     }
     for action in parser._actions:
         if action.help is not argparse.SUPPRESS:
@@ -137,6 +138,12 @@ def _add_network(group: Options) -> None:
     )
     group.add_argument(
         "--fifo", action="store_true", help="messages from A to B arrive in the order sent"
+    )
+    group.add_argument(
+        "--load",
+        type=types.load,
+        metavar="LOAD",
+        help="who wants the critical section: high (default), nearly all; low, one at a time",
     )
     group.add_argument(
         "--max-rounds", type=types.positive_number, metavar="R", help="stop after R rounds of 0.1 s"

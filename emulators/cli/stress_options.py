@@ -18,7 +18,7 @@ from emulators.runs.prepared_run import open_for_writing
 from emulators.stress.model import Model, models_of
 from emulators.usage_error import UsageError, warn
 
-_REFUSED = tuple(name for name in OF_ONE_RUN if name != "replay")
+_REFUSED = (*(name for name in OF_ONE_RUN if name != "replay"), "load")
 _IGNORED = ("log", "hosts", "index")
 _OF_SEARCH = ("runs", "budget", "jobs", "cluster")
 _ASSUMED = ("most_crashes", "most_liars", "longest_delay")

@@ -91,7 +91,8 @@ class RunConfig:
     seed. With `must_end`, devices that all wait are a deadlock whatever the algorithm promises.
     A class that `stands_for` a published one has the promises and properties of that one.
     `template` is what the file rests on, ``ours`` or ``original``; by default it is looked at.
-    An `attack` is what an adversary has done to the run.
+    An `attack` is what an adversary has done to the run. At low `load` only one device at a time
+    has work for the critical section.
     """
 
     lecture: int
@@ -120,6 +121,7 @@ class RunConfig:
     stands_for: str = ""
     template: str = ""
     attack: Attack | None = None
+    load: str = "high"
 
     @property
     def declaration(self) -> Lecture:
@@ -272,6 +274,14 @@ class UnknownAlgorithm(UsageError):
     """Raised if an exercise file has no class with the name of the algorithm."""
 
 
+class Misfit(UsageError):
+    """Raised if an algorithm cannot run with a number of `devices`; `need` says what it needs."""
+
+    def __init__(self, need: str, devices: int) -> None:
+        super().__init__(f"{need}; this run has {devices}")
+        self.need = need
+
+
 class UnloadableFile(UsageError):
     """Raised if an exercise file cannot be parsed or executed; `place` is the line to blame."""
 
@@ -295,6 +305,8 @@ def check_options(config: RunConfig) -> None:
             f"a network has at most {input_limits.DEVICES:,} devices, not {config.devices}"
         )
     input_limits.check_memory(config.devices)
+    if config.load != "high" and config.type in REAL:
+        raise UsageError("--load low needs a simulated network: choose --type sync or async")
     if config.network is not None:
         config.network.check(config.devices)
 
@@ -478,7 +490,7 @@ def load(config: RunConfig, program: Program | None = None) -> tuple[Loader, Mod
         raise UnknownAlgorithm(_unknown(config, find_algorithms(path)))
     _check_kind(kind, config, path)
     if problem := _misfit(config, config.devices, module):
-        raise UsageError(f"{config.algorithm} {problem}; this run has {config.devices}")
+        raise Misfit(f"{config.algorithm} {problem}", config.devices)
     return loader, module, kind if config.real_run is None else _isolated_devices(config, program)
 
 

@@ -80,6 +80,7 @@ class LoadedRun:
             **options,
         )
         emulator.deadlock_detector.must_end = config.must_end or "termination" in config.promises
+        emulator.critical_section.is_low_load = config.load == "low"
         return emulator
 
 

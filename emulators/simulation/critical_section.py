@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
 from emulators.blame import OF_THE_RELEASE
@@ -15,12 +16,24 @@ if TYPE_CHECKING:
 
 
 class CriticalSection:
-    """The critical section of a run. `requests` is None until a device asks for it."""
+    """The critical section of a run. `requests` is None until a device asks for it.
+
+    `is_low_load` means one request at a time; `has_load` tells whether that makes a difference.
+    """
 
     def __init__(self, observers: Observers) -> None:
         self._observers = observers
         self.inside: set[int] = set()
         self.requests: OpenRequests | None = None
+        self.is_low_load = self.has_load = False
+
+    def offers_work(self, draw: Callable[[int], int], devices: int) -> bool:
+        """Return whether an idle device gets work, by a number that it draws."""
+        self.has_load = True
+        if not self.is_low_load:
+            return draw(2) == 1
+        is_wanted = self.inside or (self.requests is not None and self.requests.is_waiting)
+        return not is_wanted and draw(2 * devices) == 1  # seldom, so that it is not the first
 
     def ask(self, index: int) -> None:
         """Record that a device wants to enter."""

@@ -568,6 +568,10 @@ class Simulation(EmulatorStub):
         self.scheduler.inputs += 1
         return self.timing.draw(count)
 
+    def finds_work(self) -> bool:
+        """Return whether an idle device that looks for work now gets some."""
+        return self.critical_section.offers_work(self.draw, len(self._ids))
+
     def ask(self, index: int) -> None:
         """Record that a device wants to enter the critical section."""
         self.critical_section.ask(index)

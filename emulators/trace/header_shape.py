@@ -54,6 +54,7 @@ class _Options(msgspec.Struct):
     first_release: bool = False
     second_release: bool = False
     must_end: bool = False
+    load: Literal["low", "high"] = "high"
     file: str = ""
     course: str = ""
 

@@ -34,7 +34,7 @@ from emulators.usage_error import UsageError
 from lectures.lecture15_game.score import FULL_POINTS, GameResult, Score
 
 LECTURE = 15
-_REFUSED, _IGNORED = (*OF_ONE_RUN, "record"), (*UNUSED_BY_MANY, "html", "checks")
+_REFUSED, _IGNORED = (*OF_ONE_RUN, "record"), (*UNUSED_BY_MANY, "html", "checks", "load")
 _COLUMNS = ("Level", "Linearizable", "Answered", "Rounds each", "Messages each", "Points")
 
 
