@@ -86,17 +86,22 @@ class Cluster:
 
 
 def on_cluster(
-    work: Callable[[Job], Result], jobs: Iterable[Job], address: str, purpose: Purpose | None = None
+    work: Callable[[Job], Result],
+    jobs: Iterable[Job],
+    address: str,
+    purpose: Purpose | None = None,
+    most: int | None = None,
 ) -> Iterator[Result]:
     """Do jobs on the workers of a Dask scheduler; return each result when it is ready.
 
+    With `most`, no more than so many are done at one time.
     Raises `UsageError` where the cluster cannot be reached, cannot do a job, or is lost.
     """
     with connected(address, purpose or Purpose()) as cluster:
         waiting = iter(jobs)
         pending: dict[Future[Result], list[Job]] = {}  # with the job, while it has a second try
         while True:
-            room = max(0, cluster.room() - len(pending))
+            room = max(0, min(cluster.room(), most or sys.maxsize) - len(pending))
             pending |= {cluster.submit(work, job): [job] for job in islice(waiting, room)}
             if not pending:
                 return

@@ -11,7 +11,7 @@ from typing import Protocol
 
 from emulators.processes.cluster import Cluster, Purpose, connected
 from emulators.runs.config import RunConfig
-from emulators.stress.luggage import Luggage
+from emulators.runs.luggage import Luggage
 from emulators.stress.series import Report, Series
 from emulators.stress.worker import Crew
 

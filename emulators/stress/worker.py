@@ -6,19 +6,21 @@ the process to itself, which a thread of Dask has not.
 
 from __future__ import annotations
 
-import contextlib
 import os
 import pickle
 import queue
 import sys
 import threading
 import time
+from collections import Counter
+from dataclasses import replace
 from typing import IO, Any
 
 from emulators.errors import describe
 from emulators.processes import child_process
+from emulators.processes.worker_process import WorkerProcess, write
+from emulators.runs.luggage import Luggage, Places
 from emulators.simulation import watchdog
-from emulators.stress.luggage import Luggage
 from emulators.stress.series import Attacker, Report, Series
 
 _NEWS = 0.2
@@ -37,8 +39,8 @@ class Crew:
         self.runs = 0
         self._limit = sys.maxsize
         self._lock = threading.Lock()
-        self._all: list[_Worker] = []
-        self._idle: list[_Worker] = []
+        self._all: list[WorkerProcess] = []
+        self._idle: list[WorkerProcess] = []
 
     def do(self, series: Series, luggage: Luggage) -> Report | str:
         """Return the report of a series, or else in words why there is none."""
@@ -47,7 +49,7 @@ class Crew:
                 return "it is not wanted any more"
             self._idle = [worker for worker in self._idle if worker.process.poll() is None]
             if is_new := not self._idle:
-                self._all.append(_Worker())
+                self._all.append(WorkerProcess(__name__))
             worker = self._all[-1] if is_new else self._idle.pop()
         worker.tell(*[luggage] * is_new, self._limit, series)
         while type(news := worker.hear()) is int:
@@ -72,36 +74,6 @@ class Crew:
             worker.close()
 
 
-class _Worker:
-    """A worker process, as its crew sees it."""
-
-    def __init__(self) -> None:
-        self.process = child_process.start(__name__)
-        self._lock = threading.Lock()
-
-    def tell(self, *orders: object) -> None:
-        with self._lock, contextlib.suppress(OSError, ValueError):  # `hear` says that it is gone
-            _write(self.process.stdin, *orders)
-
-    def hear(self) -> object:
-        assert self.process.stdout is not None
-        try:
-            return pickle.load(self.process.stdout)
-        except (EOFError, OSError, ValueError, pickle.UnpicklingError):
-            return f"a process has ended with status {self.process.wait()}"
-
-    def close(self) -> None:
-        self.process.kill()
-        with contextlib.suppress(OSError), self.process:  # closes its pipes, and waits
-            pass
-
-
-def _write(pipe: IO[bytes] | None, *things: object) -> None:
-    assert pipe is not None
-    pipe.write(b"".join(map(pickle.dumps, things)))
-    pipe.flush()
-
-
 class _Work:
     """What a worker process does. It reports numbers of runs, and then a `Report` or a problem."""
 
@@ -124,26 +96,49 @@ class _Work:
 
     def work(self) -> None:
         """Do one series after the other."""
-        watchdog.on_unresponsive = lambda place: _write(self._reports, f"{place} does not end")
+        watchdog.on_unresponsive = lambda place: write(self._reports, f"{place} does not end")
         attacker = None
         try:
             with self._waiting.get().unpacked() as here:
                 while True:
                     series = self._waiting.get(timeout=_LONGEST_IDLE)
-                    own, self._first = here.series(series), series.first
+                    own, self._first = _with_copies(series, here), series.first
                     attacker = attacker or Attacker(own.models)
-                    report = here.report(attacker.do(own, self._go_on), own, series)
-                    _write(self._reports, self._runs, report)
+                    report = _as_asked(attacker.do(own, self._go_on), own, series, here)
+                    write(self._reports, self._runs, report)
                     self._runs = 0
         except Exception as error:
-            _write(self._reports, describe(error))
+            write(self._reports, describe(error))
 
     def _go_on(self) -> bool:
         self._runs += 1
         if time.monotonic() > self._told + _NEWS:
-            _write(self._reports, self._runs)
+            write(self._reports, self._runs)
             self._runs, self._told = 0, time.monotonic()
         return self._first < self._limit
+
+
+def _with_copies(series: Series, here: Places) -> Series:
+    """Return a series that uses the copies of the files; the data of its lecture is made."""
+    here.prepare(series.models[0].config)
+    models = [replace(model, config=here.config(model.config)) for model in series.models]
+    return series if here.exercises is None else series._replace(models=models)
+
+
+def _as_asked(report: Report, done: Series, asked: Series, here: Places) -> Report:
+    """Return the report of a series that was `done` as that of the one that was `asked` for."""
+    _, tally, found = report
+    judged = Counter({here.name_at_home(name): runs for name, runs in tally.judged.items()})
+    unjudged = {here.name_at_home(name): why for name, why in tally.unjudged.items()}
+    if found is not None:
+        model = asked.models[done.models.index(found.model)]
+        exercises, checks = model.config.exercises, model.config.checks
+        found = found._replace(
+            model=model,
+            config=replace(found.config, exercises=exercises, checks=checks),
+            kind=tuple(map(here.name_at_home, found.kind)),
+        )
+    return report._replace(tally=replace(tally, judged=judged, unjudged=unjudged), found=found)
 
 
 def main() -> None:

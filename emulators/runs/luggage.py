@@ -1,23 +1,21 @@
-"""Luggage: the files of a search that a worker on another machine needs, and their places there."""
+"""Luggage: the files of a run that a worker on another machine needs, and their places there."""
 
 from __future__ import annotations
 
 import ast
 import contextlib
-from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from emulators import __version__
 from emulators.check.property_files import reference_in
 from emulators.course.catalog import current_course, using_course
 from emulators.files import temporary_folder
 from emulators.runs.config import RunConfig, exercise_file
+from emulators.runs.prepared_run import prepared
 from emulators.start.file_locations import ORIGINALS
-from emulators.stdlib.loader import Program
-from emulators.stress.series import Report, Series
-from emulators.stress.trial import Trial
+from emulators.start.version import __version__
+from emulators.stdlib.loader import Program, capture_output
 from emulators.usage_error import UsageError
 
 
@@ -39,7 +37,8 @@ class Luggage:
     def packed(cls, config: RunConfig) -> Luggage:
         """Return the luggage for the runs of a configuration. Raises `UsageError`."""
         program, own = Program(), exercise_file(config).resolve()
-        Trial(config, program).build()
+        with capture_output(), prepared(config, quiet=True, program=program):
+            pass  # now the program has all its files
         checks = {text: found for text in config.checks if (found := reference_in(text))}
         files = {path: path.read_bytes() for path in program if own.parent in path.parents}
         for path in (own, *(reference.path for reference in checks.values())):
@@ -58,7 +57,7 @@ class Luggage:
             yield Places()
             return
         course = using_course(self.course) if self.course else contextlib.nullcontext()
-        with course, temporary_folder("stress-") as folder:
+        with course, temporary_folder("luggage-") as folder:
 
             def copy_of(path: Path) -> Path:
                 return folder.joinpath(*path.parts[1:])
@@ -88,32 +87,18 @@ class Places:
     exercises: Path | None = None
     checks: Mapping[str, str] = field(default_factory=dict)
 
-    def series(self, series: Series) -> Series:
-        """Return a series that uses the copies; the data of its lecture is made."""
+    def config(self, config: RunConfig) -> RunConfig:
+        """Return a configuration that uses the copies."""
         if self.exercises is None:
-            return series
-        first = series.models[0].config
-        current_course().prepare(first.lecture, first.settings)
-        checks = tuple(self.checks.get(text, text) for text in first.checks)
-        models = [
-            replace(model, config=replace(model.config, exercises=self.exercises, checks=checks))
-            for model in series.models
-        ]
-        return series._replace(models=models)
+            return config
+        checks = tuple(self.checks.get(text, text) for text in config.checks)
+        return replace(config, exercises=self.exercises, checks=checks)
 
-    def report(self, report: Report, done: Series, asked: Series) -> Report:
-        """Return the report of a series that was `done` as that of the one that was `asked` for."""
-        names = {copy: text for text, copy in self.checks.items()}
-        _, tally, found = report
-        judged = Counter({names.get(name, name): runs for name, runs in tally.judged.items()})
-        unjudged = {names.get(name, name): why for name, why in tally.unjudged.items()}
-        if found is not None:
-            model = asked.models[done.models.index(found.model)]
-            found = found._replace(
-                model=model,
-                config=replace(
-                    found.config, exercises=model.config.exercises, checks=model.config.checks
-                ),
-                kind=tuple(names.get(part, part) for part in found.kind),
-            )
-        return report._replace(tally=replace(tally, judged=judged, unjudged=unjudged), found=found)
+    def prepare(self, config: RunConfig) -> None:
+        """Make the data of a lecture, if this is another machine."""
+        if self.exercises is not None:
+            current_course().prepare(config.lecture, config.settings)
+
+    def name_at_home(self, name: str) -> str:
+        """Return the name that a property has where its file comes from."""
+        return next((text for text, copy in self.checks.items() if copy == name), name)
