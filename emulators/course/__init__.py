@@ -4,7 +4,26 @@ The lectures themselves are in the folder `lectures` of a course (docs/courses.m
 """
 
 from emulators.course import importing as importing
-from emulators.course.declaration import Algorithm, Assumptions, Command, Lecture, Picture, Score
+from emulators.course.declaration import (
+    Algorithm,
+    Assumptions,
+    Command,
+    Lecture,
+    Measure,
+    MeasuredRun,
+    Picture,
+    Score,
+)
 from emulators.kernel.time_units import Limits
 
-__all__ = ["Algorithm", "Assumptions", "Command", "Lecture", "Limits", "Picture", "Score"]
+__all__ = [
+    "Algorithm",
+    "Assumptions",
+    "Command",
+    "Lecture",
+    "Limits",
+    "Measure",
+    "MeasuredRun",
+    "Picture",
+    "Score",
+]

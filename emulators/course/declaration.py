@@ -12,7 +12,10 @@ if TYPE_CHECKING:
     from pathlib import Path
 
     from emulators.check.factories import Declared
+    from emulators.check.property import Property
     from emulators.Device import Device
+    from emulators.trace.events import Trace
+    from emulators.trace.statistics import Statistics
 
     Properties = Sequence[Declared] | Callable[[], Sequence[Declared]]
     """Properties, or a function that imports and returns them: a plain run needs none."""
@@ -70,8 +73,8 @@ class Assumptions(NamedTuple):
 class Algorithm(NamedTuple):
     """What a lecture says about a class of its exercise file. None means: as the lecture says.
 
-    A class that extends it inherits `promises`, `survives`, `assumes`, `devices`, `in_rounds`
-    and `properties`. The other fields are about this very class.
+    A class that extends it inherits `promises`, `survives`, `assumes`, `devices`, `in_rounds`,
+    `properties` and `laws`. The other fields are about this very class.
     """
 
     promises: tuple[str, ...] | None = None
@@ -96,6 +99,29 @@ class Algorithm(NamedTuple):
     """Given devices, rounds and changed constants, returns figures of the literature by measure."""
     assumes: Assumptions | None = None
     """The bounds of the faults that it survives."""
+    laws: Mapping[str, str] = _NOTHING
+    """By measure, what the theory says for n devices: ``2(n - 1)``, ``at most n``, ``linear``."""
+
+
+class MeasuredRun(NamedTuple):
+    """A finished run, as a `Measure` reads it. `judge` is the property that it `checks`."""
+
+    devices: Sequence[Device]
+    trace: Trace
+    statistics: Statistics
+    constant: Constant
+    judge: Property | None = None
+
+
+class Measure(NamedTuple):
+    """A number that `sweep` takes from each run of a lecture."""
+
+    read: Callable[[MeasuredRun], float | None]
+    """Returns the number, or None if the run has none."""
+    label: str = ""
+    """What stands at its axis in a figure, if not its name."""
+    checks: str = ""
+    """The name of a property that watches the run for it."""
 
 
 class Score(NamedTuple):
@@ -188,6 +214,8 @@ class Lecture(NamedTuple):
     """Comes from the name of the declaration's file."""
     assumes: Assumptions = Assumptions()
     """The bounds of the faults that every algorithm survives."""
+    measures: Mapping[str, Measure] = _NOTHING
+    """Its own measures. One with the name of a general measure takes its place."""
 
     def __str__(self) -> str:
         return "this file" if self.number == NO_LECTURE else f"lecture {self.number}"
@@ -212,4 +240,4 @@ class Lecture(NamedTuple):
         )
 
 
-_INHERITED = ("promises", "survives", "assumes", "devices", "in_rounds", "properties")
+_INHERITED = ("promises", "survives", "assumes", "devices", "in_rounds", "properties", "laws")

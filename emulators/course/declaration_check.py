@@ -6,7 +6,15 @@ import re
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
-from emulators.course.declaration import FAULTS, Algorithm, Assumptions, Command, Lecture, Picture
+from emulators.course.declaration import (
+    FAULTS,
+    Algorithm,
+    Assumptions,
+    Command,
+    Lecture,
+    Measure,
+    Picture,
+)
 from emulators.kernel.time_units import Limits
 
 Rule = tuple[Callable[[Any], bool], str]
@@ -57,6 +65,12 @@ def _are_sentences(value: object) -> bool:
     )
 
 
+def _are_laws(value: object) -> bool:
+    from emulators.course.laws import is_law
+
+    return isinstance(value, Mapping) and _are_names((*value,)) and all(map(is_law, value.values()))
+
+
 def _table_of(kind: type) -> Rule:
     def fits(value: object) -> bool:
         return isinstance(value, Mapping) and all(isinstance(row, kind) for row in value.values())
@@ -101,19 +115,26 @@ _RULES: dict[str, Rule] = {
     "constants": (_are_values, 'a dictionary of tuples, as {"ENTRIES": (1, 2, 4)}'),
     "algorithms": _table_of(Algorithm),
     "commands": _table_of(Command),
+    "measures": _table_of(Measure),
+    "read": _FUNCTION,
+    **dict.fromkeys(("label", "checks"), _TEXT),
+    "laws": (_are_laws, 'a dictionary of formulas in n, as {"messages": "2(n - 1)"}'),
 }
 
 
-def flaws(declared: Lecture | Algorithm | Assumptions | Picture) -> Iterator[tuple[str, str]]:
+def flaws(
+    declared: Lecture | Algorithm | Assumptions | Picture | Measure,
+) -> Iterator[tuple[str, str]]:
     """Return the fields of a declaration that are wrong, each with what it must be."""
+    defaults = declared._field_defaults
     for name, value in declared._asdict().items():
-        if value is declared._field_defaults[name] or name not in _RULES:
+        if name not in _RULES or (name in defaults and value is defaults[name]):
             continue
         fits, words = _RULES[name]
         if not fits(value):
             yield name, words
         elif name in ("picture", "assumes"):
             yield from flaws(value)
-        elif name == "algorithms":
-            for algorithm in value.values():
-                yield from flaws(algorithm)
+        elif name in ("algorithms", "measures"):
+            for row in value.values():
+                yield from flaws(row)

@@ -27,7 +27,8 @@ def _of_ring() -> Sequence[Declared]:
 
 _ENTRY = ("mutual_exclusion", "deadlock", "everyone_enters", "fairness")
 _LEADER = ("leader_known", "one_leader", "largest_leads", "termination")
-_CAN_DEADLOCK = Algorithm(breaks=_ENTRY[1:])
+_CAN_DEADLOCK = Algorithm(breaks=_ENTRY[1:], laws={"messages_per_entry": "about 3(2√n - 1)"})
+_ASKS_ALL = Algorithm((*_ENTRY, "entry_order"), laws={"messages_per_entry": "2(n - 1)"})
 _ELECTION = Assumptions(devices=(2, 6), constants={"STARTER": (-1, 0), "RING_STEP": (1, -1)})
 
 LECTURE = Lecture(
@@ -36,7 +37,9 @@ LECTURE = Lecture(
         "Device": Algorithm(promises=(), survives=()),  # it has no critical section
         "WorkerDevice": Algorithm(),
         "Pinger": Algorithm(("termination",)),
-        "Centralised": Algorithm(roles=("Coordinator", "Requester")),
+        "Centralised": Algorithm(
+            roles=("Coordinator", "Requester"), laws={"messages_per_entry": "3"}
+        ),
         "Coordinator": Algorithm(),
         "HeartbeatTokenRing": Algorithm(
             ("mutual_exclusion", "deadlock", "carries_on"),
@@ -48,8 +51,9 @@ LECTURE = Lecture(
                 limits=Limits(rounds=320, time=32.0, messages=100_000),
             ),
         ),
-        "RicartAgrawala": Algorithm((*_ENTRY, "entry_order")),
-        "AsyncRicartAgrawala": Algorithm((*_ENTRY, "entry_order")),
+        "RicartAgrawala": _ASKS_ALL,
+        "AsyncRicartAgrawala": _ASKS_ALL,
+        "SuzukiKasami": Algorithm(laws={"messages_per_entry": "at most n"}),
         "Maekawa": _CAN_DEADLOCK,
         "AsyncMaekawa": _CAN_DEADLOCK,
         "ChangRoberts": Algorithm(_LEADER, assumes=_ELECTION),
