@@ -34,7 +34,7 @@ _INSTEAD_OF_OPTIONS = {
     **dict.fromkeys(("mutants", "mutant_seeds"), _OWN_WORK),
 }
 """By the names that options have when they are read."""
-_FILES = ("html", "log", "json_file", "junit")
+_FILES = ("html", "log", "json_file", "junit", "csv", "plot")
 """Options for files that no other command reads."""
 _RECORDING = ("run", "explore", "stress")
 

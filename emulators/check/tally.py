@@ -4,9 +4,25 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from typing import NamedTuple
 
-from emulators.check.guard import SafeProperty
-from emulators.check.judgement import HOLDS, VIOLATED, exempt_in_words
+from emulators.check.judgement import HOLDS, VIOLATED, Judgement, exempt_in_words
+
+
+class Vote(NamedTuple):
+    """What one run adds to the tally of a property. With `is_fault`, the property has failed."""
+
+    name: str
+    outcome: str
+    detail: str
+    is_fault: bool
+
+    @classmethod
+    def of(cls, judgement: Judgement, is_fault: bool) -> Vote:
+        """Return the vote of a judgement."""
+        exempt = exempt_in_words(judgement) if judgement.outcome == HOLDS else ""
+        detail = "; ".join(filter(None, [judgement.detail, exempt]))
+        return cls(judgement.name, judgement.outcome, detail, is_fault)
 
 
 @dataclass
@@ -31,26 +47,19 @@ class Tally:
         """Whether one of the runs would have exit status 1."""
         return bool(self.violated or self.undecided)
 
-    def count(self, guard: SafeProperty, run: str) -> None:
+    def count(self, vote: Vote, run: str) -> None:
         """Add the verdict of a finished run, which the options `run` repeat."""
-        judgement = guard.judgement()
-        if judgement.outcome == VIOLATED:
+        example = f"{run}: {vote.detail}"
+        if vote.outcome == VIOLATED:
             self.violated += 1
-            self.first_violation = self.first_violation or f"{run}: {judgement.detail}"
-        elif judgement.outcome != HOLDS:
-            self.undecided += guard.fault is not None
-            self.not_judged += guard.fault is None
-            self.first_doubt = self.first_doubt or f"{run}: {judgement.detail}"
+            self.first_violation = self.first_violation or example
+        elif vote.outcome != HOLDS:
+            self.undecided += vote.is_fault
+            self.not_judged += not vote.is_fault
+            self.first_doubt = self.first_doubt or example
         else:
             self.held += 1
-            looked_at = "; ".join(filter(None, [judgement.detail, exempt_in_words(judgement)]))
-            self.first_held = self.first_held or (looked_at and f"{run}: {looked_at}")
-
-    def __str__(self) -> str:
-        if self.violated:
-            return f"{self.violated} violated"
-        unknown = self.not_judged + self.undecided
-        return f"{unknown} not judged" if unknown else "holds"
+            self.first_held = self.first_held or (vote.detail and example)
 
 
 def tally_lines(tallies: Sequence[Tally]) -> Iterator[str]:

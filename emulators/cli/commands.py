@@ -42,10 +42,10 @@ COMMANDS = {
     ),
     "sweep": Command(
         "sweep",
-        "measure many runs, and print a table",
+        "measure many runs: a table, a law and a figure",
         (
             "{run} --devices 3,6 --seeds 10",
-            "{run} --devices 3,6,12 --measures messages,rounds",
+            "{run} --devices 3:20 --measures messages,rounds --plot cost.svg",
         ),
     ),
     "export": Command(

@@ -185,10 +185,10 @@ def _commands_with(option: str) -> list[str]:
     if option in run_options.parser()._option_string_actions:
         return ["run"]
     try:
-        from emulators.cli import explore, grade, stress_options, sweep
+        from emulators.cli import explore, grade, stress_options, sweep_options
     except ImportError:  # their packages are not installed yet
         return []
-    homes = {"grade": grade, "explore": explore, "stress": stress_options, "sweep": sweep}
+    homes = {"grade": grade, "explore": explore, "stress": stress_options, "sweep": sweep_options}
     return [name for name, home in homes.items() if option in home.parser()._option_string_actions]
 
 

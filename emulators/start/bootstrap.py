@@ -37,13 +37,7 @@ def ensure(group: str = "run") -> None:
     restarted = bool(os.environ.pop(STATE, ""))
     try:
         _check_version(sys.version_info[:2])
-        needed = _missing(group)
-        if needed:
-            from emulators.start.virtualenv import provide
-
-            provide(needed, PURPOSES.get(group, ""), restarted)
-            if not MAY_FAIL.issuperset(_missing(group)):
-                raise SetupError(_NOT_FOUND % sys.executable)
+        install(group, restarted)
     except SetupError as error:
         say(str(error))
         sys.exit(2)
@@ -52,6 +46,17 @@ def ensure(group: str = "run") -> None:
         sys.exit(130)
     if InstallOnImport not in sys.meta_path:
         sys.meta_path.insert(0, InstallOnImport)
+
+
+def install(group: str, restarted: bool = False) -> None:
+    """Install the packages of a group that are missing. Raises `SetupError`."""
+    needed = _missing(group)
+    if needed:
+        from emulators.start.virtualenv import provide
+
+        provide(needed, PURPOSES.get(group, ""), restarted)
+        if not MAY_FAIL.issuperset(_missing(group)):
+            raise SetupError(_NOT_FOUND % sys.executable)
 
 
 def _check_version(version: "tuple[int, int]") -> None:

@@ -23,15 +23,24 @@ PACKAGES = {
     "pynput": ("pynput>=1.7.7", 1, "a presenter remote"),
 }
 """By module: the package that brings it, its size in MB, and what it is for."""
+ON_REQUEST = {
+    "numpy": ("numpy>=2.1", 17, "laws of growth"),
+    "scipy": ("scipy>=1.14.1", 35, "laws of growth"),
+    "matplotlib": ("matplotlib>=3.9.2", 25, "figures"),
+}
+"""The same for packages that an import does not install: other packages try whether they exist."""
+KNOWN = {**PACKAGES, **ON_REQUEST}
 GROUPS = {
     "run": ["greenlet", "msgspec", "tomli"],
     "window": ["PyQt6"],
     "real": ["zmq"],
     "grading": ["pytest", "tqdm", "openpyxl", "yaml"],
-    "all": list(PACKAGES),
+    "laws": ["numpy", "scipy"],
+    "figures": ["numpy", "matplotlib"],
+    "all": list(KNOWN),
 }
 """The modules that are needed together; pyproject.toml has the same groups."""
-PURPOSES = {"all": "all commands", "test": "the tests"}
+PURPOSES = {"all": "all commands", "figures": "figures", "test": "the tests"}
 """What the packages of a group are for, where they are for more than one thing."""
 MAY_FAIL = {PACKAGES["pynput"][0]}
 """What everything else works without; on Linux it has to be compiled."""
@@ -46,7 +55,7 @@ class SetupError(Exception):
 def missing(group: str) -> "list[str]":
     """Return the requirements of a group that are not installed, without importing any of them."""
     names = GROUPS[group] if group else []
-    return [PACKAGES[name][0] for name in names if not is_installed(name)]
+    return [KNOWN[name][0] for name in names if not is_installed(name)]
 
 
 def is_installed(module: str) -> bool:
@@ -63,7 +72,7 @@ def find(module: str):  # type: ignore[no-untyped-def]
         return None
     try:
         with open(os.path.join(sys.prefix, UNFINISHED), encoding="utf-8") as file:
-            return None if PACKAGES[module][0] in file.read().splitlines() else spec
+            return None if KNOWN[module][0] in file.read().splitlines() else spec
     except OSError:
         return spec
 

@@ -23,9 +23,9 @@ from emulators.start import obstacles
 from emulators.start.file_locations import INSTALLED, command_line
 from emulators.start.progress import Progress
 from emulators.start.required_packages import (
+    KNOWN,
     MAY_FAIL,
     OLDEST,
-    PACKAGES,
     ROOT,
     STATE,
     UNFINISHED,
@@ -53,7 +53,7 @@ def provide(requirements: list[str], purpose: str = "", restarted: bool = False)
     if _takes_packages():
         with _alone():
             importlib.invalidate_caches()
-            modules = {package: name for name, (package, *_) in PACKAGES.items()}
+            modules = {package: name for name, (package, *_) in KNOWN.items()}
             left = [one for one in requirements if not is_installed(modules.get(one, ""))]
             if left:  # and no other command has installed them meanwhile
                 _install(sys.executable, left, purpose)
@@ -248,7 +248,7 @@ def _locked(file: int) -> bool:
 
 def missing_for_tests() -> list[str]:
     """Return the packages that the tests need and that are missing or have another version."""
-    own = [package for name, (package, *_) in PACKAGES.items() if not is_installed(name)]
+    own = [package for name, (package, *_) in KNOWN.items() if not is_installed(name)]
     lines = Path(ROOT, "tests", "requirements.txt").read_text(encoding="utf-8").splitlines()
     tools = [line for line in lines if line and not line.startswith("#")]
     needed = [one for one in own if one not in MAY_FAIL]
@@ -281,7 +281,7 @@ def _names(requirements: list[str]) -> str:
 
 def _announcement(requirements: list[str], purpose: str, where: str) -> str:
     """Return the line to print before packages are installed: which, how large, and for what."""
-    known = [(size, use) for package, size, use in PACKAGES.values() if package in requirements]
+    known = [(size, use) for package, size, use in KNOWN.values() if package in requirements]
     purpose = purpose or known[0][1]
     size = max(1, sum(size for size, _ in known))
     return f"Installing {_names(requirements)} ({size} MB) for {purpose} into {where}, once."

@@ -7,7 +7,7 @@ import io
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
-from emulators.errors import UsageError, legible
+from emulators.errors import UsageError
 from emulators.grading.batch.record import Record
 from emulators.grading.gradebook.rows import grade_of
 from emulators.grading.grader import Report
@@ -16,6 +16,7 @@ from emulators.grading.named_rows import named_rows, named_rows_of_csv
 from emulators.grading.sheets import read_workbook, write_workbook
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Outcome
+from emulators.spreadsheet_cells import harmless
 from emulators.usage_error import write_text
 
 Cell = str | float | None
@@ -80,8 +81,7 @@ def _harmless(cell: Cell) -> str:
     """Return the text of a cell, changed if a spreadsheet could take it for a formula."""
     if not isinstance(cell, str):
         return "" if cell is None else f"{cell:g}"
-    text = legible(cell)
-    return f"'{text}" if text.startswith(("=", "+", "-", "@", "\t", "\r")) else text
+    return harmless(cell)
 
 
 def read_gradebook(path: Path) -> list[dict[str, str]]:

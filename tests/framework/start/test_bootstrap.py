@@ -25,7 +25,7 @@ else:
     import tomli as tomllib
 
 from emulators.start import bootstrap
-from emulators.start.required_packages import GROUPS, PACKAGES
+from emulators.start.required_packages import GROUPS, KNOWN, PACKAGES
 from tests.framework.commands import PING
 from tests.framework.commands import process as run_python
 
@@ -290,12 +290,13 @@ def test_all_lists_of_packages_say_the_same():
     project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
     lines = (ROOT / "requirements.txt").read_text(encoding="utf-8").splitlines()
     extras = project["optional-dependencies"]
-    groups = {name: {PACKAGES[one][0] for one in modules} for name, modules in GROUPS.items()}
+    groups = {name: {KNOWN[one][0] for one in modules} for name, modules in GROUPS.items()}
     assert bare(lines) == groups["all"]
     assert bare(project["dependencies"]) == groups["run"]
-    for name in ("window", "real", "grading"):
+    rest = groups["all"] - groups["run"]
+    for name in ("window", "real", "grading", "laws", "figures"):
         assert bare(extras.pop(name)) == groups[name]
-    rest = groups["all"] - groups["run"] - groups["window"] - groups["real"] - groups["grading"]
+        rest -= groups[name]
     assert bare(extras.pop("all")[1:]) == rest
     assert extras == {}
 

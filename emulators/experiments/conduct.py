@@ -1,0 +1,127 @@
+"""How an experiment is conducted: every point with every seed, each run at most once."""
+
+from __future__ import annotations
+
+import contextlib
+import sys
+from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
+
+from emulators.experiments.journal import Journal
+from emulators.experiments.measures import BY_CLASS, GENERAL
+from emulators.experiments.plan import DEVICES, Plan, Point
+from emulators.experiments.results import Results, Row
+from emulators.experiments.sampler import Sample
+from emulators.experiments.workers import InThisProcess, Job, OnCluster, OnThisMachine, Workers
+from emulators.processes.child_process import cores
+from emulators.start.progress import Progress
+from emulators.usage_error import UsageError, closest_match
+
+
+class Means(NamedTuple):
+    """What an experiment works with: so many `processes`, or a `cluster`, or only this process.
+
+    By default it has a process for each core. With `anew` it forgets runs that were interrupted.
+    """
+
+    processes: int | None = None
+    cluster: str = ""
+    is_in_this_process: bool = False
+    anew: bool = False
+
+
+def conduct(plan: Plan, means: Means) -> Results:
+    """Do all runs of a plan; after Ctrl-C, return the rows that are finished.
+
+    Raises `UsageError` for a measure that no program has.
+    """
+    journal = None if means.is_in_this_process else Journal(plan)
+    experiment = _Experiment(plan, journal)
+    with contextlib.suppress(KeyboardInterrupt):
+        if journal is not None:
+            experiment.resume(journal.begin(means.anew))
+        with contextlib.closing(_workers(plan, means)) as workers:
+            experiment.run(workers)
+    rows = experiment.rows()
+    if journal is not None and len(rows) == len(plan.points):
+        journal.remove()
+    return Results(plan, rows, journal is not None and journal.is_kept)
+
+
+def _workers(plan: Plan, means: Means) -> Workers:
+    if means.is_in_this_process:
+        return InThisProcess()
+    configs = {(run.lecture, run.algorithm): run for run, _, _ in plan.points}.values()
+    in_turn = any(getattr(config.declared.assumes, "shares_files", False) for config in configs)
+    if means.cluster:
+        return OnCluster(means.cluster, in_turn)
+    return OnThisMachine(1 if in_turn else min(means.processes or cores(), plan.runs))
+
+
+class _Experiment:
+    """The samples of a plan so far, by the number of the point and by seed."""
+
+    def __init__(self, plan: Plan, journal: Journal | None) -> None:
+        self._plan, self._journal = plan, journal
+        self._samples: list[dict[int, Sample]] = [{} for _ in plan.points]
+        self._progress = Progress("Measuring", plan.runs, "runs")
+
+    def resume(self, finished: Iterable[tuple[int, int, Sample]]) -> None:
+        for point, seed, sample in finished:
+            if 0 <= point < len(self._samples) and seed in self._plan.seeds:
+                self._samples[point][seed] = sample
+        if count := sum(map(len, self._samples)):
+            words = f"Going on after {count:,} of {self._plan.runs:,} runs; --again begins anew"
+            print(words, file=sys.stderr)
+            self._progress.total = self._plan.runs - count
+
+    def run(self, workers: Workers) -> None:
+        with self._progress:
+            if any(name not in (*GENERAL, BY_CLASS) for name in self._plan.measures):
+                self._try_measures(workers)
+            self._do(workers, range(len(self._samples)), self._plan.seeds)
+
+    def rows(self) -> list[Row]:
+        seeds = self._plan.seeds
+        return [
+            Row(point, {seed: samples[seed] for seed in seeds}, self._options_of(point))
+            for point, samples in zip(self._plan.points, self._samples, strict=True)
+            if len(samples) == len(seeds)
+        ]
+
+    def _try_measures(self, workers: Workers) -> None:
+        """Do one run of each program, and raise `UsageError` for a measure that none has."""
+        numbered = reversed([*enumerate(self._plan.points)])
+        firsts = {(run.exercises, run.lecture, run.algorithm): at for at, (run, _, _) in numbered}
+        seeds = self._plan.seeds[:1]
+        self._do(workers, sorted(firsts.values()), seeds)
+        samples = [self._samples[point][seeds[0]] for point in firsts.values()]
+        for name in samples[0].unknown:
+            if all(name in run.unknown and not run.failure and not run.todos for run in samples):
+                if self._journal is not None:
+                    self._journal.remove()
+                offers = [*dict.fromkeys(offer for run in samples for offer in run.offers)]
+                hint = closest_match(name.rpartition(":")[2], offers)
+                raise UsageError(
+                    f"there is no measure {name!r}; there are {', '.join(offers)}"
+                    + (f"; did you mean {hint}?" if hint else "")
+                )
+
+    def _do(self, workers: Workers, points: Iterable[int], seeds: Sequence[int]) -> None:
+        for done in workers.do(self._jobs(points, seeds)):
+            point, seed, sample = done
+            self._samples[point][seed] = sample
+            if self._journal is not None:
+                self._journal.add(done)
+            self._progress.update()
+
+    def _jobs(self, points: Iterable[int], seeds: Sequence[int]) -> Iterator[Job]:
+        for point in points:
+            for seed in seeds:
+                if seed not in self._samples[point]:
+                    yield Job(point, self._plan.points[point].with_seed(seed), self._plan.measures)
+
+    def _options_of(self, point: Point) -> list[str]:
+        """Return the options that set the runs of a point apart from the others."""
+        names = dict.fromkeys([*self._plan.varied, DEVICES, *self._plan.constants])
+        return [word for name in names for word in point.options.get(name, ())]

@@ -1,0 +1,140 @@
+"""Results of an experiment as data: flat records for CSV and pandas, and a tree for JSON."""
+
+from __future__ import annotations
+
+import csv
+import io
+from collections.abc import Sequence
+from dataclasses import asdict
+from typing import Any
+
+from emulators.course.declaration import NO_LECTURE
+from emulators.experiments.findings import Finding
+from emulators.experiments.measures import ROUNDS
+from emulators.experiments.plan import Point, is_number, text_of
+from emulators.experiments.report import options_of
+from emulators.experiments.results import BadRun, Results, Row
+from emulators.experiments.summary import Summary
+from emulators.spreadsheet_cells import harmless
+from emulators.start.file_locations import command
+
+Record = dict[str, Any]
+_NO_ROUNDS = Summary(0.0, 0.0, 0.0, 0.0, None, None, 0)
+"""Programs that ask for the rounds of an asynchronous network find zeros, from no run."""
+
+
+def records_of_points(results: Results) -> list[Record]:
+    """Return a record for each point: its options, and each measure with its interval."""
+    records = []
+    for row in results.rows:
+        record = _options(results, row.point) | {"runs": len(row.samples), "failed": row.failed}
+        for measure in (*results.measures, *results.properties):
+            told = row.summary(measure) if row.has_mean(measure) else None
+            record[measure] = told and told.mean
+            for part in ("low", "high", "sd", "min", "max"):
+                record[f"{measure}_{part}"] = told and getattr(told, part)
+        records.append(record | {f"{name}_published": x for name, x in row.published.items()})
+    return records
+
+
+def records_of_runs(results: Results) -> list[Record]:
+    """Return a record for each run: its options, its seed, its measures, and its problem."""
+    records = []
+    for row in results.rows:
+        columns = {name: row.values(name) for name in (*results.measures, *results.properties)}
+        for place, (seed, sample) in enumerate(row.samples.items()):
+            values = {name: column[place] for name, column in columns.items()}
+            record = _options(results, row.point) | {"seed": seed}
+            records.append(record | values | {"problem": sample.problem})
+    return records
+
+
+def as_csv(results: Results) -> str:
+    """Return a line for each point, and after them one for each bad run."""
+    bad_runs = [_options(results, run.point) | _bad_run(run) for run in results.bad_runs]
+    records = [*records_of_points(results), *bad_runs]
+    names = [*dict.fromkeys(name for record in records for name in record)]
+    text = io.StringIO()
+    writer = csv.writer(text, lineterminator="\n")
+    writer.writerow(map(harmless, names))
+    writer.writerows([_cell(record.get(name)) for name in names] for record in records)
+    return text.getvalue()
+
+
+def as_tree(results: Results, findings: Sequence[Finding]) -> Record:
+    """Return all results as values for JSON. At the top stand the options of the first point."""
+    plan = results.plan
+    config = plan.points[0].config
+    return {
+        "lecture": None if config.lecture == NO_LECTURE else config.lecture,
+        "algorithm": config.algorithm,
+        "type": config.type,
+        "seed": plan.seeds[0],
+        "seeds": len(plan.seeds),
+        "complete": results.is_complete,
+        "by": plan.axis,
+        "rows": [_row(results, row) for row in results.rows],
+        "laws": [_law(results, finding) for finding in findings],
+    }
+
+
+def _row(results: Results, row: Row) -> Record:
+    config, tallies = row.point.config, row.tallies
+    summaries = {name: row.summary(name) for name in results.measures}
+    if ROUNDS in results.plan.measures and config.type == "async":
+        summaries[ROUNDS] = _NO_ROUNDS
+    verdicts = [asdict(tallies[name]) | {"share": _tree(row.summary(name))} for name in tallies]
+    return {
+        "algorithm": config.algorithm,
+        "devices": config.devices,
+        "settings": {name: _plain(value) for name, value in config.settings.items()},
+        "options": {name: _plain(value) for name, value in row.point.values.items()},
+        "runs": len(row.samples),
+        "failed": row.failed,
+        "bad_runs": [*map(_bad_run, row.bad_runs)],
+        **{name: _tree(told) for name, told in summaries.items()},
+        "published": dict(row.published),
+        **({"properties": verdicts} if verdicts else {}),
+    }
+
+
+def _law(results: Results, finding: Finding) -> Record:
+    curve, *_ = finding
+    options = _options(results, curve.rows[0].point)
+    return {
+        "options": {name: value for name, value in options.items() if name != curve.axis},
+        "measure": curve.measure,
+        "formula": finding.formula or None,
+        "growth": finding.growth or None,
+        "doubt": finding.doubt or None,
+        "declared": curve.law and curve.law.text,
+        "agrees": finding.agrees,
+        "caveat": finding.caveat or None,
+    }
+
+
+def _bad_run(run: BadRun) -> Record:
+    return {"seed": run.seed, "problem": run.problem, "command": command(*run.words)}
+
+
+def _options(results: Results, point: Point) -> Record:
+    names = dict.fromkeys(["algorithm", *options_of(results)])
+    values = ((name, point.values[name]) for name in names)
+    return {name: value if is_number(value) else text_of(value) for name, value in values}
+
+
+def _tree(told: Summary | None) -> Record | None:
+    return None if told is None else told._asdict()
+
+
+def _plain(value: Any) -> Any:
+    """Return the value of an option as JSON can hold it."""
+    if isinstance(value, (tuple, list)):
+        return [*map(_plain, value)]
+    if isinstance(value, dict):
+        return {str(key): _plain(inner) for key, inner in value.items()}
+    return value if value is None or isinstance(value, (int, float, str)) else str(value)
+
+
+def _cell(value: object) -> str:
+    return "" if value is None else harmless(value) if isinstance(value, str) else text_of(value)

@@ -1,0 +1,65 @@
+"""The numbers that a device shows: in its attributes, and as marks in the picture."""
+
+from __future__ import annotations
+
+import contextlib
+import math
+from collections.abc import Iterator
+from numbers import Real
+from typing import Any
+
+from emulators.check.guard import without_endless_loop
+from emulators.course.declaration import Picture
+from emulators.errors import Unresponsive
+from emulators.picture.marks import marks_of
+from emulators.picture.telling.own_attributes import OwnAttributes
+from emulators.picture.telling.student_calls import only_reading
+
+
+def finite(value: object) -> float | None:
+    """Return a value as a number that can be averaged; None if it is no such number."""
+    with contextlib.suppress(OverflowError):
+        if isinstance(value, Real) and math.isfinite(value):
+            return float(value)
+    return None
+
+
+def public_number(device: object, name: str) -> float | None:
+    """Return a public attribute or property of a device, if it is a number."""
+    if not name.startswith("_") and (name in vars(device) or hasattr(type(device), name)):
+        with _reading(device):
+            return finite(getattr(device, name))
+    return None
+
+
+def shown_numbers(device: Any, picture: Picture) -> dict[str, float]:
+    """Return the numbers of a device by their names, without a leading underscore."""
+    found: dict[str, object] = {}
+    for appearance in filter(None, (picture.marks, type(device).appearance)):
+        with _reading(device):
+            found |= _in_marks(appearance(device) or {})
+    for name, value in sorted(OwnAttributes(type(device)).of(device).items()):
+        if finite(value) is not None:
+            found[name.lstrip("_")] = value
+    numbers = ((name.replace(" ", "_"), finite(value)) for name, value in found.items())
+    return {name: number for name, number in numbers if number is not None}
+
+
+def _in_marks(appearance: Any) -> dict[str, object]:
+    """Return the values in an appearance, and how many pips and dots it has of each kind."""
+    found = {str(name): value for name, value in (appearance.get("values") or {}).items()}
+    for mark in marks_of(appearance):
+        if mark.kind in ("pips", "dots"):
+            found[mark.name] = mark.numbers[0] if mark.kind == "pips" else len(mark.numbers)
+    return found
+
+
+@contextlib.contextmanager
+def _reading(device: object) -> Iterator[None]:
+    """Context manager: leave out what a device cannot tell; a run of it shows why."""
+    with (
+        contextlib.suppress(Exception, Unresponsive, SystemExit),
+        without_endless_loop(),
+        only_reading(device),
+    ):
+        yield

@@ -1,0 +1,141 @@
+"""A finished experiment, in all the forms in which it answers: words, figure, data and files."""
+
+from __future__ import annotations
+
+import base64
+import html
+import json
+import os
+from functools import cached_property
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from emulators import input_limits
+from emulators.experiments import data_files, report
+from emulators.experiments.findings import Finding, finding_of
+from emulators.experiments.results import Results
+from emulators.files import write_whole
+from emulators.start.bootstrap import install
+from emulators.start.required_packages import SetupError
+from emulators.usage_error import UsageError, write_text
+
+if TYPE_CHECKING:
+    from matplotlib.figure import Figure
+
+
+class Experiment:
+    """The `results` of a sweep, and what they say. Laws are fitted only if it `fits`.
+
+    As a text it is the table with its laws. A notebook shows the figure, the laws and the table.
+    """
+
+    def __init__(self, results: Results, fits: bool) -> None:
+        self.results, self._fits = results, fits
+
+    @cached_property
+    def laws(self) -> list[Finding]:
+        """What each curve says: its `formula`, `growth` or `doubt`, and whether it `agrees`."""
+        curves = (curve for curve in self.results.curves if not curve.is_share)
+        return [finding_of(curve, self._fits) for curve in curves]
+
+    @cached_property
+    def figure(self) -> Figure:
+        """The figure, of matplotlib. Raises `UsageError` if there is nothing to draw."""
+        curves = self.results.curves
+        if not curves:
+            raise UsageError("there is no figure, because no run has given a value")
+        measures = len({curve.measure for curve in curves})
+        input_limits.at_most(measures, input_limits.FIGURE_PANELS, "measures for a figure")
+        provide_figures()
+        from emulators.experiments.figure import draw
+
+        return draw(self.results, self.laws)
+
+    @property
+    def points(self) -> Any:
+        """A row for each combination: a DataFrame if pandas is there, else dictionaries."""
+        return _frame(data_files.records_of_points(self.results))
+
+    @property
+    def runs(self) -> Any:
+        """A row for each run: a DataFrame if pandas is there, else dictionaries."""
+        return _frame(data_files.records_of_runs(self.results))
+
+    def as_dict(self) -> dict[str, Any]:
+        """Return what ``--json`` writes."""
+        return data_files.as_tree(self.results, self.laws)
+
+    def save(self, file: str | os.PathLike[str], kind: str = "") -> None:
+        """Write a file of a kind, by default that of its ending: svg, png, pdf, csv or json."""
+        path = Path(file)
+        kind = kind or path.suffix[1:].lower()
+        if kind == "csv":
+            text = data_files.as_csv(self.results)
+            write_text(path, text, "utf-8" if text.isascii() else "utf-8-sig")  # for Excel
+        elif kind == "json":
+            write_text(path, json.dumps(self.as_dict(), indent=2) + "\n")
+        elif kind in ("svg", "png", "pdf"):
+            content = self._picture(kind)
+            try:
+                path.parent.mkdir(parents=True, exist_ok=True)
+                write_whole(path, content)
+            except OSError as error:
+                raise UsageError(f"cannot write {path}: {error.strerror}") from None
+        else:
+            raise UsageError(f"{path} must end in .svg, .png, .pdf, .csv or .json")
+
+    def text(self, is_short: bool = False) -> str:
+        """Return the table, the bad runs and the laws; if it `is_short`, no heading and no laws."""
+        results = self.results
+        table = [report.heading_of(results)] * (not is_short)
+        table += report.aligned(report.table_of(results))
+        table += report.verdict_lines(results)
+        laws = [] if is_short else [*report.law_lines(results, self.laws)]
+        parts = (table, [*report.bad_run_lines(results)], laws)
+        return "\n\n".join("\n".join(lines) for lines in parts if lines)
+
+    def __repr__(self) -> str:
+        return self.text()
+
+    def _repr_html_(self) -> str:
+        results = self.results
+        words = [
+            *report.law_lines(results, self.laws),
+            *report.verdict_lines(results),
+            *report.bad_run_lines(results),
+        ]
+        try:
+            picture = base64.b64encode(self._picture("svg")).decode()
+            about = html.escape(results.heading)
+            figure = f'<img alt="{about}" src="data:image/svg+xml;base64,{picture}">'
+        except UsageError as error:
+            figure, words = "", [*words, str(error)]
+        points = self.points
+        table = (
+            "<pre>{}</pre>".format(html.escape("\n".join(report.aligned(report.table_of(results)))))
+            if isinstance(points, list)
+            else points._repr_html_()
+        )
+        return "{}<pre>{}</pre>{}".format(figure, html.escape("\n".join(words)), table)
+
+    def _picture(self, kind: str) -> bytes:
+        figure = self.figure
+        from emulators.experiments.figure import as_bytes
+
+        return as_bytes(figure, kind)
+
+
+def provide_figures() -> None:
+    """Install matplotlib if it is missing. Raises `UsageError` if that fails."""
+    try:
+        install("figures")
+    except SetupError as error:
+        raise UsageError(f"a figure needs matplotlib: {error}") from None
+
+
+def _frame(records: list[data_files.Record]) -> Any:
+    try:
+        import pandas as pd
+    except ImportError:
+        return records
+    return pd.DataFrame(records)

@@ -1,0 +1,112 @@
+"""Findings: the law that a curve follows, in one sentence, beside what the lecture declares."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, NamedTuple
+
+from emulators.course.laws import ABOUT, AT_MOST, Law
+from emulators.experiments.plan import DEVICES, PROGRAM_OPTIONS, Plan, text_of
+from emulators.experiments.results import Curve, Row
+from emulators.experiments.summary import Summary
+
+if TYPE_CHECKING:
+    from emulators.experiments.fit import Fit
+
+FEWEST_SIZES = 4
+"""With fewer values on the axis no law is looked for."""
+_LEEWAY = 0.15
+"""By how much a mean may differ from a law that says `ABOUT`."""
+_MARGINS = 2
+"""So many 95 % margins are allowed at a point: one in twenty points is outside of one margin."""
+_Measured = Sequence[tuple[Row, Summary]]
+
+
+class Finding(NamedTuple):
+    """What a curve says: a `formula` and its `growth`, or else a `doubt`.
+
+    `theory` compares it with the lecture; `agrees` is None where that is open. `caveat` names the
+    points that were left out.
+    """
+
+    curve: Curve
+    formula: str = ""
+    growth: str = ""
+    doubt: str = ""
+    theory: str = ""
+    agrees: bool | None = None
+    caveat: str = ""
+
+
+def has_sizes(plan: Plan) -> bool:
+    """Return whether the axis of a plan has several whole numbers, by which something can grow."""
+    values = plan.values[plan.axis]
+    are_sizes = all(type(value) is int and value >= 0 for value in values)
+    return are_sizes and len(values) > 1 and plan.axis not in PROGRAM_OPTIONS
+
+
+def needs_fit(plan: Plan) -> bool:
+    """Return whether laws are fitted for a plan, which takes numpy and scipy."""
+    return has_sizes(plan) and len(plan.values[plan.axis]) >= FEWEST_SIZES
+
+
+def finding_of(curve: Curve, fits: bool) -> Finding:
+    """Return what a curve says. Unless a law is to be fitted, only a declared one is compared."""
+    if any(sample.todos for row in curve.rows for sample in row.samples.values()):
+        return Finding(curve, doubt="cannot tell: the program is not implemented yet" * fits)
+    whole = [(row, told) for row, told in curve.measured if not curve.limit_of(row)]
+    fit = _fit(curve, whole) if fits else None
+    law, caveat = curve.law, _caveat(curve, len(whole))
+    theory, agrees = _compared(law, curve, whole, fit) if law else ("", None)
+    if fit is None:
+        return Finding(curve, theory=theory, agrees=agrees, caveat=caveat)
+    return Finding(curve, fit.formula, fit.growth, fit.doubt, theory, agrees, caveat)
+
+
+def _fit(curve: Curve, measured: _Measured) -> Fit:
+    from emulators.experiments.fit import fit
+
+    rows = [row for row, _ in measured if curve.place(row) >= 1]
+    sizes, runs = [curve.place(row) for row in rows], [row.values(curve.measure) for row in rows]
+    return fit(sizes, runs, "n" if curve.axis == DEVICES else curve.axis)
+
+
+def _caveat(curve: Curve, whole: int) -> str:
+    """Return in words which points of a curve do not count for its law, and why."""
+    limits = [limit for row, _ in curve.measured if (limit := curve.limit_of(row))]
+    lacking, count = len(curve.rows) - whole - len(limits), len(curve.rows)
+    reasons = [
+        f"{len(limits)} of {count} points cut short by --max-{limit}" for limit in limits[:1]
+    ]
+    reasons += [f"{lacking} of {count} points without a value"] * bool(lacking)
+    return f"left out: {', '.join(reasons)}" if reasons else ""
+
+
+def _compared(
+    law: Law, curve: Curve, measured: _Measured, fit: Fit | None
+) -> tuple[str, bool | None]:
+    """Return in words whether some points follow a declared law, and that as a truth value."""
+    agrees, where = None, ""
+    if law.formula is None and fit is not None:
+        agrees = False if law.text not in fit.possible else (True if fit.growth else None)
+    elif law.formula is not None and measured:
+        row, told = max(measured, key=lambda pair: _excess(law, *pair))
+        agrees = _excess(law, row, told) <= 0
+        if not agrees:
+            devices = row.point.config.devices
+            place = "" if curve.axis == DEVICES else f", {curve.axis} {text_of(curve.place(row))}"
+            where = f" ({told.mean:.4g}, not {law.at(devices):.4g}, for n = {devices}{place})"
+            agrees = None if told.runs == 1 else False  # one run says nothing about a mean
+    words = {True: "as the", False: "not as the", None: "the"}[agrees]
+    return f"{words} lecture says: {law.text}{where}", agrees
+
+
+def _excess(law: Law, row: Row, told: Summary) -> float:
+    """Return how much farther a mean is from a law than chance and the law's own words allow."""
+    expected = law.at(row.point.config.devices)
+    if expected is None:
+        return -math.inf
+    difference = told.mean - expected if law.kind == AT_MOST else abs(told.mean - expected)
+    leeway = abs(expected) * (_LEEWAY if law.kind == ABOUT else 1e-9)
+    return difference - leeway - _MARGINS * told.margin

@@ -1,0 +1,186 @@
+"""Measures: the numbers that can be taken from a run, by their names (docs/experiments.md)."""
+
+from __future__ import annotations
+
+import statistics
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import cached_property
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from emulators.course.declaration import Measure, MeasuredRun
+from emulators.course.layout import Layout
+from emulators.experiments.device_numbers import finite, public_number, shown_numbers
+from emulators.experiments.meters import CausalChains, CostOfEntries, Requests
+from emulators.kernel.time_units import seconds
+from emulators.MessageStub import MessageStub
+from emulators.trace.events import Trace
+
+if TYPE_CHECKING:
+    from emulators.runs.prepared_run import Result
+    from emulators.trace.statistics import Statistics
+
+ROUNDS, TIME, PER_ENTRY, FAILURE_RATE = "rounds", "time", "messages_per_entry", "failure_rate"
+BY_CLASS, OF_CLASS = "messages_by_class", "messages."
+
+
+class General(NamedTuple):
+    """A measure of any run: how it is `read`, its `label`, and what a run `needs` to have it."""
+
+    read: Callable[[Gauge], float | None]
+    label: str
+    needs: str = ""
+
+
+GENERAL = {
+    "messages": General(lambda run: run.totals.sent, "messages"),
+    PER_ENTRY: General(
+        lambda run: run.cost.messages_per_entry,
+        "messages per entry",
+        "two entries into the critical section",
+    ),
+    "busiest": General(lambda run: run.busiest(), "messages of the busiest device"),
+    "lost": General(lambda run: run.totals.lost, "lost messages"),
+    "bytes": General(lambda run: run.totals.bytes, "bytes"),
+    ROUNDS: General(lambda run: run.rounds(), "rounds", "a synchronous network"),
+    TIME: General(lambda run: seconds(run.totals.time), "simulated time (s)"),
+    "hops": General(lambda run: run.chains.longest, "hops in the longest chain of messages"),
+    "entries": General(lambda run: run.requests.entries, "entries"),
+    "operations": General(lambda run: run.requests.operations, "operations"),
+    "waiting_time": General(
+        lambda run: run.requests.waiting_time,
+        "waiting time (simulated s)",
+        "a request for the critical section, or an operation, that is answered",
+    ),
+    "score": General(lambda run: run.score(), "score", "a lecture that keeps one"),
+    FAILURE_RATE: General(lambda run: run.result.ended == "failed", "runs that fail"),
+}
+_ABOVE_ATTRIBUTES = ("messages", "bytes", ROUNDS, "entries")
+"""For any other name a public attribute of the devices comes first, as scripts rely on."""
+_OVER_DEVICES: dict[str, Callable[[Sequence[float]], float]] = {
+    "sum": sum,
+    "mean": statistics.fmean,
+    "min": min,
+    "max": max,
+}
+
+
+def parts_of(measure: str) -> list[str]:
+    """Return the two measures of a ratio such as ``messages/operations``, or the one."""
+    return measure.split("/", 1)
+
+
+def label_of(measure: str, own: Mapping[str, Measure]) -> str:
+    """Return a measure in words, for the axis of a figure."""
+    known: Measure | General | None = own.get(measure, GENERAL.get(measure))
+    return (known and known.label) or measure.replace("_", " ").replace("/", " / ")
+
+
+class Gauge:
+    """Takes some measures from one run. Its `observers` have to watch that run.
+
+    `own` are the measures of the lecture; it needs the properties that `checks` names.
+    """
+
+    result: Result
+    totals: Statistics
+    requests: Requests
+    cost: CostOfEntries
+    chains: CausalChains
+
+    def __init__(self, measures: Sequence[str], own: Mapping[str, Measure]) -> None:
+        self._measures, self._own = measures, own
+        self.requests, self.cost, self.chains = Requests(), CostOfEntries(), CausalChains()
+        self._trace = Trace()
+        names = [name for measure in measures for name in parts_of(measure)]
+        asked = [own[name] for name in names if name in own]
+        self.checks = [measure.checks for measure in asked if measure.checks]
+        self.observers: list[object] = [self.requests]
+        self.observers += [self.cost] * (PER_ENTRY in names) + [self.chains] * ("hops" in names)
+        self.observers += [self._trace] * bool(asked)
+        self.unknown: list[str] = []
+
+    def read(self, result: Result) -> dict[str, float]:
+        """Return the measures that the run has. Those that mean nothing become `unknown`."""
+        self.result, self.totals = result, result.statistics
+        values: dict[str, float | None] = {}
+        for measure in self._measures:
+            if measure == BY_CLASS:
+                values |= {OF_CLASS + name: sent for name, sent in self.totals.by_type().items()}
+            else:
+                values[measure] = _ratio(*map(self._value, parts_of(measure)))
+        numbers = ((name, finite(value)) for name, value in values.items())
+        return {name: number for name, number in numbers if number is not None}
+
+    def names(self) -> list[str]:
+        """Return the names of all measures that the run has."""
+        classes = (OF_CLASS + name for name in self.totals.by_type())
+        shown = (name for numbers in self._shown for name in numbers)
+        return [*dict.fromkeys([*self._own, *GENERAL, BY_CLASS, *classes, *shown])]
+
+    def rounds(self) -> int | None:
+        """Return the number of rounds, if the network has any."""
+        return self.totals.rounds if self.result.config.type == "sync" else None
+
+    def busiest(self) -> int:
+        """Return the most messages that one device has sent and received."""
+        return max(map(sum, zip(self.totals.sent_by, self.totals.received_by, strict=True)))
+
+    def score(self) -> int | None:
+        """Return the points of the run, if its lecture gives any."""
+        score = Layout(self.result.config.declaration.picture).score(self.result.devices)
+        return None if score is None else score.points
+
+    def _value(self, measure: str) -> float | None:
+        how, _, name = measure.rpartition(":")
+        if measure.startswith(OF_CLASS) and (name := measure[len(OF_CLASS) :]) in self._classes():
+            return self.totals.by_type().get(name, 0)
+        found = [] if measure in _ABOVE_ATTRIBUTES else self._public(name)
+        if not found and measure in self._own:
+            return self._declared(self._own[measure])
+        if not found and measure in GENERAL:
+            return GENERAL[measure].read(self)
+        plain = name.lstrip("_")
+        found = found or [numbers[plain] for numbers in self._shown if plain in numbers]
+        if found and (how or "sum") in _OVER_DEVICES:
+            return _OVER_DEVICES[how or "sum"](found)
+        self.unknown.append(measure)
+        return None
+
+    def _public(self, name: str) -> list[float]:
+        numbers = (public_number(device, name) for device in self._devices)
+        return [number for number in numbers if number is not None]
+
+    @cached_property
+    def _devices(self) -> list[Any]:
+        return [device for device in self.result.devices if hasattr(device, "__dict__")]
+
+    @cached_property
+    def _shown(self) -> list[dict[str, float]]:
+        picture = self.result.config.declaration.picture
+        return [shown_numbers(device, picture) for device in self._devices]
+
+    def _classes(self) -> set[str]:
+        """Return the names of the classes of messages, also of those that were never sent."""
+        return {*self.totals.by_type(), *_message_classes(vars(self.result.module).values())}
+
+    def _declared(self, measure: Measure) -> float | None:
+        if self.result.todos:
+            return None
+        judges = (judge for judge in self.result.properties if judge.name == measure.checks)
+        constant = vars(self.result.module).get
+        run = MeasuredRun(self._devices, self._trace, self.totals, constant, next(judges, None))
+        try:
+            return measure.read(run)
+        except Exception:
+            if self.result.ended == "failed":  # its devices may be half built
+                return None
+            raise
+
+
+def _message_classes(things: Iterable[object]) -> Iterator[str]:
+    kinds = (thing for thing in things if isinstance(thing, type))
+    return (kind.__name__ for kind in kinds if issubclass(kind, MessageStub))
+
+
+def _ratio(dividend: float | None, divisor: float | None = 1) -> float | None:
+    return dividend / divisor if dividend is not None and divisor else None

@@ -1,0 +1,95 @@
+"""Meters: observers that take from a run what its statistics do not have."""
+
+from __future__ import annotations
+
+from emulators.kernel.time_units import seconds
+from emulators.trace.events import Envelope, Observer, RawEvent
+
+
+class Requests(Observer):
+    """Observer of requests: for the critical section, and the operations of clients."""
+
+    def __init__(self) -> None:
+        self.entries = self.operations = 0
+        self._asked: dict[tuple[int, bool], int] = {}
+        self._waited = self._answered = 0
+
+    @property
+    def waiting_time(self) -> float | None:
+        """The mean time from a request to its entry or response, in simulated seconds."""
+        return seconds(self._waited) / self._answered if self._answered else None
+
+    def on_ask(self, event: RawEvent) -> None:
+        """Note when a request begins."""
+        kind, time, device, _ = event
+        self._asked[device, kind == "invoke"] = time
+
+    on_invoke = on_ask
+
+    def on_enter(self, event: RawEvent) -> None:
+        """Count an entry into the critical section."""
+        self.entries += 1
+        self._answer(event)
+
+    def on_respond(self, event: RawEvent) -> None:
+        """Count an operation that has its response."""
+        self.operations += 1
+        self._answer(event)
+
+    def _answer(self, event: RawEvent) -> None:
+        kind, time, device, _ = event
+        if (asked := self._asked.pop((device, kind == "respond"), None)) is not None:
+            self._waited += time - asked
+            self._answered += 1
+
+
+class CostOfEntries(Observer):
+    """Observer of the messages between the first and the last entry into the critical section.
+
+    Those of the whole run would include requests that are still open at its end.
+    """
+
+    def __init__(self) -> None:
+        self._sent = self._entries = self._at_first = self._at_last = 0
+
+    @property
+    def messages_per_entry(self) -> float | None:
+        """The mean number of messages from one entry to the next."""
+        return (self._at_last - self._at_first) / (self._entries - 1) if self._entries > 1 else None
+
+    def on_send(self, event: RawEvent) -> None:
+        """Count a message."""
+        self._sent += 1
+
+    def on_enter(self, event: RawEvent) -> None:
+        """Note how many messages have been sent before an entry."""
+        self._at_first = self._at_first if self._entries else self._sent
+        self._at_last = self._sent
+        self._entries += 1
+
+
+class CausalChains(Observer):
+    """Observer of the `longest` chain of messages, each received before the next one was sent."""
+
+    def __init__(self) -> None:
+        self.longest = 0
+        self._before_device: dict[int, int] = {}
+        self._up_to_message: dict[int, int] = {}
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note the length of the chain that a message ends."""
+        _, _, device, envelope = event
+        self._up_to_message[Envelope(*envelope).serial] = self._before_device.get(device, 0) + 1
+
+    def on_duplicate(self, event: RawEvent) -> None:
+        """Give a copy the length of its original."""
+        _, _, _, copy = event
+        original = getattr(copy, "original", 0)
+        self._up_to_message[Envelope(*copy).serial] = self._up_to_message.get(original, 1)
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Let the chain of a message go on at its receiver."""
+        _, _, device, envelope = event
+        length = self._up_to_message.get(Envelope(*envelope).serial, 1)
+        self._before_device[device] = max(length, self._before_device.get(device, 0))
+        self.longest = max(self.longest, length)

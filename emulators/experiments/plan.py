@@ -1,0 +1,111 @@
+"""Plan of an experiment: its points, how often each is run, and what is measured."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Any, NamedTuple
+
+from emulators.course.declaration import Measure
+from emulators.runs.config import RunConfig
+
+DEVICES = "devices"
+PROGRAM_OPTIONS = ("lecture", "algorithm", "file", "exercises")
+"""The options that say which program runs."""
+
+
+class Point(NamedTuple):
+    """One combination of options: the configuration of its first run.
+
+    The options and constants that were given have `values` and words in `options`, by their names.
+    """
+
+    config: RunConfig
+    values: Mapping[str, Any]
+    options: Mapping[str, Sequence[str]]
+
+    @property
+    def words(self) -> tuple[str, ...]:
+        """The command line of a run, without its seed."""
+        checks = (word for text in self.config.checks for word in ("--check", text))
+        return *(word for words in self.options.values() for word in words), *checks
+
+    def with_seed(self, seed: int) -> RunConfig:
+        """Return the configuration of one of its runs."""
+        return replace(self.config, seed=seed)
+
+
+@dataclass(frozen=True)
+class Plan:
+    """The `points` of an experiment, each run with all `seeds`, and the names of its `measures`.
+
+    `by` names the option along which curves run, if that is not to be the one with most values.
+    """
+
+    points: Sequence[Point]
+    seeds: range
+    measures: Sequence[str]
+    by: str = ""
+
+    @property
+    def runs(self) -> int:
+        """The number of all runs."""
+        return len(self.points) * len(self.seeds)
+
+    @cached_property
+    def values(self) -> dict[str, list[Any]]:
+        """The values of each option, in the order of the points."""
+        return {
+            name: distinct(point.values[name] for point in self.points)
+            for name in self.points[0].values
+        }
+
+    @property
+    def varied(self) -> list[str]:
+        """The options that have more than one value."""
+        return [name for name, values in self.values.items() if len(values) > 1]
+
+    @property
+    def constants(self) -> list[str]:
+        """The names of the constants that are set."""
+        return [name for name, words in self.points[0].options.items() if "--set" in words]
+
+    @property
+    def conditions(self) -> list[str]:
+        """The options that all points share, beyond those of a heading, as in ``loss 0.1``."""
+        known = (*PROGRAM_OPTIONS, *self.varied, self.axis, "type", "load", "script")
+        shared = [name for name in self.values if name not in known]
+        return [f"{name} {text_of(self.values[name][0])}" for name in shared]
+
+    @cached_property
+    def axis(self) -> str:
+        """The option along which curves run: numbers before names, and many before few."""
+
+        def rank(name: str) -> tuple[bool, bool, int, bool]:
+            values = self.values[name]
+            is_scale = name not in PROGRAM_OPTIONS and all(map(is_number, values))
+            return is_scale, name not in PROGRAM_OPTIONS, len(values), name == DEVICES
+
+        return self.by or max(self.varied, key=rank, default=DEVICES)
+
+    @cached_property
+    def own_measures(self) -> dict[str, Measure]:
+        """The measures that the lectures of the points declare."""
+        configs = {point.config.lecture: point.config for point in self.points}.values()
+        return {name: own for run in configs for name, own in run.declaration.measures.items()}
+
+
+def is_number(value: object) -> bool:
+    """Return whether the value of an option is a number."""
+    return type(value) in (int, float)
+
+
+def distinct(values: Iterable[Any]) -> list[Any]:
+    """Return some values without repetitions; they may be lists."""
+    return list({repr(value): value for value in values}.values())
+
+
+def text_of(value: object) -> str:
+    """Return the value of an option as a table shows it."""
+    return f"{value:.12g}" if type(value) is float else str(value)

@@ -1,0 +1,82 @@
+"""Sample: what one run of an experiment has shown, as data that can be sent and stored."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+
+import msgspec
+
+from emulators.blame import raise_if_ours
+from emulators.check.guard import raise_mistake
+from emulators.check.judgement import VIOLATED
+from emulators.check.tally import Vote
+from emulators.experiments.measures import Gauge
+from emulators.runs.config import NO_CHECKS, RunConfig, exercise_file
+from emulators.runs.prepared_run import Result, prepared
+from emulators.runs.verdict import verdict_of
+from emulators.stdlib.loader import Program, capture_output
+
+
+class Sample(msgspec.Struct, omit_defaults=True):
+    """The measures of one run, and how it has ended.
+
+    `failure` says why it has failed, and `limit` what has stopped it: rounds, time or messages.
+    `has_load` tells that ``--load`` matters to it. If it does not know some of the measures, it
+    `offers` the names that it knows.
+    """
+
+    values: dict[str, float] = {}
+    failure: str = ""
+    limit: str = ""
+    votes: list[Vote] = []
+    todos: list[str] = []
+    has_load: bool = False
+    unknown: list[str] = []
+    offers: list[str] = []
+
+    @property
+    def problem(self) -> str:
+        """Why the run has failed, or which property it violates first; empty if all is well."""
+        violations = (vote for vote in self.votes if vote.outcome == VIOLATED)
+        first = next((f"{vote.name} is violated: {vote.detail}" for vote in violations), "")
+        return (self.failure or first).partition("\n")[0]
+
+
+class Sampler:
+    """Does runs in this process, and keeps the code of their files between them."""
+
+    def __init__(self) -> None:
+        self._programs: dict[tuple[Path, str], Program] = {}
+
+    def sample(self, config: RunConfig, measures: Sequence[str]) -> Sample:
+        """Do a run. Raises `UsageError`, and `KeyboardInterrupt` if it is interrupted."""
+        gauge = Gauge(measures, config.declaration.measures)
+        asked = [name for name in config.checks if name != NO_CHECKS]
+        wanted = len(config.chosen_properties(asked))
+        judged = replace(config, checks=(*asked, *gauge.checks))
+        program = self._programs.setdefault((exercise_file(config), config.algorithm), Program())
+        with (
+            capture_output(),
+            prepared(judged, observers=gauge.observers, quiet=True, program=program) as run,
+        ):
+            result = run.go_as_part()
+            raise_if_ours(result.failures)
+            raise_mistake(result.emulator.properties)
+            return _sample_of(result, gauge, wanted)
+
+
+def _sample_of(result: Result, gauge: Gauge, wanted: int) -> Sample:
+    """Return the sample of a finished run, with the votes of its first `wanted` properties."""
+    emulator, has_failed = result.emulator, result.ended == "failed"
+    sample = Sample(gauge.read(result), todos=[*result.todos], unknown=gauge.unknown)
+    sample.offers = gauge.names() if gauge.unknown else []
+    sample.limit = emulator.stopped_by if result.ended.startswith("limit") else ""
+    sample.has_load = emulator.critical_section.has_load
+    if has_failed or wanted:
+        verdict = verdict_of(result)
+        sample.failure = verdict.headline if has_failed else ""
+        guarded = zip(verdict.judgements, emulator.properties[:wanted], strict=False)
+        sample.votes = [Vote.of(said, guard.fault is not None) for said, guard in guarded]
+    return sample
