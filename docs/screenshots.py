@@ -1,6 +1,6 @@
 """Makes the pictures of README.md and window.md: ``.venv/bin/python docs/screenshots.py``.
 
-The same run from a fixed seed, without a screen; nothing that a person has set is read or changed.
+Each run has a fixed seed. No screen is needed, and the user's settings are not read or changed.
 """
 
 from __future__ import annotations
@@ -21,6 +21,7 @@ from PyQt6.QtCore import QCoreApplication, QEventLoop, QSize, Qt, pyqtBoundSigna
 from PyQt6.QtGui import QFont, QFontDatabase, QImage, QTextCursor
 from PyQt6.QtWidgets import QWidget
 
+from emulators.network.scenario import Network
 from emulators.runs.run import RunConfig
 from emulators.window import theme as themes
 from emulators.window.app import application, destroy_windows
@@ -118,19 +119,52 @@ def branches() -> None:
         write(window, "window-dark")
 
 
-def failure(folder: Path) -> None:
-    """Show a violation, of a program in which a device answers requests while it is inside."""
-    source = (ROOT / "exercises" / "exercise4.py").read_text(encoding="utf-8")
-    wrong = source.replace("if self._state == State.HELD or (", "if (")
-    (folder / "exercise4.py").write_text(wrong, encoding="utf-8")
-    run = RunConfig(4, "RicartAgrawala", "stepping", 3, seed=1, exercises=folder)
+def with_mistake(file: Path, right: str, wrong: str, folder: Path) -> None:
+    """Copy an exercise file into a folder, with one text replaced."""
+    source = file.read_text(encoding="utf-8")
+    (folder / file.name).write_text(source.replace(right, wrong), encoding="utf-8")
+
+
+def write_failure(run: RunConfig, name: str) -> None:
+    """Show the step at which a run fails."""
     with window_at(sys.maxsize, "light", run) as window:
         snapshot = window.session.snapshot
         if snapshot is None or snapshot.step.failure is None:
-            sys.exit("the run for the picture of a failure does not fail")
+            sys.exit(f"the run for {name}.png does not fail")
         window.session.request("go_to", snapshot.step.failure.step)
         settle(window.session)
-        write(window, "window-failure")
+        write(window, name)
+
+
+def failure(folder: Path) -> None:
+    """Show a violation, of a program in which a device answers requests while it is inside."""
+    given = ROOT / "exercises" / "exercise4.py"
+    with_mistake(given, "if self._state == State.HELD or (", "if (", folder)
+    run = RunConfig(4, "RicartAgrawala", "stepping", 3, seed=1, exercises=folder)
+    write_failure(run, "window-failure")
+
+
+def raft(folder: Path) -> None:
+    """Show a Raft that commits on two of five servers, and loses the entry after a partition."""
+    solution = ROOT / "tests" / "solutions" / "exercise18.py"
+    with_mistake(solution, "self.is_majority(copies)", "copies >= 2", folder)
+    partitions = [
+        {"groups": [[0, 1, 5], [2, 3, 4]], "start": "1.7s", "heal": "2.1s"},
+        {"groups": [[0, 1], [2, 3, 4, 5]], "start": "2.1s", "heal": "3.2s"},
+    ]
+    run = RunConfig(
+        18,
+        "Replication",
+        "stepping",
+        6,
+        seed=5,
+        exercises=folder,
+        synchronous=False,
+        max_time=6,
+        checks=("state_machine_safety",),
+        network=Network.parse({"partition": partitions}),
+    )
+    write_failure(run, "window-raft")
 
 
 def start() -> None:
@@ -162,6 +196,7 @@ def main() -> None:
         start()
         stepping()
         failure(Path(folder))
+        raft(Path(folder))
         branches()
     destroy_windows()
 
