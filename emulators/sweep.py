@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import sys
 from collections.abc import Iterable, Iterator, Mapping
-from pathlib import Path
 from typing import Any
 
 from emulators.cli import sweep_options
@@ -30,20 +29,23 @@ def sweep(
     After an interruption, the result has the rows that are finished.
     """
     algorithms = _several(algorithm)
-    classes = [kind for kind in algorithms if not isinstance(kind, str)]
-    if classes and not options.keys().isdisjoint(("file", "exercises", "cluster")):
-        raise UsageError("a class runs by itself, here: leave out file, exercises and cluster")
     names = [getattr(kind, "__name__", kind) for kind in algorithms]
-    with _file_of(classes) as file:
-        words = [*_words({"algorithm": names, **options, **file}), *_settings(settings or {})]
+    classes = [kind for kind in algorithms if not isinstance(kind, str)]
+    if classes and not options.keys().isdisjoint(("file", "exercises")):
+        raise UsageError("a class brings its own file: leave out file and exercises")
+    with _file_of(classes) as (file, has_files):
+        if not has_files and (settings or "cluster" in options):
+            raise UsageError(
+                "for settings or a cluster, put the classes into one file of their own"
+            )
+        words = [*_words({"algorithm": names, "file": file, **options}), *_settings(settings or {})]
         with course_of(words) as arguments:
-            experiment = _do(arguments, is_here=bool(classes))
-    return experiment
+            return _do(arguments, has_files)
 
 
-def _do(arguments: list[str], is_here: bool) -> Experiment:
+def _do(arguments: list[str], has_files: bool) -> Experiment:
     options = sweep_options.parser().read(arguments)
-    experiment = experiment_from(options, sweep_options.take_choices(options), is_here)
+    experiment = experiment_from(options, sweep_options.take_choices(options), has_files)
     results = experiment.results
     if not results.rows:
         raise KeyboardInterrupt
@@ -90,18 +92,17 @@ def _settings(settings: Mapping[str, Any]) -> Iterator[str]:
 
 
 @contextlib.contextmanager
-def _file_of(classes: list[type]) -> Iterator[dict[str, Path]]:
-    """Context manager: the option for an exercise file that imports some classes, if any."""
-    if not classes:
-        yield {}
-        return
+def _file_of(classes: list[type]) -> Iterator[tuple[str | None, bool]]:
+    """Context manager: an exercise file with some classes, and whether that is their own."""
+    modules = {sys.modules.get(getattr(kind, "__module__", "")) for kind in classes}
     for kind in classes:
-        name = getattr(kind, "__name__", "")
-        if getattr(sys.modules.get(getattr(kind, "__module__", "")), name, None) is not kind:
-            raise UsageError(
-                f"{kind!r} is no name, and no class at the top level of a file or cell"
-            )
+        if not any(kind is getattr(home, getattr(kind, "__name__", ""), None) for home in modules):
+            raise UsageError(f"{kind!r} is no name, nor a class at the top level of a file or cell")
+    files = [getattr(home, "__file__", None) for home in modules - {sys.modules["__main__"]}]
+    if len(files) == len(modules) <= 1 and all(files):
+        yield next(iter(files), None), True
+        return
     with temporary_folder("sweep-") as folder:
         lines = (f"from {kind.__module__} import {kind.__name__}\n" for kind in classes)
         (folder / "classes.py").write_text("".join(lines), encoding="utf-8")
-        yield {"file": folder / "classes.py"}
+        yield str(folder / "classes.py"), False

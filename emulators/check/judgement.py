@@ -26,6 +26,11 @@ def worst(*tones: str) -> str:
     return max(tones, key=(GOOD, OPEN, BAD).index)
 
 
+def holding(name: str) -> str:
+    """Return in words that a property holds."""
+    return "no deadlock" if name == "deadlock" else f"{name} holds"
+
+
 @dataclass(frozen=True)
 class Judgement:
     """What a property has found. `detail` is what it looked at if it holds, and else the reason."""
@@ -48,7 +53,7 @@ class Judgement:
             return f"{self.name} is violated"
         if self.outcome != HOLDS:
             return f"{self.name}: {self.outcome}: {self.detail}"
-        holds = "no deadlock" if self.name == "deadlock" else f"{self.name} holds"
+        holds = holding(self.name)
         return f"{holds} ({self.detail})" if self.detail else holds
 
     def as_dict(self) -> dict[str, Any]:

@@ -35,7 +35,7 @@ def main(arguments: list[str]) -> int:
     if not options.list and print_if_asked(options):
         return 0
     with handling(dict.fromkeys(ENDINGS, _interrupt)):
-        experiment = experiment_from(options, axes, has_caller())
+        experiment = experiment_from(options, axes)
     results = experiment.results
     if results.rows:
         _answer(experiment, options)
@@ -45,14 +45,18 @@ def main(arguments: list[str]) -> int:
     return 1 if any(row.is_bad for row in results.rows) else 0
 
 
-def experiment_from(options: argparse.Namespace, axes: Axes, is_here: bool) -> Experiment:
-    """Do the experiment that some options describe, if it `is_here` without other processes."""
+def experiment_from(options: argparse.Namespace, axes: Axes, has_files: bool = True) -> Experiment:
+    """Do the experiment that some options describe, and return it.
+
+    Without `has_files` its classes are in a notebook: only this process can run them.
+    """
     sweep_options.check(options)
-    plan = plan_from(options, axes)
+    plan = plan_from(options, axes, has_files)
     if options.plot:
         _check_figure(plan)
     shows_laws = not options.quiet or options.plot or options.json or options.json_file
     fits = needs_fit(plan) and bool(shows_laws) and _can_fit()
+    is_here = has_caller() or not has_files
     means = Means(options.jobs, options.cluster or "", is_here, options.again)
     return Experiment(conduct(plan, means), fits)
 

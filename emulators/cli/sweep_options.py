@@ -111,7 +111,8 @@ def _take_several(action: argparse.Action) -> None:
 
 
 def _choices(option: str, convert: Callable[[str], Any], text: str) -> list[Choice]:
-    parts = [text] if os.path.exists(text) else [part.strip() for part in text.split(",")]
+    listed = text.removesuffix(",").split(",")  # what follows after a space is refused later
+    parts = [text] if os.path.exists(text) else [part.strip() for part in listed]
     if "" in parts:
         raise argparse.ArgumentTypeError(f"{text!r} has an empty value")
     texts: dict[str, None] = {}
@@ -160,7 +161,7 @@ def check(options: argparse.Namespace) -> None:
     input_limits.at_most(options.jobs or 1, input_limits.PROCESSES, "processes in --jobs")
     if options.cluster:
         warn_of_ignored(options, ["jobs"], "with --cluster")
-    for path in filter(None, [*options.plot, options.csv, options.json_file]):
+    for path in filter(None, [*(options.plot or ()), options.csv, options.json_file]):
         folder = next(folder for folder in path.absolute().parents if os.path.exists(folder))
         if os.path.isdir(path):
             raise UsageError(f"cannot write {path}: it is a folder")

@@ -20,7 +20,14 @@ from emulators.cli.options_to_config import config_from, prepare_data
 from emulators.cli.sweep_options import Choice
 from emulators.cli.value_lists import expanded, is_list_of_numbers
 from emulators.experiments.measures import GENERAL, PER_ENTRY, ROUNDS, TIME
-from emulators.experiments.plan import DEVICES, PROGRAM_OPTIONS, Plan, Point, distinct
+from emulators.experiments.plan import (
+    DEVICES,
+    PROGRAM_OPTIONS,
+    Plan,
+    Point,
+    distinct,
+    first_of_each_program,
+)
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active
 from emulators.runs.config import (
@@ -32,6 +39,7 @@ from emulators.runs.config import (
     constant_of,
     load,
 )
+from emulators.start.file_locations import command
 from emulators.start.progress import Progress
 from emulators.stdlib.loader import capture_output
 from emulators.usage_error import UsageError, closest_match, warn
@@ -40,7 +48,7 @@ Axes = Sequence[Sequence[Choice]]
 """The values of each option."""
 
 
-def plan_from(options: argparse.Namespace, axes: Axes) -> Plan:
+def plan_from(options: argparse.Namespace, axes: Axes, is_playable: bool = True) -> Plan:
     """Return the plan of a sweep whose runs can all begin. Raises `UsageError`."""
     maker = _Points(options.checks)
     with _warning_once():
@@ -54,12 +62,20 @@ def plan_from(options: argparse.Namespace, axes: Axes) -> Plan:
             points = maker.all(axes, progress)
     typed = options.measures
     measures = _usual_measures(points, maker.modules) if typed is None else typed.split(",")
-    measures, checks = _without_properties([*dict.fromkeys(map(str.strip, measures))], points)
+    configs = [point.config for point in first_of_each_program(points).values()]
+    own = {name: read for config in configs for name, read in config.declaration.measures.items()}
+    names = [*dict.fromkeys(map(str.strip, measures))]
+    checks = _properties_among([name for name in names if name not in own], configs)
+    measures = [name for name in names if name not in checks]
     points = [_as_measured(point, measures, checks) for point in points]
-    for point in {repr(point.config.settings): point for point in points}.values():
+    if is_playable:
+        points = [point._replace(command=command(*point.words)) for point in points]
+    for point in {
+        repr((point.config.lecture, point.config.settings)): point for point in points
+    }.values():
         prepare_data(point.config)
     seed = 1 if options.seed is None else options.seed
-    plan = Plan(points, range(seed, seed + options.seeds), measures)
+    plan = Plan(points, range(seed, seed + options.seeds), measures, own)
     return replace(plan, by=_axis(options.by, plan))
 
 
@@ -81,7 +97,12 @@ class _Points:
         given = [choice for choice in choices if "--set" not in choice.words]
         choices = [*given, devices, *choices[len(given) :]]
         values = {name: value for name, value, _ in choices}
-        return Point(config, values, {name: words for name, _, words in choices})
+        declared = config.declared
+        figures = declared.published or (lambda *_: {})
+        published = figures(config.devices, config.limits.rounds, config.settings)
+        return Point(
+            config, values, {name: words for name, _, words in choices}, declared, published
+        )
 
     def all(self, axes: Axes, progress: Progress) -> list[Point]:
         """Return the points of all combinations that can run; warn of the others."""
@@ -159,27 +180,24 @@ def _usual_measures(points: Sequence[Point], modules: dict[int, ModuleType]) -> 
     return named
 
 
-def _without_properties(names: list[str], points: Sequence[Point]) -> tuple[list[str], list[str]]:
-    """Return the names of ``--measures`` that are measures, and those that are properties."""
+def _properties_among(names: Sequence[str], configs: Sequence[RunConfig]) -> list[str]:
+    """Return the names of ``--measures`` that mean properties."""
     if "" in names:
         raise UsageError("--measures has an empty name; write as in messages,rounds")
-    configs = {(run.lecture, run.algorithm): run for run, _, _ in points}.values()
-    taken = {*GENERAL, *(name for config in configs for name in config.declaration.measures)}
-    others = [name for name in names if name not in taken]
+    others = [name for name in names if name not in GENERAL]
     known = {name for config in configs for name in config.known_properties()} if others else ()
-    checks = [name for name in others if name.partition("=")[0] in known or reference_in(name)]
-    return [name for name in names if name not in checks], checks
+    return [name for name in others if name.partition("=")[0] in known or reference_in(name)]
 
 
 def _as_measured(point: Point, measures: Sequence[str], checks: Sequence[str]) -> Point:
     """Return a point with the load and the properties that some measures need."""
-    config, values, options = point
+    config, values, options, *_ = point
     if PER_ENTRY in measures and "load" not in values:
         config, options = replace(config, load="low"), {**options, "load": ("--load", "low")}
     if checks:
         asked = (name for name in (*config.checks, *checks) if name != NO_CHECKS)
         config = replace(config, checks=(*dict.fromkeys(asked),))
-    return Point(config, values, options)
+    return point._replace(config=config, options=options)
 
 
 def _axis(typed: str, plan: Plan) -> str:

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from emulators.experiments.journal import Journal
 from emulators.experiments.measures import BY_CLASS, GENERAL
-from emulators.experiments.plan import DEVICES, Plan, Point
+from emulators.experiments.plan import DEVICES, Plan, Point, first_of_each_program
 from emulators.experiments.results import Results, Row
 from emulators.experiments.sampler import Sample
 from emulators.experiments.workers import InThisProcess, Job, OnCluster, OnThisMachine, Workers
@@ -51,8 +51,9 @@ def conduct(plan: Plan, means: Means) -> Results:
 def _workers(plan: Plan, means: Means) -> Workers:
     if means.is_in_this_process:
         return InThisProcess()
-    configs = {(run.lecture, run.algorithm): run for run, _, _ in plan.points}.values()
-    in_turn = any(getattr(config.declared.assumes, "shares_files", False) for config in configs)
+    in_turn = any(
+        point.declared.assumes.shares_files for point in plan.points if point.declared.assumes
+    )
     if means.cluster:
         return OnCluster(means.cluster, in_turn)
     return OnThisMachine(1 if in_turn else min(means.processes or cores(), plan.runs))
@@ -91,11 +92,9 @@ class _Experiment:
 
     def _try_measures(self, workers: Workers) -> None:
         """Do one run of each program, and raise `UsageError` for a measure that none has."""
-        numbered = reversed([*enumerate(self._plan.points)])
-        firsts = {(run.exercises, run.lecture, run.algorithm): at for at, (run, _, _) in numbered}
-        seeds = self._plan.seeds[:1]
-        self._do(workers, sorted(firsts.values()), seeds)
-        samples = [self._samples[point][seeds[0]] for point in firsts.values()]
+        firsts, seeds = first_of_each_program(self._plan.points), self._plan.seeds[:1]
+        self._do(workers, firsts, seeds)
+        samples = [self._samples[point][seeds[0]] for point in firsts]
         for name in samples[0].unknown:
             if all(name in run.unknown and not run.failure and not run.todos for run in samples):
                 if self._journal is not None:

@@ -16,7 +16,6 @@ from emulators.experiments.report import options_of
 from emulators.experiments.results import BadRun, Results, Row
 from emulators.experiments.summary import Summary
 from emulators.spreadsheet_cells import harmless
-from emulators.start.file_locations import command
 
 Record = dict[str, Any]
 _NO_ROUNDS = Summary(0.0, 0.0, 0.0, 0.0, None, None, 0)
@@ -33,7 +32,7 @@ def records_of_points(results: Results) -> list[Record]:
             record[measure] = told and told.mean
             for part in ("low", "high", "sd", "min", "max"):
                 record[f"{measure}_{part}"] = told and getattr(told, part)
-        records.append(record | {f"{name}_published": x for name, x in row.published.items()})
+        records.append(record | {f"{name}_published": x for name, x in row.point.published.items()})
     return records
 
 
@@ -93,7 +92,7 @@ def _row(results: Results, row: Row) -> Record:
         "failed": row.failed,
         "bad_runs": [*map(_bad_run, row.bad_runs)],
         **{name: _tree(told) for name, told in summaries.items()},
-        "published": dict(row.published),
+        "published": dict(row.point.published),
         **({"properties": verdicts} if verdicts else {}),
     }
 
@@ -114,7 +113,7 @@ def _law(results: Results, finding: Finding) -> Record:
 
 
 def _bad_run(run: BadRun) -> Record:
-    return {"seed": run.seed, "problem": run.problem, "command": command(*run.words)}
+    return {"seed": run.seed, "problem": run.problem, "command": run.command}
 
 
 def _options(results: Results, point: Point) -> Record:

@@ -105,9 +105,9 @@ class Experiment:
             *report.bad_run_lines(results),
         ]
         try:
-            picture = base64.b64encode(self._picture("svg")).decode()
-            about = html.escape(results.heading)
-            figure = f'<img alt="{about}" src="data:image/svg+xml;base64,{picture}">'
+            picture = base64.b64encode(self._picture("png")).decode()
+            about, width = html.escape(results.heading), round(96 * self.figure.get_figwidth())
+            figure = f'<img alt="{about}" width="{width}" src="data:image/png;base64,{picture}">'
         except UsageError as error:
             figure, words = "", [*words, str(error)]
         points = self.points

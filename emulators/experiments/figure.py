@@ -21,6 +21,7 @@ from matplotlib.figure import Figure
 from matplotlib.lines import Line2D
 from matplotlib.ticker import FuncFormatter, MaxNLocator, NullLocator, PercentFormatter
 
+from emulators.check.judgement import holding
 from emulators.errors import legible
 from emulators.experiments.findings import Finding
 from emulators.experiments.measures import OF_CLASS, label_of
@@ -97,8 +98,8 @@ def _panels(results: Results) -> dict[str, dict[str, Curve]]:
     for curve in results.curves:
         label, name = label_of(curve.measure, results.plan.own_measures), curve.name
         if curve.measure in results.properties:
-            label = f"runs in which {curve.measure} holds"
-            label, name = (label, name) if name else ("runs in which it holds", curve.measure)
+            holds = holding(curve.measure)
+            label, name = (f"share of runs: {holds}", name) if name else ("share of runs", holds)
         elif curve.measure.startswith(OF_CLASS) and "/" not in curve.measure:
             kind = curve.measure.removeprefix(OF_CLASS)
             label, name = (f"messages: {kind}", name) if name else ("messages by class", kind)
@@ -107,7 +108,10 @@ def _panels(results: Results) -> dict[str, dict[str, Curve]]:
 
 
 def _style(number: int) -> dict[str, Any]:
+    """Return the looks of a curve. Every second one is hollow, so that it hides no other."""
     return {
+        "markerfacecolor": "none" if number % 2 else None,
+        "markersize": 8 if number % 2 else 5,
         "color": _COLORS[number % len(_COLORS)],
         "marker": _MARKERS[number % len(_MARKERS)],
         "linestyle": _DASHES[number % len(_DASHES)],
@@ -130,9 +134,8 @@ class _Panel:
     def __init__(self, axes: Axes, results: Results) -> None:
         self._axes, self._results, self._axis = axes, results, results.plan.axis
         values = results.plan.values[self._axis]
-        self._is_scale = self._axis not in PROGRAM_OPTIONS and all(map(is_number, values))
-        are_intervals = all(type(value) is tuple for value in values)
-        self._is_ordered = self._is_scale or self._axis == "latency" or are_intervals
+        self._is_scale = results.plan.is_scale(self._axis)
+        self._is_ordered = results.plan.is_ordered(self._axis)
         self._values: list[Any] = sorted(values) if self._is_scale else [*map(text_of, values)]
         self._legend: dict[str, Any] = {}
         self._notes: dict[str, Any] = {}
@@ -144,8 +147,8 @@ class _Panel:
         below = [told.mean - told.low if told.low is not None else 0 for told in summaries]
         above = [told.high - told.mean if told.high is not None else 0 for told in summaries]
         style = style if self._is_ordered else style | {"linestyle": "none"}
-        size, color = 4.5 if len(places) > 12 else 6, style["color"]
-        (line,) = self._axes.plot(places, means, markersize=size, linewidth=1.6, **style)
+        size, color = style["markersize"] * (0.8 if len(places) > 12 else 1), style["color"]
+        (line,) = self._axes.plot(places, means, linewidth=1.6, **style | {"markersize": size})
         if any(below) or any(above):
             self._axes.errorbar(
                 places, means, (below, above), fmt="none", ecolor=color, elinewidth=1, capsize=2.5
@@ -155,7 +158,7 @@ class _Panel:
             self._legend[name] = line
         cut = [(self._place(row), told.mean) for row, told in curve.measured if curve.limit_of(row)]
         self._mark(cut, "cut short by a limit", "x", "black")
-        published = ((row, row.published.get(curve.measure)) for row in curve.rows)
+        published = ((row, row.point.published.get(curve.measure)) for row in curve.rows)
         figures = [(self._place(row), figure) for row, figure in published if figure is not None]
         self._mark(figures, "published", "*", color)
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -43,7 +42,7 @@ def has_sizes(plan: Plan) -> bool:
     """Return whether the axis of a plan has several whole numbers, by which something can grow."""
     values = plan.values[plan.axis]
     are_sizes = all(type(value) is int and value >= 0 for value in values)
-    return are_sizes and len(values) > 1 and plan.axis not in PROGRAM_OPTIONS
+    return are_sizes and len(values) > 1 and plan.is_scale(plan.axis)
 
 
 def needs_fit(plan: Plan) -> bool:
@@ -80,6 +79,8 @@ def _caveat(curve: Curve, whole: int) -> str:
         f"{len(limits)} of {count} points cut short by --max-{limit}" for limit in limits[:1]
     ]
     reasons += [f"{lacking} of {count} points without a value"] * bool(lacking)
+    failed = sum(row.failed for row, _ in curve.measured)
+    reasons += [f"{failed:,} failed run{'s' * (failed > 1)}"] * bool(failed)
     return f"left out: {', '.join(reasons)}" if reasons else ""
 
 
@@ -87,26 +88,37 @@ def _compared(
     law: Law, curve: Curve, measured: _Measured, fit: Fit | None
 ) -> tuple[str, bool | None]:
     """Return in words whether some points follow a declared law, and that as a truth value."""
-    agrees, where = None, ""
+    agrees, remark = None, ""
     if law.formula is None and fit is not None:
         agrees = False if law.text not in fit.possible else (True if fit.growth else None)
-    elif law.formula is not None and measured:
-        row, told = max(measured, key=lambda pair: _excess(law, *pair))
-        agrees = _excess(law, row, told) <= 0
-        if not agrees:
-            devices = row.point.config.devices
+    elif known := [(row, told) for row, told in measured if _theory(law, row) is not None]:
+        excesses = [_excess(law, row, told, _MARGINS) for row, told in known]
+        row, told = known[excesses.index(max(excesses))]
+        if max(excesses) > 0:
             place = "" if curve.axis == DEVICES else f", {curve.axis} {text_of(curve.place(row))}"
-            where = f" ({told.mean:.4g}, not {law.at(devices):.4g}, for n = {devices}{place})"
+            where = f"n = {row.point.config.devices}{place}"
+            remark = f" ({told.mean:.4g}, not {_theory(law, row):.4g}, for {where})"
             agrees = None if told.runs == 1 else False  # one run says nothing about a mean
+        elif 2 * sum(_is_telling(law, *pair) for pair in known) >= len(known):
+            agrees = True
+        else:
+            remark = " (take more seeds to compare)"
     words = {True: "as the", False: "not as the", None: "the"}[agrees]
-    return f"{words} lecture says: {law.text}{where}", agrees
+    return f"{words} lecture says: {law.text}{remark}", agrees
 
 
-def _excess(law: Law, row: Row, told: Summary) -> float:
-    """Return how much farther a mean is from a law than chance and the law's own words allow."""
-    expected = law.at(row.point.config.devices)
-    if expected is None:
-        return -math.inf
+def _theory(law: Law, row: Row) -> float | None:
+    return law.at(row.point.config.devices)
+
+
+def _excess(law: Law, row: Row, told: Summary, margins: float) -> float:
+    """Return how much farther a mean is from a law than its words and so many margins allow."""
+    expected = _theory(law, row) or 0.0
     difference = told.mean - expected if law.kind == AT_MOST else abs(told.mean - expected)
     leeway = abs(expected) * (_LEEWAY if law.kind == ABOUT else 1e-9)
-    return difference - leeway - _MARGINS * told.margin
+    return difference - leeway - margins * told.margin
+
+
+def _is_telling(law: Law, row: Row, told: Summary) -> bool:
+    """Return whether the whole interval of a mean is near a law: a wide one agrees with any."""
+    return _excess(law, row, told, -1) <= _LEEWAY * abs(_theory(law, row) or 0.0)

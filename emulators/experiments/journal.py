@@ -16,7 +16,7 @@ import msgspec
 
 from emulators.check.property_files import reference_in
 from emulators.course.catalog import current_course
-from emulators.experiments.plan import Plan
+from emulators.experiments.plan import Plan, first_of_each_program
 from emulators.experiments.workers import Done
 from emulators.runs.config import exercise_file
 from emulators.start.version import __version__
@@ -72,8 +72,7 @@ class Journal:
 def _files(plan: Plan) -> Iterator[Path]:
     """Return the files on which the runs may depend."""
     course = current_course()
-    configs = {(run.exercises, run.lecture): run for run, _, _ in plan.points}.values()
-    for config in configs:
+    for config, *_ in first_of_each_program(plan.points).values():
         yield from exercise_file(config).parent.glob("*.py")
         if config.lecture in course and (declaration := course.declaration(config.lecture)):
             yield from declaration.rglob("*.py") if declaration.is_dir() else [declaration]

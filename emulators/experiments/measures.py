@@ -109,7 +109,7 @@ class Gauge:
             else:
                 values[measure] = _ratio(*map(self._value, parts_of(measure)))
         numbers = ((name, finite(value)) for name, value in values.items())
-        return {name: number for name, number in numbers if number is not None}
+        return {name: _rounded(number) for name, number in numbers if number is not None}
 
     def names(self) -> list[str]:
         """Return the names of all measures that the run has."""
@@ -180,6 +180,11 @@ class Gauge:
 def _message_classes(things: Iterable[object]) -> Iterator[str]:
     kinds = (thing for thing in things if isinstance(thing, type))
     return (kind.__name__ for kind in kinds if issubclass(kind, MessageStub))
+
+
+def _rounded(number: float) -> float:
+    """Return a number without the errors of floating point, which would look like a spread."""
+    return number if number.is_integer() else float(f"{number:.13g}")
 
 
 def _ratio(dividend: float | None, divisor: float | None = 1) -> float | None:

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any, NamedTuple
 
-from emulators.course.declaration import Measure
+from emulators.course.declaration import Algorithm, Measure
 from emulators.runs.config import RunConfig
 
 DEVICES = "devices"
@@ -19,11 +19,16 @@ class Point(NamedTuple):
     """One combination of options: the configuration of its first run.
 
     The options and constants that were given have `values` and words in `options`, by their names.
+    `declared` is what the lecture says about the algorithm, and `published` are its figures of
+    the literature. `command` plays a run, with a seed added; a class of a notebook has none.
     """
 
     config: RunConfig
     values: Mapping[str, Any]
     options: Mapping[str, Sequence[str]]
+    declared: Algorithm
+    published: Mapping[str, float]
+    command: str = ""
 
     @property
     def words(self) -> tuple[str, ...]:
@@ -40,12 +45,14 @@ class Point(NamedTuple):
 class Plan:
     """The `points` of an experiment, each run with all `seeds`, and the names of its `measures`.
 
+    `own_measures` are those that its lectures declare.
     `by` names the option along which curves run, if that is not to be the one with most values.
     """
 
     points: Sequence[Point]
     seeds: range
     measures: Sequence[str]
+    own_measures: Mapping[str, Measure]
     by: str = ""
 
     @property
@@ -83,17 +90,27 @@ class Plan:
         """The option along which curves run: numbers before names, and many before few."""
 
         def rank(name: str) -> tuple[bool, bool, int, bool]:
-            values = self.values[name]
-            is_scale = name not in PROGRAM_OPTIONS and all(map(is_number, values))
-            return is_scale, name not in PROGRAM_OPTIONS, len(values), name == DEVICES
+            count = len(self.values[name])
+            return self.is_ordered(name), name not in PROGRAM_OPTIONS, count, name == DEVICES
 
         return self.by or max(self.varied, key=rank, default=DEVICES)
 
-    @cached_property
-    def own_measures(self) -> dict[str, Measure]:
-        """The measures that the lectures of the points declare."""
-        configs = {point.config.lecture: point.config for point in self.points}.values()
-        return {name: own for run in configs for name, own in run.declaration.measures.items()}
+    def is_scale(self, name: str) -> bool:
+        """Return whether the values of an option are amounts."""
+        return name not in PROGRAM_OPTIONS and all(map(is_number, self.values[name]))
+
+    def is_ordered(self, name: str) -> bool:
+        """Return whether the values of an option are amounts or intervals, for a line to join."""
+        are_intervals = all(type(value) is tuple for value in self.values[name])
+        return self.is_scale(name) or are_intervals or name == "latency"
+
+
+def first_of_each_program(points: Sequence[Point]) -> dict[int, Point]:
+    """Return the first point of each program, by its number."""
+    firsts: dict[object, int] = {}
+    for number, (config, *_) in enumerate(points):
+        firsts.setdefault((config.exercises, config.lecture, config.algorithm), number)
+    return {number: points[number] for number in firsts.values()}
 
 
 def is_number(value: object) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Sequence
 
+from emulators.check.judgement import holding
 from emulators.check.tally import tally_lines
 from emulators.errors import legible
 from emulators.experiments.findings import Finding, has_sizes, needs_fit
@@ -12,7 +13,6 @@ from emulators.experiments.measures import BY_CLASS, GENERAL, OF_CLASS, parts_of
 from emulators.experiments.plan import DEVICES, text_of
 from emulators.experiments.results import Results, Row, name_of
 from emulators.experiments.summary import Summary
-from emulators.start.file_locations import command
 
 MOST_BAD_RUNS = 10
 """So many bad runs are named in words; files have all of them."""
@@ -39,9 +39,12 @@ def table_of(results: Results) -> list[list[str]]:
     rows, options = results.rows, options_of(results)
     columns = [[name, *(text_of(row.point.values[name]) for row in rows)] for name in options]
     for measure in (*results.measures, *results.properties):
+        is_property = measure in results.properties
         summaries = [row.summary(measure) for row in rows]
         cells = (_mean(row, measure, told) for row, told in zip(rows, summaries, strict=True))
-        columns.append([measure.removeprefix(OF_CLASS), *cells])
+        columns.append(
+            [holding(measure) if is_property else measure.removeprefix(OF_CLASS), *cells]
+        )
         if len(results.measures) <= _WIDE and not any(row.is_share(measure) for row in rows):
             columns.append(["range", *map(_range, summaries)])
     for name, count in (("failed", _failed), ("cut short", _cut_short)):
@@ -91,7 +94,7 @@ def _cut_short(results: Results, row: Row) -> str:
 
 
 def _published(row: Row) -> str:
-    return ", ".join(f"{figure:g} {name}" for name, figure in row.published.items())
+    return ", ".join(f"{figure:g} {name}" for name, figure in row.point.published.items())
 
 
 def verdict_lines(results: Results) -> Iterator[str]:
@@ -106,7 +109,8 @@ def bad_run_lines(results: Results) -> Iterator[str]:
     for run in chosen:
         name = name_of(run.point, results.plan.varied)
         yield legible(f"{name}{', ' * bool(name)}seed {run.seed}: {run.problem}")
-        yield f"    {command(*run.words)}"
+        if run.command:
+            yield f"    {run.command}"
     if count > len(chosen):
         yield f"… and {count - len(chosen):,} more such runs, which --csv and --json list"
 
@@ -142,7 +146,7 @@ def _with_long_last_cells(cells: list[list[str]]) -> Iterator[str]:
 
 def remarks(results: Results) -> Iterator[str]:
     """Return what a reader of the table has to know: what is missing in it, and why."""
-    is_running = not results.todos and not all(row.has_only_failed for row in results.rows)
+    is_running = not all(row.has_only_failed for row in results.rows)
     for measure in results.plan.measures if is_running else ():
         if measure not in (*results.measures, BY_CLASS):
             needs = [GENERAL[name].needs for name in parts_of(measure) if name in GENERAL]

@@ -32,6 +32,11 @@ class BadRun(NamedTuple):
         """The command line of the run."""
         return *self.point.words, "--seed", str(self.seed)
 
+    @property
+    def command(self) -> str:
+        """What to type to play it; empty for a class of a notebook."""
+        return self.point.command and f"{self.point.command} --seed {self.seed}"
+
 
 @dataclass(frozen=True)
 class Row:
@@ -71,13 +76,6 @@ class Row:
             for vote in sample.votes:
                 found.setdefault(vote.name, Tally(vote.name)).count(vote, run)
         return found
-
-    @property
-    def published(self) -> Mapping[str, float]:
-        """The figures of the literature for this point, by measure."""
-        config = self.point.config
-        figures = config.declared.published
-        return figures(config.devices, config.limits.rounds, config.settings) if figures else {}
 
     def is_share(self, measure: str) -> bool:
         """Return whether a measure is a share of the runs."""
@@ -140,7 +138,7 @@ class Curve:
     @property
     def law(self) -> Law | None:
         """The law that the lecture declares, if it is the same for all rows and applies to them."""
-        text, *others = {row.point.config.declared.laws.get(self.measure) for row in self.rows}
+        text, *others = {row.point.declared.laws.get(self.measure) for row in self.rows}
         law = None if text is None or others else law_of(text)
         return law if law is not None and (law.formula or self.axis == DEVICES) else None
 
@@ -162,7 +160,9 @@ class Curve:
     def _can_end(self) -> bool:
         samples = (sample for row in self.rows for sample in row.samples.values())
         has_ended = any(not sample.limit and not sample.failure for sample in samples)
-        return has_ended or any("termination" in row.point.config.promises for row in self.rows)
+        return has_ended or any(
+            "termination" in (row.point.declared.promises or ()) for row in self.rows
+        )
 
 
 @dataclass(frozen=True)
@@ -240,6 +240,8 @@ class Results:
         configs = {point.config.heading: point.config for point in self.plan.points}
         sources = dict.fromkeys(heading.rpartition(", ")[0] for heading in configs)
         program = next(iter(configs)) if len(configs) == 1 else ", ".join(sources)
+        if not self.plan.points[0].command:  # classes of a notebook
+            program = ", ".join(self.plan.values["algorithm"])
         first, varied = self.plan.points[0].config, self.plan.varied
         has_load = any(sample.has_load for sample in self.samples) and "load" not in varied
         load = [_LOADS[first.load]] * has_load

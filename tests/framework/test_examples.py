@@ -20,6 +20,7 @@ DOCUMENTS = (
     "docs/design/determinism.md",
     "docs/networks.md",
     "docs/properties.md",
+    "docs/experiments.md",
     "docs/exploring.md",
     "docs/stepping.md",
     "docs/stress.md",

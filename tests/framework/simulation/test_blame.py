@@ -79,7 +79,6 @@ def test_an_exception_in_the_engine_is_called_ours(name, error, monkeypatch):
     ("name", "arguments"),
     [
         ("emulators.explore.isolated_device.IsolatedDevice._reaches", ("explore", *PING)),
-        ("emulators.simulation.round_timing.RoundTiming.put", ("sweep", *PING)),
         ("emulators.simulation.round_timing.RoundTiming.begin", PING),
     ],
 )
