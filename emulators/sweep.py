@@ -39,8 +39,11 @@ def sweep(
                 "for settings or a cluster, put the classes into one file of their own"
             )
         words = [*_words({"algorithm": names, "file": file, **options}), *_settings(settings or {})]
-        with course_of(words) as arguments:
-            return _do(arguments, has_files)
+        try:
+            with course_of(words) as arguments:
+                return _do(arguments, has_files)
+        except UsageError as error:
+            raise UsageError(str(error)) from None  # without the way through the framework
 
 
 def _do(arguments: list[str], has_files: bool) -> Experiment:

@@ -37,14 +37,16 @@ def conduct(plan: Plan, means: Means) -> Results:
     """
     journal = None if means.is_in_this_process else Journal(plan)
     experiment = _Experiment(plan, journal)
-    with contextlib.suppress(KeyboardInterrupt):
+    try:
+        with contextlib.suppress(KeyboardInterrupt):
+            if journal is not None:
+                experiment.resume(journal.begin(means.anew))
+            with contextlib.closing(_workers(plan, means)) as workers:
+                experiment.run(workers)
+    finally:
+        rows = experiment.rows()
         if journal is not None:
-            experiment.resume(journal.begin(means.anew))
-        with contextlib.closing(_workers(plan, means)) as workers:
-            experiment.run(workers)
-    rows = experiment.rows()
-    if journal is not None and len(rows) == len(plan.points):
-        journal.remove()
+            journal.end(is_needed=len(rows) < len(plan.points))
     return Results(plan, rows, journal is not None and journal.is_kept)
 
 
@@ -98,7 +100,7 @@ class _Experiment:
         for name in samples[0].unknown:
             if all(name in run.unknown and not run.failure and not run.todos for run in samples):
                 if self._journal is not None:
-                    self._journal.remove()
+                    self._journal.end(is_needed=False)
                 offers = [*dict.fromkeys(offer for run in samples for offer in run.offers)]
                 hint = closest_match(name.rpartition(":")[2], offers)
                 raise UsageError(

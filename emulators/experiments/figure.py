@@ -20,12 +20,13 @@ from matplotlib.axes import Axes
 from matplotlib.figure import Figure
 from matplotlib.lines import Line2D
 from matplotlib.ticker import FuncFormatter, MaxNLocator, NullLocator, PercentFormatter
+from matplotlib.transforms import ScaledTranslation
 
 from emulators.check.judgement import holding
 from emulators.errors import legible
 from emulators.experiments.findings import Finding
 from emulators.experiments.measures import OF_CLASS, label_of
-from emulators.experiments.plan import DEVICES, PROGRAM_OPTIONS, is_number, text_of
+from emulators.experiments.plan import DEVICES, text_of
 from emulators.experiments.results import Curve, Results, Row
 
 _COLORS = ("#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9", "#555555")
@@ -53,6 +54,13 @@ _WIDE_RANGE = 100
 _THEORY_POINTS = 200
 
 
+class _Figure(Figure):
+    """A figure that a notebook shows without pyplot."""
+
+    def _repr_png_(self) -> tuple[bytes, dict[str, int]]:
+        return as_bytes(self, "png"), {"width": round(96 * self.get_figwidth())}
+
+
 def draw(results: Results, findings: Sequence[Finding]) -> Figure:
     """Return the figure of some results, which must have a curve."""
     growths = {(found.curve.name, found.curve.measure): found.growth for found in findings}
@@ -64,13 +72,14 @@ def draw(results: Results, findings: Sequence[Finding]) -> Figure:
     legend = 0.21 * (max(map(len, panels.values())) + 1)
     with _styled():
         size = max(7.0, 4.4 * columns), (3.3 + legend) * lines + 0.7
-        figure = Figure(figsize=size, layout="constrained", facecolor="white")
+        figure = _Figure(figsize=size, layout="constrained", facecolor="white")
         figure.suptitle(_title(results, round(size[0] * 11.5)), fontsize=10.5)
         for number, (label, curves) in enumerate(panels.items(), 1):
-            panel = _Panel(figure.add_subplot(lines, columns, number), results)
+            panel = _Panel(
+                figure.add_subplot(lines, columns, number), results, 80 if columns == 1 else 46
+            )
             for name, curve in curves.items():
-                words = ": ".join(filter(None, [name, growths.get((curve.name, curve.measure))]))
-                panel.add(curve, words, styles[name])
+                panel.add(curve, name, growths.get((curve.name, curve.measure), ""), styles[name])
             panel.finish(label, [*curves.values()])
     return figure
 
@@ -85,10 +94,10 @@ def as_bytes(figure: Figure, kind: str) -> bytes:
 
 @contextlib.contextmanager
 def _styled() -> Iterator[None]:
-    """Context manager: draw in our style, and say nothing of letters that the font lacks."""
+    """Context manager: draw in our style, and say nothing of a letter that the font lacks."""
     logging.getLogger("matplotlib").setLevel(logging.ERROR)
     with mpl.rc_context(_STYLE), warnings.catch_warnings():
-        warnings.simplefilter("ignore", UserWarning)
+        warnings.simplefilter("ignore")
         yield
 
 
@@ -102,7 +111,8 @@ def _panels(results: Results) -> dict[str, dict[str, Curve]]:
             label, name = (f"share of runs: {holds}", name) if name else ("share of runs", holds)
         elif curve.measure.startswith(OF_CLASS) and "/" not in curve.measure:
             kind = curve.measure.removeprefix(OF_CLASS)
-            label, name = (f"messages: {kind}", name) if name else ("messages by class", kind)
+            is_alone = name or sum(other.startswith(OF_CLASS) for other in results.measures) == 1
+            label, name = (f"messages: {kind}", name) if is_alone else ("messages by class", kind)
         panels.setdefault(label, {})[name] = curve
     return panels
 
@@ -129,9 +139,10 @@ def _title(results: Results, width: int) -> str:
 
 
 class _Panel:
-    """One pair of axes, with its curves and their legend."""
+    """One pair of axes, with its curves and their legend, whose lines have so many `letters`."""
 
-    def __init__(self, axes: Axes, results: Results) -> None:
+    def __init__(self, axes: Axes, results: Results, letters: int) -> None:
+        self._letters = letters
         self._axes, self._results, self._axis = axes, results, results.plan.axis
         values = results.plan.values[self._axis]
         self._is_scale = results.plan.is_scale(self._axis)
@@ -140,7 +151,7 @@ class _Panel:
         self._legend: dict[str, Any] = {}
         self._notes: dict[str, Any] = {}
 
-    def add(self, curve: Curve, name: str, style: dict[str, Any]) -> None:
+    def add(self, curve: Curve, name: str, growth: str, style: dict[str, Any]) -> None:
         """Draw a curve with its intervals, its theory and its published figures."""
         rows, summaries = zip(*curve.measured, strict=True)
         places, means = [*map(self._place, rows)], [told.mean for told in summaries]
@@ -153,9 +164,9 @@ class _Panel:
             self._axes.errorbar(
                 places, means, (below, above), fmt="none", ecolor=color, elinewidth=1, capsize=2.5
             )
-        name = ": ".join(filter(None, [name, self._theory(curve)])).replace(": (", " (")
-        if name:
-            self._legend[name] = line
+        laws = f": {growth}" * bool(growth) + self._theory(curve)
+        if name or laws:
+            self._legend[(name or rows[0].point.config.algorithm) + laws] = line
         cut = [(self._place(row), told.mean) for row, told in curve.measured if curve.limit_of(row)]
         self._mark(cut, "cut short by a limit", "x", "black")
         published = ((row, row.point.published.get(curve.measure)) for row in curve.rows)
@@ -170,12 +181,17 @@ class _Panel:
         self._scale_places()
         self._scale_values(curves)
         if entries := self._legend | self._notes:
-            is_turned = any(tick.get_rotation() for tick in axes.get_xticklabels())
+            turned = [
+                len(tick.get_text()) for tick in axes.get_xticklabels() if tick.get_rotation()
+            ]
+            inches = 0.55 + 0.033 * max(turned, default=0)
+            below = ScaledTranslation(0, -inches, axes.figure.dpi_scale_trans)
             axes.legend(
                 entries.values(),
-                [textwrap.shorten(legible(name), 80) for name in entries],
+                [textwrap.fill(legible(name), self._letters, max_lines=2) for name in entries],
                 loc="upper left",
-                bbox_to_anchor=(0, -0.42 if is_turned else -0.18),
+                bbox_to_anchor=(0, 0),
+                bbox_transform=axes.transAxes + below,
                 borderaxespad=0,
                 frameon=False,
                 handlelength=3.5,
@@ -204,7 +220,7 @@ class _Panel:
                 places, values, color="black", linewidth=0.7, zorder=1, **looks
             )
             self._notes["theory"] = line
-        return f"(theory: {law.text})"
+        return f" (theory: {law.text})"
 
     def _mark(self, points: list[tuple[Any, float]], name: str, marker: str, color: str) -> None:
         looks: Any = {"marker": marker, "markersize": 12, "linestyle": "none", "mfc": "none"}
@@ -246,6 +262,7 @@ class _Panel:
         elif min(means) >= 0:
             top = max(axes.get_ylim()[1], 1.1 * max(means)) if max(means) else 1
             axes.set_ylim(-0.02 * top, top)
+            axes.yaxis.set_major_locator(MaxNLocator(7, steps=[1, 2, 5, 10], integer=top > 3))
         axes.yaxis.set_major_formatter(_PLAIN)
 
     def _is_log(self, curves: Sequence[Curve]) -> bool:

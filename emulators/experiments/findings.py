@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.course.laws import ABOUT, AT_MOST, Law
-from emulators.experiments.plan import DEVICES, PROGRAM_OPTIONS, Plan, text_of
+from emulators.experiments.plan import DEVICES, Plan, text_of
 from emulators.experiments.results import Curve, Row
 from emulators.experiments.summary import Summary
 
@@ -81,6 +81,8 @@ def _caveat(curve: Curve, whole: int) -> str:
     reasons += [f"{lacking} of {count} points without a value"] * bool(lacking)
     failed = sum(row.failed for row, _ in curve.measured)
     reasons += [f"{failed:,} failed run{'s' * (failed > 1)}"] * bool(failed)
+    empty = sum(row.lacking(curve.measure) for row in curve.rows)
+    reasons += [f"{empty:,} run{'s' * (empty > 1)} without a value"] * bool(empty)
     return f"left out: {', '.join(reasons)}" if reasons else ""
 
 

@@ -31,7 +31,7 @@ class Journal:
         self._path = folder / f"sweep-{_digest(question)}.jsonl"
         states = [(str(path.resolve()), _state(path)) for path in sorted({*_files(plan)})]
         self._heading = _digest(repr([__version__, sys.version, states])).encode()
-        self.is_kept = False
+        self.is_kept = self._has_runs = False
 
     def begin(self, anew: bool) -> list[Done]:
         """Return the runs that are finished already, unless all shall be done `anew`."""
@@ -40,7 +40,7 @@ class Journal:
             self._path.parent.mkdir(exist_ok=True)
             with self._path.open("ab" if finished else "wb") as file:
                 file.write(b"\n" if finished else self._heading + b"\n")  # after half a line
-            self.is_kept = True
+            self.is_kept, self._has_runs = True, bool(finished)
         return finished
 
     def add(self, done: Done) -> None:
@@ -49,17 +49,19 @@ class Journal:
             if self.is_kept:
                 with self._path.open("ab") as file:
                     file.write(msgspec.json.encode(done) + b"\n")
+                self._has_runs = True
         except UnicodeError:  # half a character in a message of the program: that run is done again
             pass
         except OSError:
             self.is_kept = False
 
-    def remove(self) -> None:
-        """Remove the file."""
-        self.is_kept = False
-        with contextlib.suppress(OSError):
-            self._path.unlink()
-            self._path.parent.rmdir()
+    def end(self, is_needed: bool) -> None:
+        """Remove the file, unless it has runs and `is_needed` to go on."""
+        self.is_kept = self.is_kept and self._has_runs and is_needed
+        if not self.is_kept:
+            with contextlib.suppress(OSError):
+                self._path.unlink()
+                self._path.parent.rmdir()
 
     def _read(self) -> Iterator[Done]:
         with contextlib.suppress(OSError), self._path.open("rb") as file:

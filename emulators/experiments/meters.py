@@ -44,18 +44,21 @@ class Requests(Observer):
 
 
 class CostOfEntries(Observer):
-    """Observer of the messages between the first and the last entry into the critical section.
+    """Observer of the messages between entries into the critical section.
 
-    Those of the whole run would include requests that are still open at its end.
+    Those of the whole run would include the requests that are still open at its end. These pile up
+    at its beginning, so the first quarter of the entries is left out, too.
     """
 
     def __init__(self) -> None:
-        self._sent = self._entries = self._at_first = self._at_last = 0
+        self._sent = 0
+        self._sent_at_entries: list[int] = []
 
     @property
     def messages_per_entry(self) -> float | None:
         """The mean number of messages from one entry to the next."""
-        return (self._at_last - self._at_first) / (self._entries - 1) if self._entries > 1 else None
+        counts = self._sent_at_entries[len(self._sent_at_entries) // 4 :]
+        return (counts[-1] - counts[0]) / (len(counts) - 1) if len(counts) > 1 else None
 
     def on_send(self, event: RawEvent) -> None:
         """Count a message."""
@@ -63,9 +66,7 @@ class CostOfEntries(Observer):
 
     def on_enter(self, event: RawEvent) -> None:
         """Note how many messages have been sent before an entry."""
-        self._at_first = self._at_first if self._entries else self._sent
-        self._at_last = self._sent
-        self._entries += 1
+        self._sent_at_entries.append(self._sent)
 
 
 class CausalChains(Observer):

@@ -146,16 +146,20 @@ def _with_long_last_cells(cells: list[list[str]]) -> Iterator[str]:
 
 def remarks(results: Results) -> Iterator[str]:
     """Return what a reader of the table has to know: what is missing in it, and why."""
+    runs = len(results.rows) * len(results.plan.seeds)
     is_running = not all(row.has_only_failed for row in results.rows)
     for measure in results.plan.measures if is_running else ():
         if measure not in (*results.measures, BY_CLASS):
             needs = [GENERAL[name].needs for name in parts_of(measure) if name in GENERAL]
             reason = next((f"it needs {need}" for need in needs if need), "no run has a value")
             yield f"{measure} is left out: {reason}"
+    for measure in results.measures:
+        if lacking := sum(row.lacking(measure) for row in results.rows):
+            yield f"{lacking:,} of {runs:,} runs have no {measure}, and do not count for its mean"
     yield from (f"Not implemented yet: {text}" for text in results.todos)
     if failed := sum(row.failed for row in results.rows):
         has_brackets = any(row.has_only_failed for row in results.rows)
         yield (
-            f"{failed:,} of {len(results.rows) * len(results.plan.seeds):,} runs failed, and "
+            f"{failed:,} of {runs:,} runs failed, and "
             "do not count" + "; a mean in brackets is up to the failures" * has_brackets
         )

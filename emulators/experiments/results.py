@@ -99,6 +99,12 @@ class Row:
             for sample in samples
         ]
 
+    def lacking(self, measure: str) -> int:
+        """Return how many runs have not failed, and yet lack a measure that other runs have."""
+        values = zip(self.samples.values(), self.values(measure), strict=True)
+        lacks = [value is None for sample, value in values if not sample.failure]
+        return 0 if all(lacks) else sum(lacks)
+
     def summary(self, measure: str) -> Summary | None:
         """Return the summary of a measure, or None if no run has it."""
         values = [value for value in self.values(measure) if value is not None]

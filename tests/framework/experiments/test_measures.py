@@ -74,6 +74,19 @@ def test_messages_per_entry_are_those_of_the_textbook(kind):
     )
 
 
+def test_requests_that_pile_up_at_high_load_do_not_count():
+    words = ("--lecture", 4, "--algorithm", "RicartAgrawala", "--devices", 16, "--load", "high")
+    found = tree(*words, "--seeds", 4, "--measures", "messages_per_entry,messages/entries")
+    (row,) = found["rows"]
+    assert row["messages_per_entry"]["mean"] == pytest.approx(30, abs=0.5)
+    assert row["messages/entries"]["mean"] > 34
+
+
+def test_runs_without_a_value_are_counted(program):
+    err = sweep(*program("Noisy"), "--devices", 2, "--seeds", 30, "--measures", "rounds/last").err
+    assert "of 30 runs have no rounds/last" in err
+
+
 def test_the_heading_names_the_load_only_where_it_matters():
     measure = ("--measures", "messages_per_entry")
     assert "low load" in sweep(*MUTEX, "--algorithm", "TokenRing", *measure).out
