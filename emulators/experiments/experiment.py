@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 from emulators import input_limits
 from emulators.experiments import data_files, report
 from emulators.experiments.findings import Finding, finding_of
+from emulators.experiments.plan import DEVICES, PROGRAM_OPTIONS
 from emulators.experiments.results import Results
 from emulators.files import write_whole
 from emulators.start.bootstrap import install
@@ -35,8 +36,10 @@ class Experiment:
     @cached_property
     def laws(self) -> list[Finding]:
         """What each curve says: its `formula`, `growth` or `doubt`, and whether it `agrees`."""
-        curves = (curve for curve in self.results.curves if not curve.is_share)
-        return [finding_of(curve, self._fits) for curve in curves]
+        results = self.results
+        is_by_program = results.plan.axis in PROGRAM_OPTIONS  # each has a law of its own
+        curves = results.curves_along(DEVICES) if is_by_program else results.curves
+        return [finding_of(curve, self._fits) for curve in curves if not curve.is_share]
 
     @cached_property
     def figure(self) -> Figure:

@@ -9,7 +9,7 @@ from emulators.check.judgement import holding
 from emulators.check.tally import tally_lines
 from emulators.errors import legible
 from emulators.experiments.findings import Finding, has_sizes, needs_fit
-from emulators.experiments.measures import BY_CLASS, GENERAL, OF_CLASS, parts_of
+from emulators.experiments.measures import BY_CLASS, GENERAL, OF_CLASS
 from emulators.experiments.plan import DEVICES, text_of
 from emulators.experiments.results import Results, Row, name_of
 from emulators.experiments.summary import Summary
@@ -150,8 +150,9 @@ def remarks(results: Results) -> Iterator[str]:
     is_running = not all(row.has_only_failed for row in results.rows)
     for measure in results.plan.measures if is_running else ():
         if measure not in (*results.measures, BY_CLASS):
-            needs = [GENERAL[name].needs for name in parts_of(measure) if name in GENERAL]
-            reason = next((f"it needs {need}" for need in needs if need), "no run has a value")
+            is_general = measure in GENERAL and measure not in results.plan.own_measures
+            need = GENERAL[measure].needs if is_general else ""
+            reason = f"it needs {need}" if need else "no run has a value"
             yield f"{measure} is left out: {reason}"
     for measure in results.measures:
         if lacking := sum(row.lacking(measure) for row in results.rows):

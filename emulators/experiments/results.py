@@ -228,8 +228,12 @@ class Results:
 
     @cached_property
     def curves(self) -> list[Curve]:
-        """All curves that have a point, measure by measure."""
-        others = [name for name in self.plan.varied if name != self.plan.axis]
+        """The curves of the figure."""
+        return self.curves_along(self.plan.axis)
+
+    def curves_along(self, axis: str) -> list[Curve]:
+        """Return all curves along an option that have a point, measure by measure."""
+        others = [name for name in self.plan.varied if name != axis]
         groups: dict[str, list[Row]] = {}
         for row in self.rows:
             groups.setdefault(name_of(row.point, others), []).append(row)
@@ -237,7 +241,7 @@ class Results:
             curve
             for measure in (*self.measures, *self.properties)
             for name, rows in groups.items()
-            if (curve := Curve(name, measure, self.plan.axis, rows)).measured
+            if (curve := Curve(name, measure, axis, rows)).measured
         ]
 
     @property

@@ -69,6 +69,13 @@ def test_a_score_of_0_is_not_good(command):
     assert words.removeprefix("Score ").startswith("0 of ")
 
 
+def test_sweep_leaves_out_its_figure_and_compares_with_the_lecture():
+    words = "--lecture 4 --algorithm Centralised --measures messages_per_entry --max-rounds 30"
+    verdict = str(do(f"sweep {words} --seeds 1 --plot cost.svg")["verdict"])
+    assert "as the lecture says: 3" in verdict
+    assert "--plot has written nothing" in verdict
+
+
 def test_sweep_has_a_row_for_each_size():
     assert len(do(f"sweep {PING_PONG} --devices 2,3 --seeds 1")["table"]["rows"]) == 2
 

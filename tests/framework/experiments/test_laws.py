@@ -89,6 +89,14 @@ def test_a_difference_from_the_lecture_is_named(lecture):
     assert "not as the lecture says: 2n (5, not 10, for n = 5)" in out
 
 
+def test_algorithms_at_one_size_are_each_compared_with_their_law():
+    words = ("--lecture", 4, "--algorithm", "Centralised,RicartAgrawala", "--max-rounds", 40)
+    found = tree(*words, "--seeds", 1, "--measures", "messages_per_entry")["laws"]
+    assert [(entry["declared"], entry["agrees"]) for entry in found] == [
+        *(("3", True), ("2(n - 1)", True))
+    ]
+
+
 def test_a_wide_interval_confirms_no_law(lecture):
     assert law(*lecture("20n"), count="20 * n", noise=0.3)["agrees"] is None
 

@@ -83,8 +83,10 @@ def test_requests_that_pile_up_at_high_load_do_not_count():
 
 
 def test_runs_without_a_value_are_counted(program):
-    err = sweep(*program("Noisy"), "--devices", 2, "--seeds", 30, "--measures", "rounds/last").err
-    assert "of 30 runs have no rounds/last" in err
+    err = sweep(
+        *program("Counted"), "--set", "NOISE=2", "--seeds", 10, "--measures", "rounds/messages"
+    ).err
+    assert "of 10 runs have no rounds/messages" in err
 
 
 def test_the_heading_names_the_load_only_where_it_matters():
