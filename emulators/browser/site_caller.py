@@ -34,7 +34,7 @@ _INSTEAD_OF_OPTIONS = {
     **dict.fromkeys(("mutants", "mutant_seeds"), _OWN_WORK),
 }
 """By the names that options have when they are read."""
-_FILES = ("html", "log", "json_file", "junit", "csv", "plot")
+_FILES = ("html", "log", "json_file", "junit", "csv")
 """Options for files that no other command reads."""
 _RECORDING = ("run", "explore", "stress")
 
@@ -88,6 +88,9 @@ class SiteCaller(Caller):
                 self.remarks.append(
                     f"{options.typed[name]} has written nothing, because {_NO_FILES}"
                 )
+        if "plot" in options.typed:
+            options.plot = []
+            self.remarks.append("to draw the figure, you need an installation on your computer")
         if "record" in options.typed:
             self.remarks.append(
                 f"the recording {options.record} is no file on your computer: --replay may no "

@@ -103,7 +103,7 @@ def _answer(experiment: Experiment, options: argparse.Namespace) -> None:
         write_json(options, experiment.as_dict())
     if options.csv:
         experiment.save(options.csv, "csv")
-    for path in options.plot or ():
+    for path in options.plot:
         if results.curves:
             experiment.save(path)
         else:
@@ -120,16 +120,16 @@ def _hand_over(experiment: Experiment) -> None:
     commands = [next((run.words for run in row.bad_runs), ()) for row in results.rows]
     hand_over_table(columns, map(TableRow, cells, tones, commands))
     rows, failed = results.rows, sum(row.failed for row in results.rows)
-    algorithms = ", ".join(results.plan.values["algorithm"])
     violated = {name: None for row in rows for name, tally in row.tallies.items() if tally.is_bad}
     notes = [
-        f"Measured {len(rows) * len(results.plan.seeds):,} runs of {algorithms}",
+        f"Measured {len(rows) * len(results.plan.seeds):,} runs",
         *([f"{failed:,} of them failed"] if failed else []),
         *(f"{name} is violated" for name in violated),
         *(f"not implemented yet: {text}" for text in results.todos),
     ]
+    first, are_several = rows[0].point.config.algorithm, len(results.measures) > 1
     theories = (
-        f"{law.curve.name or algorithms}, {law.curve.measure}: {law.theory}."
+        f"{law.curve.name or first}{f', {law.curve.measure}' * are_several}: {law.theory}."
         for law in experiment.laws
         if law.theory
     )

@@ -161,7 +161,7 @@ def check(options: argparse.Namespace) -> None:
     input_limits.at_most(options.jobs or 1, input_limits.PROCESSES, "processes in --jobs")
     if options.cluster:
         warn_of_ignored(options, ["jobs"], "with --cluster")
-    for path in filter(None, [*(options.plot or ()), options.csv, options.json_file]):
+    for path in filter(None, [*options.plot, options.csv, options.json_file]):
         folder = next(folder for folder in path.absolute().parents if os.path.exists(folder))
         if os.path.isdir(path):
             raise UsageError(f"cannot write {path}: it is a folder")

@@ -73,7 +73,7 @@ def test_sweep_leaves_out_its_figure_and_compares_with_the_lecture():
     words = "--lecture 4 --algorithm Centralised --measures messages_per_entry --max-rounds 30"
     verdict = str(do(f"sweep {words} --seeds 1 --plot cost.svg")["verdict"])
     assert "as the lecture says: 3" in verdict
-    assert "--plot has written nothing" in verdict
+    assert "draw the figure, you need an installation" in verdict
 
 
 def test_sweep_has_a_row_for_each_size():
