@@ -15,7 +15,7 @@ GROWTHS = ("constant", "logarithmic", "square root", "linear", "n log n", "quadr
 SYMBOLS = ("a constant", "log #", "√#", "#", "# log #", "#²")
 """How a sentence calls each law. Here and in every other text, # stands for the variable."""
 
-LOWER_TERMS = {LINEAR: (0.0, 0.8), N_LOG_N: (2.0, 0.5), QUADRATIC: (5.0, 0.25)}
+LOWER_TERMS = {LINEAR: (0.0, 0.9), N_LOG_N: (2.0, 0.5), QUADRATIC: (5.0, 0.25)}
 """How many of its lower term a law may subtract, and the least share of the growth it keeps.
 
 A tree has n log n - 2n for the sum of its depths, and (n - 2)(n - 3) subtracts 5n. Without a least
@@ -71,6 +71,23 @@ TERMS = (
     Term(QUADRATIC, "#⌊#/2⌋", lambda n: n * np.floor(n / 2)),
     Term(QUADRATIC, "#⌈#/2⌉", lambda n: n * np.ceil(n / 2)),
 )
+RARE_TERMS = (
+    Term(LOGARITHMIC, "log₂(# - 2)", lambda n: log(n - 2)),
+    Term(LOGARITHMIC, "log₂(# + 2)", lambda n: log(n + 2)),
+    Term(ROOT, "√(# - 2)", lambda n: np.sqrt(np.maximum(n - 2, 0))),
+    Term(ROOT, "⌈√(# - 1)⌉", lambda n: np.ceil(np.sqrt(n - 1))),
+    Term(ROOT, "⌊√(# + 1)⌋", lambda n: np.floor(np.sqrt(n + 1))),
+    Term(LINEAR, "⌊#/3⌋", lambda n: np.floor(n / 3)),
+    Term(LINEAR, "⌈#/3⌉", lambda n: np.ceil(n / 3)),
+    Term(LINEAR, "⌊2#/3⌋", lambda n: np.floor(2 * n / 3)),
+    Term(LINEAR, "⌈2#/3⌉", lambda n: np.ceil(2 * n / 3)),
+)
+"""Terms that count only where they fit exactly: in a family, they would fit its noise."""
+HIGHER_TERMS = (
+    Term(QUADRATIC + 1, "#² log #", lambda n: n * n * log(n)),
+    Term(QUADRATIC + 1, "#³", lambda n: n**3),
+    Term(QUADRATIC + 1, "#⁴", lambda n: n**4),
+)
 
 
 def lower_term(law: int) -> Term:
@@ -97,30 +114,46 @@ class Decoy(NamedTuple):
     """A curve that has none of the laws."""
 
     symbol: str
-    verdict: str
+    verdict: str  # why no law fits if this does; "" if one still might
     curve: Array
     far: bool = False  # so unlike the laws that it has to be ruled out before one is named
 
 
 FASTER = "it grows faster than #²"
+LIKE = "it grows like"
+TREAD = 4
+"""Up to this ratio of sizes, a flat stretch beside a jump may be a step of a logarithm."""
 PLACES = 24
 """At how many sizes, at most, a decoy may level off or jump: that bounds the time of a call."""
 
 
 def decoys(n: Array) -> list[Decoy]:
-    """Return the decoys over these sizes. Those with one symbol come in an order that is fixed."""
+    """Return the decoys over these sizes."""
     places = n[np.unique(np.linspace(1, len(n) - 2, PLACES).astype(int))]
-    middle = np.sqrt(n[0] * n[-1])
+    middle = np.cbrt(n[0] * n[-1] ** 2)  # a later limit leaves too little of the curve flat
     limit = "a curve that levels off", "it levels off"
+    between = [
+        ("#^1.5", n * np.ceil(np.sqrt(n))),
+        ("#^1.5", n * np.floor(np.sqrt(n))),
+        ("log log #", log(log(n))),
+        ("log² #", log(n) ** 2),
+        ("log² #", np.ceil(log(n)) ** 2),
+        ("# log log #", n * log(log(n))),
+        ("# log² #", n * log(n) ** 2),
+    ]
     return [
-        Decoy("#^1.5", "it grows like #^1.5", n**1.5, far=True),
+        Decoy("#^1.5", f"{LIKE} #^1.5", n**1.5, far=True),
         Decoy("#³", FASTER, n**3, far=True),
         Decoy("2^#", FASTER, np.exp2(n - n[-1]), far=True),
         Decoy(*limit, -1 / n, far=True),
         Decoy("#² log #", FASTER, n * n * log(n)),
-        Decoy("log² #", "it grows like log² #", log(n) ** 2),
-        Decoy("# log² #", "it grows like # log² #", n * log(n) ** 2),
-        Decoy("log log #", "it grows like log log #", log(log(n))),
-        *(Decoy(*limit, np.minimum(n, at), far=at <= 1.3 * middle) for at in places),
-        *(Decoy("a jump", "it jumps", 1.0 * (n > at), far=True) for at in (n[0], *places)),
+        Decoy("#² log #", FASTER, n * n * np.ceil(log(n))),
+        *(Decoy(symbol, f"{LIKE} {symbol}", curve) for symbol, curve in between),
+        *(Decoy(*limit, np.minimum(n, at), far=at <= middle) for at in places),
+        *(
+            Decoy(
+                "a jump", "it jumps" * int(max(at / n[0], n[-1] / at) > TREAD), 1.0 * (n > at), True
+            )
+            for at in (n[0], *places)
+        ),
     ]

@@ -13,7 +13,9 @@ from emulators.experiments.curves import (
     CONSTANT,
     FASTER,
     GROWTHS,
+    HIGHER_TERMS,
     LAWS,
+    LIKE,
     LINEAR,
     LOWER_TERMS,
     PLAIN,
@@ -33,8 +35,10 @@ NARROWEST = 3
 """The least ratio of largest to smallest size: from 17 to 32, ⌈log₂ n⌉ is a constant."""
 REJECTED = 0.002
 """The p-value below which a rival is ruled out."""
-SUSPECT = 0.02
+SUSPECT = 0.01
 """The p-value below which a better curve keeps a law from being named."""
+TREND = 0.025
+"""The p-value below which growth, however small, keeps a constant from being named."""
 REFUTED = 1e-5
 """The p-value below which a decoy shows that a law does not fit."""
 FLAT = 0.2
@@ -104,8 +108,8 @@ def _noisy_fit(sample: Sample, unit: float) -> Fit:
     verdict = _refutation(sample, curves[law], others)
     if verdict:
         return _lawless(verdict)
-    if min(sample.chance(sample.fitted([term.at(sizes)]), []) for term in PLAIN[1:]) > SUSPECT:
-        return _flat_fit(sample, unit)
+    if min(sample.chance(sample.fitted([term.at(sizes)]), []) for term in PLAIN[1:]) > TREND:
+        return _flat_fit(sample, curves[law], unit)
     best = curves[law]
     rivals = {other: _rival(other, law, sizes) for other in LAWS if other != law}
     chances = {other: sample.chance(best, rival) for other, rival in rivals.items()}
@@ -113,19 +117,39 @@ def _noisy_fit(sample: Sample, unit: float) -> Fit:
     if left:
         pair = " from ".join(SYMBOLS[each] for each in sorted((law, left[0])))
         return _open(f"{pair}: {_advice(sample, law, best, left)}", [law, *left])
-    further = f"measure up to {_round_sizes(4 * sizes[-1])[0]}"
-    own = family(law, sizes)
-    for higher in LAWS[law + 1 :]:
-        if sample.chance(sample.fitted([*own, PLAIN[higher].at(sizes)]), own) < SUSPECT / 2:
-            return _open(f"{SYMBOLS[law]} from {SYMBOLS[higher]}: {further}", LAWS[law:])
-    for decoy, curve in sorted(others, key=lambda other: other[1].misfit):
-        better = curve.misfit < best.misfit and sample.chance(curve, own) < SUSPECT
-        if better or (decoy.far and sample.chance(best, [decoy.curve]) > SUSPECT):
-            near = LAWS[max(law - 1, 0) : law + 2] if better else [law]
-            return _open(f"{SYMBOLS[law]} from {decoy.symbol}: {further}", near)
-    if _ripples(sample, best, float(np.ptp(best.values / sample.weights)) / 2):
-        return _open(f"{SYMBOLS[law]} from an irregular curve: {further}", LAWS)
+    objection, laws = _objection(sample, law, best, others)
+    if objection:
+        return _open(f"{SYMBOLS[law]} from {objection}: {_further(sample)}", laws)
     return _named(_approximation(sample, law), sample, unit, exactly=False)
+
+
+def _objection(
+    sample: Sample, law: int, best: Curve, others: Sequence[tuple[Decoy, Curve]]
+) -> tuple[str, Sequence[int]]:
+    """Return what else the only law left may be, if anything, and the laws that this allows."""
+    sizes = sample.sizes
+    own = family(law, sizes)
+    lower = [1 / sizes, *(term.at(sizes) for term in PLAIN[1:law])]
+    amendments = (sample.fitted([*own, curve, -curve]) for curve in lower)
+    amended = min(amendments, key=lambda curve: curve.misfit)
+
+    def beats(curves: list[Array]) -> bool:
+        """Say whether curves fit better than the law, and a lower term is not the reason."""
+        curve = sample.fitted(curves)
+        better = curve.misfit < best.misfit and sample.chance(curve, own) < SUSPECT
+        return better and sample.chance(amended, curves) > REJECTED
+
+    for term in (*PLAIN, *HIGHER_TERMS[:2])[law + 1 : max(law + 3, len(LAWS))]:
+        if beats([*own, term.at(sizes)]):
+            return term.text.replace("₂", ""), LAWS[law:]
+    for decoy, _ in sorted(others, key=lambda other: other[1].misfit):
+        if beats([decoy.curve]):
+            return decoy.symbol, LAWS[law - 1 : law + 2]
+        if decoy.far and sample.chance(best, [decoy.curve]) > SUSPECT:
+            return decoy.symbol, [law]
+    if _ripples(sample, best, float(np.ptp(best.values / sample.weights)) / 2):
+        return "an irregular curve", LAWS
+    return "", [law]
 
 
 def _rival(law: int, favourite: int, sizes: Array) -> list[Array]:
@@ -142,7 +166,7 @@ def _power(sample: Sample) -> Decoy:
     if power < 0:
         return Decoy("a curve that levels off", "it levels off", -(sizes**power))
     symbol = f"#^{power:.2f}".rstrip("0").rstrip(".")
-    return Decoy(symbol, FASTER if power > 2 else f"it grows like {symbol}", sizes**power)
+    return Decoy(symbol, FASTER if power > 2 else f"{LIKE} {symbol}", sizes**power)
 
 
 def _refutation(sample: Sample, best: Curve, others: Sequence[tuple[Decoy, Curve]]) -> str:
@@ -154,19 +178,19 @@ def _refutation(sample: Sample, best: Curve, others: Sequence[tuple[Decoy, Curve
         return "it falls"
     decoy, curve = min(others, key=lambda other: other[1].misfit)
     # A sum of two laws looks like a power between them, so such a power has to fit exactly.
-    between = decoy.verdict.startswith("it grows like")
+    between = decoy.verdict.startswith(LIKE)
     if between and curve.misfit > 1e-9 * sample.fitted([]).misfit:
         return ""
     chances = (sample.chance(curve, _rival(law, CONSTANT, sizes)) for law in LAWS)
     return decoy.verdict if all(chance < REFUTED for chance in chances) else ""
 
 
-def _flat_fit(sample: Sample, unit: float) -> Fit:
+def _flat_fit(sample: Sample, best: Curve, unit: float) -> Fit:
     """Judge means that show no growth."""
     flat = sample.fitted([])
     level = float(flat.values[0] / sample.weights[0])
     if _ripples(sample, flat, abs(level)):
-        if not (sample.repeated and sample.misfits(flat, REFUTED)):
+        if not (sample.repeated and sample.misfits(best, REFUTED) and not sample.correlated):
             return _open("a constant from an irregular curve: take more seeds", LAWS)
         return _lawless("it goes up and down")
     left = []
@@ -178,9 +202,9 @@ def _flat_fit(sample: Sample, unit: float) -> Fit:
         if sample.tail(distance, rise / length, flat) > REJECTED:
             left.append(law)
     if left:
-        return _open(f"a constant from {SYMBOLS[left[0]]}: take more seeds", [CONSTANT, *left])
-    if sample.chance(sample.fitted([1 / sample.sizes]), []) < SUSPECT / 2:
-        return _open("a constant from a curve that falls: take more seeds", [CONSTANT])
+        return _open(f"a constant from {SYMBOLS[left[0]]}: {_more(sample)}", [CONSTANT, *left])
+    if sample.chance(sample.fitted([1 / sample.sizes]), []) < SUSPECT:
+        return _open(f"a constant from a curve that falls: {_more(sample)}", [CONSTANT])
     return _named([(level, PLAIN[CONSTANT])], sample, unit, exactly=False)
 
 
@@ -202,7 +226,7 @@ def _approximation(sample: Sample, law: int) -> formulas.Formula:
             sample.tail(float(abs(row @ sample.target)), row, best)
             for row in inverse[1:] / np.linalg.norm(inverse[1:], axis=1, keepdims=True)
         ]
-        if max(chances, default=0) < SUSPECT / 2:
+        if max(chances, default=0) < SUSPECT:
             return list(zip(factors.tolist(), terms, strict=True))
         del terms[1 + int(np.argmax(chances))]
 
@@ -211,7 +235,7 @@ def _advice(sample: Sample, law: int, best: Curve, rivals: Sequence[int]) -> str
     """Return up to which size as many sizes as now would rule the rivals out, if any would."""
     sizes = sample.sizes
     if CONSTANT in rivals:
-        return "take more seeds"
+        return _more(sample)
     gap = sample.gap(best, _rival(rivals[0], law, sizes))
     direction = gap / (np.linalg.norm(gap) or 1)
     offset = (best.values / sample.weights - best.factors @ family(law, sizes))[0]
@@ -225,7 +249,17 @@ def _advice(sample: Sample, law: int, best: Curve, rivals: Sequence[int]) -> str
         misfit = min(closest(values, _rival(rival, law, wider), weights).misfit for rival in rivals)
         if sample.tail(np.sqrt(misfit) / MARGIN, direction, best) < REJECTED:
             return f"measure up to {size}"
-    return "take more seeds"
+    return _more(sample)
+
+
+def _more(sample: Sample) -> str:
+    """Return the advice to take more seeds, unless all seeds agree."""
+    return _further(sample) if sample.repeated and not sample.noisy else "take more seeds"
+
+
+def _further(sample: Sample) -> str:
+    """Return the advice to go on to larger sizes, where nothing tells how far."""
+    return f"measure up to {_round_sizes(4 * sample.sizes[-1])[0]}"
 
 
 def _round_sizes(least: float) -> list[int]:

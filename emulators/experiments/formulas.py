@@ -8,7 +8,19 @@ from itertools import combinations
 
 import numpy as np
 
-from emulators.experiments.curves import CONSTANT, LINEAR, PLAIN, QUADRATIC, TERMS, Array, Term
+from emulators.experiments.curves import (
+    CONSTANT,
+    HIGHER_TERMS,
+    LINEAR,
+    LOGARITHMIC,
+    N_LOG_N,
+    PLAIN,
+    QUADRATIC,
+    RARE_TERMS,
+    TERMS,
+    Array,
+    Term,
+)
 
 Formula = list[tuple[float, Term]]
 """A sum of multiples of terms, the leading one first."""
@@ -24,13 +36,13 @@ LEVELS = 3
 DENOMINATOR = 1000
 """The largest denominator of a coefficient that is written exactly."""
 
-POWERS = (Term(QUADRATIC + 1, "#⁴", lambda n: n**4), Term(QUADRATIC + 1, "#³", lambda n: n**3))
-
 
 def exact(sizes: Array, values: Array) -> Formula:
     """Return the shortest formula that gives the values; nothing if none does or two laws do."""
     tolerance = EXACT * np.ptp(values) + ROUNDING * np.abs(values).max()
-    columns = {term: term.at(sizes) for term in (*POWERS, *TERMS, PLAIN[CONSTANT])}
+    columns = {
+        term: term.at(sizes) for term in (*HIGHER_TERMS, *TERMS, *RARE_TERMS, PLAIN[CONSTANT])
+    }
     for group in _shapes():
         shapes = [(*shape, PLAIN[CONSTANT]) for shape in group if _testable(shape, columns)]
         if not shapes:
@@ -43,7 +55,7 @@ def exact(sizes: Array, values: Array) -> Formula:
             list(zip(factors[index].tolist(), shapes[index], strict=True))
             for index in np.flatnonzero(errors <= tolerance)
         ]
-        found = [formula for formula in found if not _cancels(formula)]
+        found = [formula for formula in found if not _cancels(formula, values)]
         if found:
             return found[0] if len({formula[0][1].law for formula in found}) == 1 else []
     return []
@@ -52,12 +64,12 @@ def exact(sizes: Array, values: Array) -> Formula:
 def _shapes() -> Iterator[list[tuple[Term, ...]]]:
     """Yield the terms that a formula may have beside its constant, the simplest kinds first."""
     yield [()]
-    for terms in (PLAIN[1:], TERMS):
+    for terms in (PLAIN[1:], TERMS + RARE_TERMS):
         yield [(term,) for term in terms]
     for terms in (PLAIN[1:], TERMS):
         yield [tuple(sorted(pair, key=lambda term: -term.law)) for pair in combinations(terms, 2)]
-    yield [(POWERS[1], PLAIN[QUADRATIC], PLAIN[LINEAR])]
-    yield [(*POWERS, PLAIN[QUADRATIC], PLAIN[LINEAR])]
+    yield [(term, PLAIN[QUADRATIC], PLAIN[LINEAR]) for term in HIGHER_TERMS]
+    yield [(PLAIN[N_LOG_N], PLAIN[LINEAR], PLAIN[LOGARITHMIC])]
 
 
 def _testable(shape: Sequence[Term], columns: dict[Term, Array]) -> bool:
@@ -68,10 +80,11 @@ def _testable(shape: Sequence[Term], columns: dict[Term, Array]) -> bool:
     )
 
 
-def _cancels(formula: Formula) -> bool:
-    """Say whether a term of the leading law is subtracted, as in ⌈n/2⌉ - ⌊n/2⌋."""
+def _cancels(formula: Formula, values: Array) -> bool:
+    """Say whether terms only make a saw together, as ⌈n/2⌉ - ⌊n/2⌋ and n - 5⌈√n⌉ do."""
     leading = [factor for factor, term in formula if term.law == formula[0][1].law]
-    return min(leading) < 0 < max(leading)
+    steps = any(term.stepped for _, term in formula)
+    return min(leading) < 0 < max(leading) or (steps and np.diff(values).min() < -ROUNDING)
 
 
 def written(formula: Formula, unit: float, sizes: Array, *, exactly: bool) -> str:

@@ -148,6 +148,8 @@ class Sample:
     def _residual_variance(self, direction: Array, curve: Curve) -> tuple[float, float]:
         """Return the variance in a direction by the residuals, with its degrees of freedom."""
         residuals, freedom = curve.residuals, self._freedom(curve)
+        if curve.basis.shape[1] >= len(residuals):
+            return np.inf, 1
         unexplained = np.maximum(1 - (curve.basis**2).sum(axis=1), TINY)
         variance = max(curve.misfit / freedom, direction**2 @ (residuals**2 / unexplained))
         alike = residuals[1:] @ residuals[:-1] / (curve.misfit + TINY**2)

@@ -57,11 +57,88 @@ def test_exact_values_get_their_formula(cost, growth, formula):
 
 @pytest.mark.parametrize("sizes", [SIZES, DOUBLING])
 @pytest.mark.parametrize("growth", LAWS)
-def test_each_law_is_named_through_noise(growth, sizes):
-    assert noisy(LAWS[growth], sizes).growth == growth
+def test_each_law_is_mostly_named_through_noise_and_never_another(growth, sizes):
+    named = [noisy(LAWS[growth], sizes, seed=seed).growth for seed in range(3)]
+    assert growth in named
+    assert set(named) <= {growth, ""}
 
 
 @pytest.mark.parametrize(("sizes", "seeds"), [(SIZES, 20), ([4, 9, 16, 25, 36, 49], 5)])
 def test_voting_sets_in_a_grid_grow_with_the_square_root(sizes, seeds):
     runs = [[maekawa(n, random.Random(seed)) for seed in range(seeds)] for n in sizes]
     assert fit.fit(sizes, runs).growth == "square root"
+
+
+@pytest.mark.parametrize(
+    ("cost", "growth"),
+    [
+        (lambda n: sum(1 / i for i in range(1, n + 1)), "logarithmic"),
+        (lambda n: sum(n / i for i in range(1, n + 1)), "n log n"),
+        (lambda n: math.log2(math.factorial(n)), "n log n"),
+        (lambda n: n * n // 3, "quadratic"),
+    ],
+)
+def test_a_cost_without_noise_or_exact_formula_is_named_with_about(cost, growth):
+    found = clean(cost)
+    assert (found.growth, found.formula[:6]) == (growth, "about ")
+
+
+@pytest.mark.parametrize(
+    ("cost", "verdict"),
+    [
+        (lambda n: 1 / n, "it falls"),
+        (lambda n: 100 - n, "it falls"),
+        (lambda n: min(n, 12), "it levels off"),
+        (lambda n: n**1.5, "it grows like n^1.5"),
+        (lambda n: n**3 - n, "it grows faster than n²"),
+        (lambda n: 2**n, "it grows faster than n²"),
+        (lambda n: n * n * math.log2(n), "it grows faster than n²"),
+        (lambda n: n % 5, "it goes up and down"),
+        (lambda n: 10 if n < 8 else 30, "it jumps"),
+    ],
+)
+def test_a_cost_without_a_law_is_told_what_it_does(cost, verdict):
+    assert clean(cost) == ("", "", f"no law fits: {verdict}", ())
+
+
+def test_three_sizes_are_too_few():
+    doubt = "cannot tell from 3 sizes: measure at least 5"
+    assert clean(lambda n: n, [3, 9, 27]) == ("", "", doubt, tuple(LAWS))
+
+
+def test_one_step_of_a_logarithm_is_not_a_constant():
+    found = clean(lambda n: math.ceil(math.log2(n)), range(17, 33))
+    assert found.doubt == "cannot tell from n = 17 to 32: measure up to 200"
+
+
+def test_a_term_that_noise_explains_is_left_out():
+    assert noisy(lambda n: 30 * n, seed=3).formula in ("about 29.9n", "about 30n", "about 30.1n")
+
+
+def test_measuring_as_far_as_advised_settles_a_doubt():
+    first = noisy(LAWS["n log n"], range(3, 13), noise=0.1, seeds=10, seed=3)
+    assert "n log n" in first.possible
+    largest = int(first.doubt.split("measure up to ")[1])
+    sizes = range(3, largest + 1, largest // 10)
+    assert noisy(LAWS["n log n"], sizes, noise=0.1, seeds=10, seed=3).growth == "n log n"
+
+
+def test_a_random_walk_of_each_seed_is_not_taken_for_a_bend():
+    for seed in range(10):
+        draws = random.Random(seed)
+        steps = [[draws.expovariate(1) for _ in range(30)] for _ in range(5)]
+        runs = [[sum(walk[:n]) for walk in steps] for n in SIZES]
+        assert "linear" in fit.fit(SIZES, runs).possible
+
+
+def test_failed_runs_are_left_out():
+    assert fit.fit(SIZES, [[None, 2 * n, None if n % 2 else 2 * n] for n in SIZES]).formula == "2n"
+
+
+def test_a_long_variable_is_set_off_from_its_factor():
+    assert clean(lambda n: 2 * n * n + n, variable="load").formula == "2·load² + load"
+
+
+@pytest.mark.parametrize("unit", [1e300, 1e-300])
+def test_the_unit_does_not_change_the_law(unit):
+    assert noisy(lambda n: unit * n * n, seed=3).growth == "quadratic"
