@@ -18,7 +18,7 @@ from typing import NamedTuple
 import numpy as np
 
 from benchmarks.measuring import report
-from emulators.experiments.curves import GROWTHS, Array
+from emulators.experiments.curves import Array
 from emulators.experiments.fit import Fit, fit
 
 Cost = Callable[[int], float]
@@ -130,6 +130,7 @@ NOISES: dict[str, Noise] = {
 OUTLIERS: dict[str, Noise] = {
     "outliers": lambda d, m, s: m * d.normal(1, s, len(m)) * (1 + 9 * (d.random(len(m)) < 0.01))
 }
+WHOLE: dict[str, Noise] = {"rounded": lambda d, m, s: np.round(m + d.normal(0, 0.5, len(m)))}
 NOISES_ASIDE: dict[str, Noise] = {
     "log-normal": lambda d, m, s: m * d.lognormal(0, s, len(m)),
     "Student": lambda d, m, s: m * (1 + s * d.standard_t(3, len(m)) / 1.7),
@@ -155,22 +156,24 @@ class Group(NamedTuple):
 KNOWN = PLAIN | TEXTBOOK
 GROUPS = {
     "with a law, no noise": Group(KNOWN | HIDDEN, NO_NOISE, 100, seeds=[1, 3]),
-    "the six, 5 % noise": Group(PLAIN, NOISES, 300, [0.05]),
-    "the six, 10 %": Group(PLAIN, NOISES, 300, [0.1]),
-    "the six, 20 %": Group(PLAIN, NOISES, 300, [0.2]),
-    "textbook costs, 5-20 %": Group(TEXTBOOK, NOISES, 400),
+    "the six, 5 % noise": Group(PLAIN, NOISES, 200, [0.05]),
+    "the six, 10 %": Group(PLAIN, NOISES, 200, [0.1]),
+    "the six, 20 %": Group(PLAIN, NOISES, 200, [0.2]),
+    "textbook costs, 5-20 %": Group(TEXTBOOK, NOISES, 200),
     "10-60 %, 1-5 seeds, few sizes": Group(
-        KNOWN, NOISES, 800, (0.1, 0.3, 0.6), (1, 2, 3, 5), SCANT
+        KNOWN, NOISES, 500, (0.1, 0.3, 0.6), (1, 2, 3, 5), SCANT
     ),
-    "rare outliers": Group(KNOWN, OUTLIERS, 200),
+    "2-10 %, 1-5 seeds": Group(KNOWN, NOISES, 200, (0.02, 0.05, 0.1), (1, 2, 3, 5)),
+    "whole numbers, 1-2 seeds, few sizes": Group(KNOWN, WHOLE, 200, seeds=(1, 2), sizes=SCANT),
+    "rare outliers": Group(KNOWN, OUTLIERS, 100),
     "small leading term, 0.1-1 %": Group(HIDDEN, NOISES, 100, (0.001, 0.01)),
-    "small leading term, 5-20 %": Group(HIDDEN, NOISES, 150),
+    "small leading term, 5-20 %": Group(HIDDEN, NOISES, 100),
     "without a law, no noise": Group(LAWLESS, NO_NOISE, 50, seeds=[1, 3]),
-    "without a law, 5-20 %": Group(LAWLESS, NOISES, 400),
+    "without a law, 5-20 %": Group(LAWLESS, NOISES, 200),
     "aside: no noise": Group(ASIDE, NO_NOISE, 100, seeds=[1, 3]),
-    "aside: 5-20 %": Group(ASIDE, NOISES_ASIDE, 400),
+    "aside: 5-20 %": Group(ASIDE, NOISES_ASIDE, 300),
     "aside: 10-60 %, 1-5 seeds, few sizes": Group(
-        ASIDE, NOISES_ASIDE, 400, (0.1, 0.3, 0.6), (1, 2, 3, 5), SCANT
+        ASIDE, NOISES_ASIDE, 300, (0.1, 0.3, 0.6), (1, 2, 3, 5), SCANT
     ),
 }
 OUTCOMES = ("right", "cannot tell", "no law fits", "wrong")
@@ -230,7 +233,7 @@ def main(seed: int = 1) -> int:
             counts[name][outcome(found, growth)] += 1
             if outcome(found, growth) == "wrong":
                 wrong[f"{trial.program} as {found.growth} ({name})"] += 1
-            if growth in GROWTHS and group.programs is PLAIN and (wider := advised(trial, found)):
+            if group.programs is PLAIN and (wider := advised(trial, found)):
                 followed[outcome(wider.fitted(group, draws), growth)] += 1
     rows = [[name, *(str(count[each]) for each in OUTCOMES)] for name, count in counts.items()]
     report("Laws of growth", ["programs", *OUTCOMES], rows)

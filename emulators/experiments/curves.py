@@ -15,10 +15,10 @@ GROWTHS = ("constant", "logarithmic", "square root", "linear", "n log n", "quadr
 SYMBOLS = ("a constant", "log #", "√#", "#", "# log #", "#²")
 """How a sentence calls each law. Here and in every other text, # stands for the variable."""
 
-LOWER_TERMS = {LINEAR: (0.0, 0.9), N_LOG_N: (2.0, 0.5), QUADRATIC: (5.0, 0.25)}
+LOWER_TERMS = {LINEAR: (0.0, 0.9), N_LOG_N: (2.0, 0.5), QUADRATIC: (3.0, 0.25)}
 """How many of its lower term a law may subtract, and the least share of the growth it keeps.
 
-A tree has n log n - 2n for the sum of its depths, and (n - 2)(n - 3) subtracts 5n. Without a least
+A tree has n log n - 2n for the sum of its depths, and (n - 1)(n - 2) subtracts 3n. Without a least
 share, no noisy line could be told from a parabola that hardly bends.
 """
 
@@ -67,7 +67,7 @@ TERMS = (
     Term(N_LOG_N, "#⌊log₂ #⌋", lambda n: n * np.floor(log(n))),
     Term(N_LOG_N, "(# - 1)⌈log₂ #⌉", lambda n: (n - 1) * np.ceil(log(n))),
     Term(N_LOG_N, "(# - 1) log₂ #", lambda n: (n - 1) * log(n)),
-    Term(N_LOG_N, "(# + 1) log₂ #", lambda n: (n + 1) * log(n)),
+    Term(N_LOG_N, "(# + 1) log₂(# + 1)", lambda n: (n + 1) * log(n + 1)),
     Term(QUADRATIC, "#⌊#/2⌋", lambda n: n * np.floor(n / 2)),
     Term(QUADRATIC, "#⌈#/2⌉", lambda n: n * np.ceil(n / 2)),
 )
@@ -116,9 +116,13 @@ class Decoy(NamedTuple):
     symbol: str
     verdict: str  # why no law fits if this does; "" if one still might
     curve: Array
-    far: bool = False  # so unlike the laws that it has to be ruled out before one is named
+    level: float = 1.0  # the p-value at which it has to be ruled out before a law is named
 
 
+FAR = 0.002
+"""The level of a decoy that is as unlike the laws as they are unlike each other."""
+CLOSE = 0.1
+"""The level of a decoy that ordinary noise hides from a stricter test."""
 FASTER = "it grows faster than #²"
 LIKE = "it grows like"
 TREAD = 4
@@ -142,18 +146,18 @@ def decoys(n: Array) -> list[Decoy]:
         ("# log² #", n * log(n) ** 2),
     ]
     return [
-        Decoy("#^1.5", f"{LIKE} #^1.5", n**1.5, far=True),
-        Decoy("#³", FASTER, n**3, far=True),
-        Decoy("2^#", FASTER, np.exp2(n - n[-1]), far=True),
-        Decoy(*limit, -1 / n, far=True),
-        Decoy("#² log #", FASTER, n * n * log(n)),
+        Decoy("#^1.5", f"{LIKE} #^1.5", n**1.5, FAR),
+        Decoy("#³", FASTER, n**3, FAR),
+        Decoy("2^#", FASTER, np.exp2(n - n[-1]), FAR),
+        Decoy(*limit, -1 / n, FAR),
+        Decoy("#² log #", FASTER, n * n * log(n), CLOSE),
         Decoy("#² log #", FASTER, n * n * np.ceil(log(n))),
         *(Decoy(symbol, f"{LIKE} {symbol}", curve) for symbol, curve in between),
-        *(Decoy(*limit, np.minimum(n, at), far=at <= middle) for at in places),
-        *(
-            Decoy(
-                "a jump", "it jumps" * int(max(at / n[0], n[-1] / at) > TREAD), 1.0 * (n > at), True
-            )
-            for at in (n[0], *places)
-        ),
+        *(Decoy(*limit, np.minimum(n, at), FAR if at <= middle else 1) for at in places),
+        *(_jump(n, at) for at in (n[0], *places)),
     ]
+
+
+def _jump(n: Array, at: float) -> Decoy:
+    verdict = "it jumps" if max(at / n[0], n[-1] / at) > TREAD else ""
+    return Decoy("a jump", verdict, 1.0 * (n > at), FAR)

@@ -82,25 +82,24 @@ def _fit(sizes: Array, runs: Array) -> Fit:
         size = _round_sizes(2 * NARROWEST * sizes[0])[0]
         advice = f"{FEWEST_SIZES} sizes or more, " * (len(sizes) < FEWEST_SIZES) + f"up to {size}"
         return _open(f"from # = {sizes[0]:.0f} to {sizes[-1]:.0f}: measure {advice}", LAWS)
-    unit = float(np.nanmax(np.abs(runs))) or 1.0
-    sample = Sample(sizes, runs / unit)
-    formula = formulas.exact(sizes, sample.means)
+    sample = Sample(sizes, runs)
+    formula = formulas.exact(sizes, sample.means, sample.grain)
     # Means of whole numbers that vary can be on a line by luck, but hardly at many sizes.
     if formula and not (sample.noisy and len(sizes) < len(formula) + FEWEST_SIZES):
-        return _exact_fit(formula, sample, unit)
-    return too_few if len(sizes) < FEWEST_SIZES else _noisy_fit(sample, unit)
+        return _exact_fit(formula, sample)
+    return too_few if len(sizes) < FEWEST_SIZES else _noisy_fit(sample)
 
 
-def _exact_fit(formula: formulas.Formula, sample: Sample, unit: float) -> Fit:
+def _exact_fit(formula: formulas.Formula, sample: Sample) -> Fit:
     factor, term = formula[0]
     if factor < 0 and term.law != CONSTANT:
         return _lawless("it falls" if sample.means[-1] < sample.means.max() else "it levels off")
     if term.law > QUADRATIC:
         return _lawless(FASTER)
-    return _named(formula, sample, unit, exactly=not sample.noisy)
+    return _named(formula, sample, exactly=not sample.noisy)
 
 
-def _noisy_fit(sample: Sample, unit: float) -> Fit:
+def _noisy_fit(sample: Sample) -> Fit:
     sizes = sample.sizes
     curves = [sample.fitted(family(law, sizes)) for law in LAWS]
     others = [(decoy, sample.fitted([decoy.curve])) for decoy in [*decoys(sizes), _power(sample)]]
@@ -108,8 +107,10 @@ def _noisy_fit(sample: Sample, unit: float) -> Fit:
     verdict = _refutation(sample, curves[law], others)
     if verdict:
         return _lawless(verdict)
-    if min(sample.chance(sample.fitted([term.at(sizes)]), []) for term in PLAIN[1:]) > TREND:
-        return _flat_fit(sample, curves[law], unit)
+    trend = min(sample.chance(sample.fitted([term.at(sizes)]), []) for term in PLAIN[1:])
+    closest_decoy = min((curve for _, curve in others), key=lambda curve: curve.misfit)
+    if trend > TREND and sample.chance(closest_decoy, []) > REFUTED:
+        return _flat_fit(sample, curves[law])
     best = curves[law]
     rivals = {other: _rival(other, law, sizes) for other in LAWS if other != law}
     chances = {other: sample.chance(best, rival) for other, rival in rivals.items()}
@@ -120,7 +121,7 @@ def _noisy_fit(sample: Sample, unit: float) -> Fit:
     objection, laws = _objection(sample, law, best, others)
     if objection:
         return _open(f"{SYMBOLS[law]} from {objection}: {_further(sample)}", laws)
-    return _named(_approximation(sample, law), sample, unit, exactly=False)
+    return _named(_approximation(sample, law, best), sample, exactly=False)
 
 
 def _objection(
@@ -145,7 +146,7 @@ def _objection(
     for decoy, _ in sorted(others, key=lambda other: other[1].misfit):
         if beats([decoy.curve]):
             return decoy.symbol, LAWS[law - 1 : law + 2]
-        if decoy.far and sample.chance(best, [decoy.curve]) > SUSPECT:
+        if decoy.level < 1 and sample.chance(best, [decoy.curve]) > decoy.level:
             return decoy.symbol, [law]
     if _ripples(sample, best, float(np.ptp(best.values / sample.weights)) / 2):
         return "an irregular curve", LAWS
@@ -185,7 +186,7 @@ def _refutation(sample: Sample, best: Curve, others: Sequence[tuple[Decoy, Curve
     return decoy.verdict if all(chance < REFUTED for chance in chances) else ""
 
 
-def _flat_fit(sample: Sample, best: Curve, unit: float) -> Fit:
+def _flat_fit(sample: Sample, best: Curve) -> Fit:
     """Judge means that show no growth."""
     flat = sample.fitted([])
     level = float(flat.values[0] / sample.weights[0])
@@ -205,7 +206,7 @@ def _flat_fit(sample: Sample, best: Curve, unit: float) -> Fit:
         return _open(f"a constant from {SYMBOLS[left[0]]}: {_more(sample)}", [CONSTANT, *left])
     if sample.chance(sample.fitted([1 / sample.sizes]), []) < SUSPECT:
         return _open(f"a constant from a curve that falls: {_more(sample)}", [CONSTANT])
-    return _named([(level, PLAIN[CONSTANT])], sample, unit, exactly=False)
+    return _named([(level, PLAIN[CONSTANT])], sample, exactly=False)
 
 
 def _ripples(sample: Sample, curve: Curve, scale: float) -> bool:
@@ -214,11 +215,10 @@ def _ripples(sample: Sample, curve: Curve, scale: float) -> bool:
     return sample.misfits(curve) and bool(spread > RIPPLE * scale)
 
 
-def _approximation(sample: Sample, law: int) -> formulas.Formula:
+def _approximation(sample: Sample, law: int, best: Curve) -> formulas.Formula:
     """Return the formula of a law with only those lower terms that are significant."""
     sizes = sample.sizes
     terms = [PLAIN[law], *([lower_term(law)] if law in LOWER_TERMS else []), PLAIN[CONSTANT]]
-    best = sample.fitted(family(law, sizes))
     while True:
         inverse = np.linalg.pinv(np.array([term.at(sizes) * sample.weights for term in terms]).T)
         factors = inverse @ sample.target
@@ -269,9 +269,9 @@ def _round_sizes(least: float) -> list[int]:
     return [size for size in sizes if size >= least]
 
 
-def _named(formula: formulas.Formula, sample: Sample, unit: float, *, exactly: bool) -> Fit:
+def _named(formula: formulas.Formula, sample: Sample, *, exactly: bool) -> Fit:
     growth = GROWTHS[formula[0][1].law]
-    text = formulas.written(formula, unit, sample.sizes, exactly=exactly)
+    text = formulas.written(formula, sample.unit, sample.sizes, exactly=exactly)
     return Fit(growth, text, "", (growth,))
 
 

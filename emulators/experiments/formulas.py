@@ -33,18 +33,24 @@ SPARE = 2
 """How many more sizes than parameters make an exact fit more than luck; a step needs one more."""
 LEVELS = 3
 """How many levels tell a staircase from a jump."""
+EVIDENCE = 40
+"""The least spare sizes times squared height of a staircase: 2, 3, 3, 4, 4 is ⌈√n⌉ by luck."""
 DENOMINATOR = 1000
 """The largest denominator of a coefficient that is written exactly."""
 
 
-def exact(sizes: Array, values: Array) -> Formula:
-    """Return the shortest formula that gives the values; nothing if none does or two laws do."""
+def exact(sizes: Array, values: Array, grain: float) -> Formula:
+    """Return the shortest formula that gives the values; nothing if none does or two laws do.
+
+    The values differ by multiples of the grain, which is 0 if they are not whole numbers.
+    """
+    height = float(np.ptp(values)) / grain if grain else np.inf
     tolerance = EXACT * np.ptp(values) + ROUNDING * np.abs(values).max()
     columns = {
         term: term.at(sizes) for term in (*HIGHER_TERMS, *TERMS, *RARE_TERMS, PLAIN[CONSTANT])
     }
     for group in _shapes():
-        shapes = [(*shape, PLAIN[CONSTANT]) for shape in group if _testable(shape, columns)]
+        shapes = [(*shape, PLAIN[CONSTANT]) for shape in group if _testable(shape, columns, height)]
         if not shapes:
             continue
         tables = np.array([[columns[term] for term in shape] for shape in shapes])
@@ -72,12 +78,14 @@ def _shapes() -> Iterator[list[tuple[Term, ...]]]:
     yield [(PLAIN[N_LOG_N], PLAIN[LINEAR], PLAIN[LOGARITHMIC])]
 
 
-def _testable(shape: Sequence[Term], columns: dict[Term, Array]) -> bool:
-    """Say whether there are enough sizes for an exact fit of these terms to mean something."""
+def _testable(shape: Sequence[Term], columns: dict[Term, Array], height: float) -> bool:
+    """Say whether an exact fit of these terms would be more than luck."""
     steps = sum(term.stepped for term in shape)
-    return len(columns[PLAIN[CONSTANT]]) >= len(shape) + 1 + SPARE + steps and all(
-        np.count_nonzero(np.diff(columns[term])) + 1 >= LEVELS for term in shape
-    )
+    spare = len(columns[PLAIN[CONSTANT]]) - len(shape) - 1
+    if (steps or len(shape) > 1) and spare * height**2 < EVIDENCE * len(shape) ** 2:
+        return False
+    levels = (np.count_nonzero(np.diff(columns[term])) + 1 for term in shape)
+    return spare >= SPARE + steps and all(count >= LEVELS for count in levels)
 
 
 def _cancels(formula: Formula, values: Array) -> bool:

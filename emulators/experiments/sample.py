@@ -12,6 +12,8 @@ from emulators.experiments.curves import Array
 
 TINY = 1e-12
 """The share of the largest value below which a difference is floating point."""
+SPARE = 2
+"""How many more sizes than parameters a fitted curve has."""
 NOISE_POWERS = np.linspace(-1, 4, 21)
 """The powers of the size with which the variance may grow: 4 is a noisy factor of n²."""
 CORRELATED = 1.5
@@ -54,11 +56,21 @@ def closest(target: Array, curves: Sequence[Array], weights: Array) -> Curve:
     return Curve(factors / units, target - residuals, residuals, basis)
 
 
+def _grain(values: Array) -> float:
+    """Return the greatest common divisor of the steps between whole numbers, or else 0."""
+    if np.abs(values).max() < 1 / TINY and (values == values.round()).all():
+        return float(np.gcd.reduce(np.diff(values).astype(np.int64)))
+    return 0.0
+
+
 class Sample:
-    """The means of runs, each weighted by its noise. No run may be larger than about 1."""
+    """The means of runs, in units of the largest run, each weighted by its noise."""
 
     def __init__(self, sizes: Array, runs: Array) -> None:
         counts = np.isfinite(runs).sum(axis=1)
+        self.unit = float(np.nanmax(np.abs(runs))) or 1.0
+        self.grain = _grain(np.nanmean(runs, axis=1)) / self.unit
+        runs = runs / self.unit
         self.sizes = sizes
         self.repeated = bool(counts.max() > 1)
         self.means: Array = np.nanmean(runs, axis=1)
@@ -95,8 +107,14 @@ class Sample:
         return float((rows[1:] * rows[:-1]).sum() * np.sqrt((self.seeds - 1) / len(rows)))
 
     def fitted(self, curves: Sequence[Array]) -> Curve:
-        """Return the member of a family that is closest to the means."""
-        return closest(self.target, curves, self.weights)
+        """Return the closest member of a family that leaves residuals to judge it by."""
+        curve = closest(self.target, curves, self.weights)
+        while curve.basis.shape[1] > len(self.sizes) - SPARE:
+            parts = curve.factors * np.ptp(curves, axis=1)
+            parts[parts == parts[parts > 0].min()] = 0
+            curves = [each * (part > 0) for each, part in zip(curves, parts, strict=True)]
+            curve = closest(self.target, curves, self.weights)
+        return curve
 
     def gap(self, curve: Curve, rival: Sequence[Array]) -> Array:
         """Return the part of a curve that no member of a rival family can imitate."""
@@ -129,7 +147,7 @@ class Sample:
         return bool(curve.misfit > ratio * self._noise_around(curve))
 
     def _freedom(self, curve: Curve) -> int:
-        return max(len(self.sizes) - int(curve.basis.shape[1]), 1)
+        return len(self.sizes) - int(curve.basis.shape[1])
 
     def _noise_around(self, curve: Curve) -> float:
         """Return the misfit that the seeds would give a curve that is right."""
@@ -148,11 +166,10 @@ class Sample:
     def _residual_variance(self, direction: Array, curve: Curve) -> tuple[float, float]:
         """Return the variance in a direction by the residuals, with its degrees of freedom."""
         residuals, freedom = curve.residuals, self._freedom(curve)
-        if curve.basis.shape[1] >= len(residuals):
-            return np.inf, 1
         unexplained = np.maximum(1 - (curve.basis**2).sum(axis=1), TINY)
         variance = max(curve.misfit / freedom, direction**2 @ (residuals**2 / unexplained))
         alike = residuals[1:] @ residuals[:-1] / (curve.misfit + TINY**2)
         alike = np.clip(alike, 0, MOST_AUTOCORRELATION)
         inflation = (1 + alike) / (1 - alike)
-        return variance * inflation, max(freedom / inflation, min(freedom, 3))
+        rounding = direction**2 @ (self.grain * self.weights) ** 2 / 12
+        return max(variance * inflation, rounding), max(freedom / inflation, min(freedom, 3))

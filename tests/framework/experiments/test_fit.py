@@ -116,11 +116,11 @@ def test_a_term_that_noise_explains_is_left_out():
 
 
 def test_measuring_as_far_as_advised_settles_a_doubt():
-    first = noisy(LAWS["n log n"], range(3, 13), noise=0.1, seeds=10, seed=3)
+    first = noisy(LAWS["n log n"], range(3, 13), seeds=10, seed=3)
     assert "n log n" in first.possible
     largest = int(first.doubt.split("measure up to ")[1])
     sizes = range(3, largest + 1, largest // 10)
-    assert noisy(LAWS["n log n"], sizes, noise=0.1, seeds=10, seed=3).growth == "n log n"
+    assert noisy(LAWS["n log n"], sizes, seeds=10, seed=3).growth == "n log n"
 
 
 def test_a_random_walk_of_each_seed_is_not_taken_for_a_bend():
@@ -142,3 +142,7 @@ def test_a_long_variable_is_set_off_from_its_factor():
 @pytest.mark.parametrize("unit", [1e300, 1e-300])
 def test_the_unit_does_not_change_the_law(unit):
     assert noisy(lambda n: unit * n * n, seed=3).growth == "quadratic"
+
+
+def test_a_short_staircase_that_matches_a_formula_by_luck_is_not_named():
+    assert clean(lambda n: round(math.log2(n)), [3, 6, 9, 12, 15]).doubt.startswith("cannot tell")
