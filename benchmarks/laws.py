@@ -13,7 +13,7 @@ import time
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from functools import cache
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import numpy as np
 
@@ -100,13 +100,13 @@ def walk(draws: np.random.Generator, means: Array, share: float) -> Array:
     """Return sums of the same draws: a random walk, with the share as its noise in the middle."""
     steps = np.abs(np.diff(means, prepend=0))
     errors = np.cumsum(draws.normal(0, np.sqrt(steps)))
-    return means + errors * share * np.median(means) / np.sqrt(np.median(np.cumsum(steps)))
+    return means + errors * float(share * np.median(means) / np.sqrt(np.median(np.cumsum(steps))))
 
 
 def poisson(draws: np.random.Generator, means: Array, share: float) -> Array:
     """Return counts, in such a unit that the share is their noise in the middle."""
     unit = np.median(means) * share**2
-    return unit * draws.poisson(np.minimum(means / unit, 1e15))
+    return draws.poisson(np.minimum(means / unit, 1e15)).astype(float) * float(unit)
 
 
 def drift(draws: np.random.Generator, means: Array, share: float) -> Array:
@@ -197,9 +197,10 @@ class Trial(NamedTuple):
 
 def trials(group: Group, draws: np.random.Generator) -> Iterator[Trial]:
     """Yield the trials of a group."""
-    choices = [*group.programs], [*group.noises], group.shares, group.seeds, group.sizes
+    choices: list[Sequence[Any]] = [[*group.programs], [*group.noises]]
+    choices += [group.shares, group.seeds, group.sizes]
     for _ in range(group.trials):
-        yield Trial(*(choice[draws.integers(len(choice))] for choice in choices))
+        yield Trial(*(choice[int(draws.integers(len(choice)))] for choice in choices))
 
 
 def outcome(found: Fit, growth: str) -> str:

@@ -160,4 +160,4 @@ def decoys(n: Array) -> list[Decoy]:
 
 def _jump(n: Array, at: float) -> Decoy:
     verdict = "it jumps" if max(at / n[0], n[-1] / at) > TREAD else ""
-    return Decoy("a jump", verdict, 1.0 * (n > at), FAR)
+    return Decoy("a jump", verdict, (n > at).astype(float), FAR)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from itertools import permutations
 from typing import NamedTuple
 
 import numpy as np
@@ -11,6 +12,7 @@ from scipy import optimize
 from emulators.experiments import formulas
 from emulators.experiments.curves import (
     CONSTANT,
+    FAR,
     FASTER,
     GROWTHS,
     HIGHER_TERMS,
@@ -33,7 +35,7 @@ FEWEST_SIZES = 5
 """With fewer, a curve of three parameters fits nearly anything."""
 NARROWEST = 3
 """The least ratio of largest to smallest size: from 17 to 32, ⌈log₂ n⌉ is a constant."""
-REJECTED = 0.002
+REJECTED = 0.0005
 """The p-value below which a rival is ruled out."""
 SUSPECT = 0.01
 """The p-value below which a better curve keeps a law from being named."""
@@ -41,13 +43,17 @@ TREND = 0.025
 """The p-value below which growth, however small, keeps a constant from being named."""
 REFUTED = 1e-5
 """The p-value below which a decoy shows that a law does not fit."""
-FLAT = 0.2
+FLAT = 0.15
 """A constant is named if growth by this share of its level is ruled out."""
 RIPPLE = 0.25
 """Residuals beyond the noise may be this share of a law's growth, or of a constant's level."""
+BEYOND = 2.2
+"""Up to this power, a curve may be n² less some lower terms."""
+PERFECT = 1e-9
+"""The share of the variance that a power between the laws may leave, if it is to refute them."""
 FURTHEST = 100
 """Advice goes up to so many times the largest size."""
-MARGIN = 1.7
+MARGIN = 1.4
 """Advice aims at so many times the gap that just rules a rival out, so that it mostly does."""
 
 
@@ -117,7 +123,10 @@ def _noisy_fit(sample: Sample) -> Fit:
     left = sorted((o for o in chances if chances[o] > REJECTED), key=lambda o: -chances[o])
     if left:
         pair = " from ".join(SYMBOLS[each] for each in sorted((law, left[0])))
-        return _open(f"{pair}: {_advice(sample, law, best, left)}", [law, *left])
+        return _open(
+            f"{pair}: {_advice(sample, {each: curves[each] for each in (law, *left)})}",
+            [law, *left],
+        )
     objection, laws = _objection(sample, law, best, others)
     if objection:
         return _open(f"{SYMBOLS[law]} from {objection}: {_further(sample)}", laws)
@@ -138,7 +147,7 @@ def _objection(
         """Say whether curves fit better than the law, and a lower term is not the reason."""
         curve = sample.fitted(curves)
         better = curve.misfit < best.misfit and sample.chance(curve, own) < SUSPECT
-        return better and sample.chance(amended, curves) > REJECTED
+        return better and sample.chance(amended, curves) > FAR
 
     for term in (*PLAIN, *HIGHER_TERMS[:2])[law + 1 : max(law + 3, len(LAWS))]:
         if beats([*own, term.at(sizes)]):
@@ -167,7 +176,7 @@ def _power(sample: Sample) -> Decoy:
     if power < 0:
         return Decoy("a curve that levels off", "it levels off", -(sizes**power))
     symbol = f"#^{power:.2f}".rstrip("0").rstrip(".")
-    return Decoy(symbol, FASTER if power > 2 else f"{LIKE} {symbol}", sizes**power)
+    return Decoy(symbol, FASTER if power > BEYOND else f"{LIKE} {symbol}", sizes**power)
 
 
 def _refutation(sample: Sample, best: Curve, others: Sequence[tuple[Decoy, Curve]]) -> str:
@@ -180,7 +189,7 @@ def _refutation(sample: Sample, best: Curve, others: Sequence[tuple[Decoy, Curve
     decoy, curve = min(others, key=lambda other: other[1].misfit)
     # A sum of two laws looks like a power between them, so such a power has to fit exactly.
     between = decoy.verdict.startswith(LIKE)
-    if between and curve.misfit > 1e-9 * sample.fitted([]).misfit:
+    if between and curve.misfit > PERFECT * sample.fitted([]).misfit:
         return ""
     chances = (sample.chance(curve, _rival(law, CONSTANT, sizes)) for law in LAWS)
     return decoy.verdict if all(chance < REFUTED for chance in chances) else ""
@@ -200,7 +209,7 @@ def _flat_fit(sample: Sample, best: Curve) -> Fit:
         rise = closest(curve / np.ptp(curve) * sample.weights, [], sample.weights).residuals
         length = float(np.linalg.norm(rise))
         distance = FLAT * abs(level) * length - abs(rise @ sample.target) / length
-        if sample.tail(distance, rise / length, flat) > REJECTED:
+        if sample.tail(distance, rise / length, flat) > SUSPECT:
             left.append(law)
     if left:
         return _open(f"a constant from {SYMBOLS[left[0]]}: {_more(sample)}", [CONSTANT, *left])
@@ -231,25 +240,32 @@ def _approximation(sample: Sample, law: int, best: Curve) -> formulas.Formula:
         del terms[1 + int(np.argmax(chances))]
 
 
-def _advice(sample: Sample, law: int, best: Curve, rivals: Sequence[int]) -> str:
-    """Return up to which size as many sizes as now would rule the rivals out, if any would."""
-    sizes = sample.sizes
-    if CONSTANT in rivals:
+def _advice(sample: Sample, curves: dict[int, Curve]) -> str:
+    """Return up to which size to measure so that one of these laws is left, whichever holds."""
+    if CONSTANT in curves:
         return _more(sample)
-    gap = sample.gap(best, _rival(rivals[0], law, sizes))
-    direction = gap / (np.linalg.norm(gap) or 1)
-    offset = (best.values / sample.weights - best.factors @ family(law, sizes))[0]
-    for size in _round_sizes(2 * sizes[-1]):
-        if size > FURTHEST * sizes[-1]:
-            break
-        stretch = np.log(size / sizes[0]) / np.log(sizes[-1] / sizes[0])
-        wider = np.round(sizes[0] * (sizes / sizes[0]) ** stretch)
-        weights = sample.weights * (sizes / wider) ** (sample.power / 2)
-        values = (offset + best.factors @ family(law, wider, sizes)) * weights
-        misfit = min(closest(values, _rival(rival, law, wider), weights).misfit for rival in rivals)
-        if sample.tail(np.sqrt(misfit) / MARGIN, direction, best) < REJECTED:
+    for size in _round_sizes(2 * sample.sizes[-1]):
+        if size <= FURTHEST * sample.sizes[-1] and all(
+            _settles(sample, size, law, curves[law], rival)
+            for law, rival in permutations(curves, 2)
+        ):
             return f"measure up to {size}"
     return _more(sample)
+
+
+def _settles(sample: Sample, size: int, law: int, curve: Curve, rival: int) -> bool:
+    """Say whether as many sizes as now, up to this one, would tell a curve from a rival law."""
+    sizes = sample.sizes
+    spaced = np.linspace if np.median(sizes) > sizes[-1] / 3 else np.geomspace
+    wider = spaced(sizes[0], size, len(sizes)).round()
+    old = curve.values / sample.weights
+    new = old + curve.factors @ np.subtract(family(law, wider, sizes), family(law, sizes))
+    # The noise keeps its share of the values; the floor is for a curve that passes through zero.
+    floor = np.abs(old).max() / FURTHEST
+    weights = sample.weights * (np.abs(old) + floor) / (np.abs(new) + floor)
+    distance = np.sqrt(closest(new * weights, _rival(rival, law, wider), weights).misfit)
+    gap = sample.gap(curve, _rival(rival, law, sizes))
+    return sample.tail(distance / MARGIN, gap / np.linalg.norm(gap), curve) < REJECTED
 
 
 def _more(sample: Sample) -> str:

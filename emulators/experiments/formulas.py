@@ -70,6 +70,7 @@ def exact(sizes: Array, values: Array, grain: float) -> Formula:
 def _shapes() -> Iterator[list[tuple[Term, ...]]]:
     """Yield the terms that a formula may have beside its constant, the simplest kinds first."""
     yield [()]
+    terms: Sequence[Term]
     for terms in (PLAIN[1:], TERMS + RARE_TERMS):
         yield [(term,) for term in terms]
     for terms in (PLAIN[1:], TERMS):
@@ -98,7 +99,7 @@ def _cancels(formula: Formula, values: Array) -> bool:
 def written(formula: Formula, unit: float, sizes: Array, *, exactly: bool) -> str:
     """Return a formula times a unit: in fractions if it holds exactly with them, else rounded."""
     largest = max(abs(factor) * float(term.at(sizes).max()) for factor, term in formula)
-    parts = []
+    parts: list[tuple[float, Fraction, Term]] = []
     for share, term in formula:
         factor = float(np.nan_to_num(share * unit))
         slack = 100 * ROUNDING * largest / float(term.at(sizes).max()) * unit

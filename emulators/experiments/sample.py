@@ -59,7 +59,8 @@ def closest(target: Array, curves: Sequence[Array], weights: Array) -> Curve:
 def _grain(values: Array) -> float:
     """Return the greatest common divisor of the steps between whole numbers, or else 0."""
     if np.abs(values).max() < 1 / TINY and (values == values.round()).all():
-        return float(np.gcd.reduce(np.diff(values).astype(np.int64)))
+        steps = np.diff(np.unique(values)).astype(np.int64)
+        return float(np.gcd.reduce(steps)) if len(steps) > 1 else 1.0
     return 0.0
 
 
@@ -169,7 +170,7 @@ class Sample:
         unexplained = np.maximum(1 - (curve.basis**2).sum(axis=1), TINY)
         variance = max(curve.misfit / freedom, direction**2 @ (residuals**2 / unexplained))
         alike = residuals[1:] @ residuals[:-1] / (curve.misfit + TINY**2)
-        alike = np.clip(alike, 0, MOST_AUTOCORRELATION)
+        alike = min(max(float(alike), 0), MOST_AUTOCORRELATION)
         inflation = (1 + alike) / (1 - alike)
         rounding = direction**2 @ (self.grain * self.weights) ** 2 / 12
-        return max(variance * inflation, rounding), max(freedom / inflation, min(freedom, 3))
+        return float(max(variance * inflation, rounding)), max(freedom / inflation, min(freedom, 3))
