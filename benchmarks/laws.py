@@ -2,7 +2,7 @@
 
     python3 -m benchmarks.laws [SEED]
 
-The rows marked "aside" have programs and noise that the fit was not tuned on.
+The rows marked "aside" have programs and noise that the thresholds were not tuned on.
 """
 
 from __future__ import annotations
@@ -161,7 +161,7 @@ GROUPS = {
     "the six, 20 %": Group(PLAIN, NOISES, 200, [0.2]),
     "textbook costs, 5-20 %": Group(TEXTBOOK, NOISES, 200),
     "10-60 %, 1-5 seeds, few sizes": Group(
-        KNOWN, NOISES, 500, (0.1, 0.3, 0.6), (1, 2, 3, 5), SCANT
+        KNOWN, NOISES, 300, (0.1, 0.3, 0.6), (1, 2, 3, 5), SCANT
     ),
     "2-10 %, 1-5 seeds": Group(KNOWN, NOISES, 200, (0.02, 0.05, 0.1), (1, 2, 3, 5)),
     "whole numbers, 1-2 seeds, few sizes": Group(KNOWN, WHOLE, 200, seeds=(1, 2), sizes=SCANT),
@@ -171,9 +171,9 @@ GROUPS = {
     "without a law, no noise": Group(LAWLESS, NO_NOISE, 50, seeds=[1, 3]),
     "without a law, 5-20 %": Group(LAWLESS, NOISES, 200),
     "aside: no noise": Group(ASIDE, NO_NOISE, 100, seeds=[1, 3]),
-    "aside: 5-20 %": Group(ASIDE, NOISES_ASIDE, 300),
+    "aside: 5-20 %": Group(ASIDE, NOISES_ASIDE, 200),
     "aside: 10-60 %, 1-5 seeds, few sizes": Group(
-        ASIDE, NOISES_ASIDE, 300, (0.1, 0.3, 0.6), (1, 2, 3, 5), SCANT
+        ASIDE, NOISES_ASIDE, 200, (0.1, 0.3, 0.6), (1, 2, 3, 5), SCANT
     ),
 }
 OUTCOMES = ("right", "cannot tell", "no law fits", "wrong")
@@ -221,7 +221,7 @@ def advised(trial: Trial, found: Fit) -> Trial | None:
 
 
 def main(seed: int = 1) -> int:
-    """Print the table, and the programs that were named wrongly."""
+    """Print the table, and the programs that were named wrongly or denied their law."""
     began = time.process_time()
     counts = {name: Counter[str]() for name in (*GROUPS, "the six, after “measure up to”")}
     *_, followed = counts.values()
@@ -232,8 +232,8 @@ def main(seed: int = 1) -> int:
             growth = group.programs[trial.program][0]
             found = trial.fitted(group, draws)
             counts[name][outcome(found, growth)] += 1
-            if outcome(found, growth) == "wrong":
-                wrong[f"{trial.program} as {found.growth} ({name})"] += 1
+            if outcome(found, growth) == "wrong" or (growth and not found.possible):
+                wrong[f"{trial.program} as {found.growth or 'lawless'} ({name})"] += 1
             if group.programs is PLAIN and (wider := advised(trial, found)):
                 followed[outcome(wider.fitted(group, draws), growth)] += 1
     rows = [[name, *(str(count[each]) for each in OUTCOMES)] for name, count in counts.items()]

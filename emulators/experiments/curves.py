@@ -41,6 +41,12 @@ def log(n: Array) -> Array:
     return np.log2(np.maximum(n, 1))
 
 
+def _depths(n: Array) -> Array:
+    """Return the sum of the depths of n nodes in a complete binary tree."""
+    height = np.floor(log(n))
+    return np.asarray((n + 1) * height + 2 - np.exp2(height + 1))
+
+
 PLAIN = (
     Term(CONSTANT, "", np.ones_like),
     Term(LOGARITHMIC, "log₂ #", log),
@@ -68,6 +74,7 @@ TERMS = (
     Term(N_LOG_N, "(# - 1)⌈log₂ #⌉", lambda n: (n - 1) * np.ceil(log(n))),
     Term(N_LOG_N, "(# - 1) log₂ #", lambda n: (n - 1) * log(n)),
     Term(N_LOG_N, "(# + 1) log₂(# + 1)", lambda n: (n + 1) * log(n + 1)),
+    Term(N_LOG_N, "(⌊log₂ 1⌋ + … + ⌊log₂ #⌋)", _depths),
     Term(QUADRATIC, "#⌊#/2⌋", lambda n: n * np.floor(n / 2)),
     Term(QUADRATIC, "#⌈#/2⌉", lambda n: n * np.ceil(n / 2)),
 )

@@ -53,7 +53,7 @@ PERFECT = 1e-9
 """The share of the variance that a power between the laws may leave, if it is to refute them."""
 FURTHEST = 100
 """Advice goes up to so many times the largest size."""
-MARGIN = 1.4
+MARGIN = 1.15
 """Advice aims at so many times the gap that just rules a rival out, so that it mostly does."""
 
 
@@ -120,13 +120,12 @@ def _noisy_fit(sample: Sample) -> Fit:
     best = curves[law]
     rivals = {other: _rival(other, law, sizes) for other in LAWS if other != law}
     chances = {other: sample.chance(best, rival) for other, rival in rivals.items()}
-    left = sorted((o for o in chances if chances[o] > REJECTED), key=lambda o: -chances[o])
+    left = [other for other in chances if chances[other] > REJECTED]
     if left:
-        pair = " from ".join(SYMBOLS[each] for each in sorted((law, left[0])))
-        return _open(
-            f"{pair}: {_advice(sample, {each: curves[each] for each in (law, *left)})}",
-            [law, *left],
-        )
+        likeliest = max(left, key=lambda other: chances[other])
+        pair = " from ".join(SYMBOLS[each] for each in sorted((law, likeliest)))
+        possible = {each: curves[each] for each in (law, *left)}
+        return _open(f"{pair}: {_advice(sample, possible)}", possible)
     objection, laws = _objection(sample, law, best, others)
     if objection:
         return _open(f"{SYMBOLS[law]} from {objection}: {_further(sample)}", laws)
@@ -149,7 +148,7 @@ def _objection(
         better = curve.misfit < best.misfit and sample.chance(curve, own) < SUSPECT
         return better and sample.chance(amended, curves) > FAR
 
-    for term in (*PLAIN, *HIGHER_TERMS[:2])[law + 1 : max(law + 3, len(LAWS))]:
+    for term in PLAIN[law + 1 :] or HIGHER_TERMS:
         if beats([*own, term.at(sizes)]):
             return term.text.replace("₂", ""), LAWS[law:]
     for decoy, _ in sorted(others, key=lambda other: other[1].misfit):

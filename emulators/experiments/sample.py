@@ -22,6 +22,8 @@ MISFIT = 0.02
 """The p-value below which residuals are taken for more than the noise of the seeds."""
 MOST_AUTOCORRELATION = 0.8
 """Smooth residuals have nearly 1, at which even the smallest would leave every test open."""
+FEWEST_FREEDOMS = 3
+"""Autocorrelation lowers the degrees of freedom no further than this, for the same reason."""
 
 
 class Curve(NamedTuple):
@@ -169,8 +171,10 @@ class Sample:
         residuals, freedom = curve.residuals, self._freedom(curve)
         unexplained = np.maximum(1 - (curve.basis**2).sum(axis=1), TINY)
         variance = max(curve.misfit / freedom, direction**2 @ (residuals**2 / unexplained))
-        alike = residuals[1:] @ residuals[:-1] / (curve.misfit + TINY**2)
-        alike = min(max(float(alike), 0), MOST_AUTOCORRELATION)
+        alike = float(residuals[1:] @ residuals[:-1]) / (curve.misfit + TINY**2)
+        alike = min(max(alike, 0), MOST_AUTOCORRELATION)
         inflation = (1 + alike) / (1 - alike)
         rounding = direction**2 @ (self.grain * self.weights) ** 2 / 12
-        return float(max(variance * inflation, rounding)), max(freedom / inflation, min(freedom, 3))
+        return float(max(variance * inflation, rounding)), max(
+            freedom / inflation, min(freedom, FEWEST_FREEDOMS)
+        )
