@@ -29,7 +29,7 @@ from emulators.experiments.curves import (
     family,
     lower_term,
 )
-from emulators.experiments.sample import Curve, Sample, closest
+from emulators.experiments.sample import TINY, Curve, Sample, closest
 
 FEWEST_SIZES = 5
 """With fewer, a curve of three parameters fits nearly anything."""
@@ -49,8 +49,8 @@ RIPPLE = 0.25
 """Residuals beyond the noise may be this share of a law's growth, or of a constant's level."""
 BEYOND = 2.2
 """Up to this power, a curve may be n² less some lower terms."""
-PERFECT = 1e-9
-"""The share of the variance that a power between the laws may leave, if it is to refute them."""
+PERFECT = 1e-4
+"""The share of a mean by which a power between the laws may miss it, if it is to refute them."""
 FURTHEST = 100
 """Advice goes up to so many times the largest size."""
 MARGIN = 1.15
@@ -187,8 +187,8 @@ def _refutation(sample: Sample, best: Curve, others: Sequence[tuple[Decoy, Curve
         return "it falls"
     decoy, curve = min(others, key=lambda other: other[1].misfit)
     # A sum of two laws looks like a power between them, so such a power has to fit exactly.
-    between = decoy.verdict.startswith(LIKE)
-    if between and curve.misfit > PERFECT * sample.fitted([]).misfit:
+    perfect = np.allclose(curve.values, sample.target, rtol=PERFECT, atol=TINY)
+    if decoy.verdict.startswith(LIKE) and not perfect:
         return ""
     chances = (sample.chance(curve, _rival(law, CONSTANT, sizes)) for law in LAWS)
     return decoy.verdict if all(chance < REFUTED for chance in chances) else ""
