@@ -260,7 +260,8 @@ def _searched(answer: Answer) -> str:
     if not answer.states and not answer.walks:
         return "Found nothing wrong"
     complete = "everything" if answer.verdict == HOLDS else "everything within bounds"
-    what = f"Searched {'a part' if answer.ended or answer.walks else complete}"
+    is_part = answer.ended or (answer.walks and answer.verdict != HOLDS)
+    what = f"Searched {'a part' if is_part else complete}"
     walks = f" and {answer.walks:,} random runs" if answer.walks else ""
     return f"{what}: {answer.states:,} states{walks} in {answer.seconds:.1f} s"
 
