@@ -35,6 +35,7 @@ NAMES = (
     "explore_planted",
     "stress_raft",
     "false_alarms",
+    "laws",
     "mechanical_mutants",
 )
 

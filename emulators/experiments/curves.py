@@ -11,7 +11,6 @@ from numpy.typing import NDArray
 Array = NDArray[np.float64]
 
 CONSTANT, LOGARITHMIC, ROOT, LINEAR, N_LOG_N, QUADRATIC = LAWS = range(6)
-GROWTHS = ("constant", "logarithmic", "square root", "linear", "n log n", "quadratic")
 SYMBOLS = ("a constant", "log #", "√#", "#", "# log #", "#²")
 """How a sentence calls each law. Here and in every other text, # stands for the variable."""
 

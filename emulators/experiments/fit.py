@@ -9,12 +9,12 @@ from typing import NamedTuple
 import numpy as np
 from scipy import optimize
 
+from emulators.course.laws import GROWTHS
 from emulators.experiments import formulas
 from emulators.experiments.curves import (
     CONSTANT,
     FAR,
     FASTER,
-    GROWTHS,
     HIGHER_TERMS,
     LAWS,
     LIKE,
@@ -29,12 +29,17 @@ from emulators.experiments.curves import (
     family,
     lower_term,
 )
-from emulators.experiments.sample import TINY, Curve, Sample, closest
+from emulators.experiments.noisy_means import TINY, FittedCurve, NoisyMeans, closest
+from emulators.experiments.rounding import rounded
 
 FEWEST_SIZES = 5
 """With fewer, a curve of three parameters fits nearly anything."""
 NARROWEST = 3
 """The least ratio of largest to smallest size: from 17 to 32, ⌈log₂ n⌉ is a constant."""
+NARROWEST_OF_POLYNOMIAL = 2
+"""The same for an exact line or parabola: n⌈log₂ n⌉ has a step in every such range."""
+FALL = 8
+"""By so many standard errors the means have to fall, if that is to be beyond doubt."""
 REJECTED = 0.0005
 """The p-value below which a rival is ruled out."""
 SUSPECT = 0.01
@@ -49,6 +54,8 @@ RIPPLE = 0.25
 """Residuals beyond the noise may be this share of a law's growth, or of a constant's level."""
 BEYOND = 2.2
 """Up to this power, a curve may be n² less some lower terms."""
+STEEPER = 4
+"""A curve above all laws is named as the rival if its misfit is so many times smaller."""
 PERFECT = 1e-4
 """The share of a mean by which a power between the laws may miss it, if it is to refute them."""
 FURTHEST = 100
@@ -84,19 +91,49 @@ def _fit(sizes: Array, runs: Array) -> Fit:
     too_few = _open(f"from {count}: measure at least {FEWEST_SIZES}", LAWS)
     if len(sizes) <= formulas.SPARE:
         return too_few
-    if sizes[-1] < NARROWEST * sizes[0]:
+    sample = NoisyMeans(sizes, runs)
+    formula = formulas.exact(sizes, sample.means, sample.grain)
+    # Means of whole numbers that vary can be on a line by luck, but hardly at many sizes.
+    is_exact = bool(formula) and not (sample.noisy and len(sizes) < len(formula) + FEWEST_SIZES)
+    is_polynomial = is_exact and _is_polynomial(formula) and len(sizes) >= FEWEST_SIZES
+    if sizes[-1] < (NARROWEST_OF_POLYNOMIAL if is_polynomial else NARROWEST) * sizes[0]:
         size = _round_sizes(2 * NARROWEST * sizes[0])[0]
         advice = f"{FEWEST_SIZES} sizes or more, " * (len(sizes) < FEWEST_SIZES) + f"up to {size}"
         return _open(f"from # = {sizes[0]:.0f} to {sizes[-1]:.0f}: measure {advice}", LAWS)
-    sample = Sample(sizes, runs)
-    formula = formulas.exact(sizes, sample.means, sample.grain)
-    # Means of whole numbers that vary can be on a line by luck, but hardly at many sizes.
-    if formula and not (sample.noisy and len(sizes) < len(formula) + FEWEST_SIZES):
+    if is_exact:
         return _exact_fit(formula, sample)
-    return too_few if len(sizes) < FEWEST_SIZES else _noisy_fit(sample)
+    return too_few if len(sizes) < FEWEST_SIZES else _inexact_fit(sample)
 
 
-def _exact_fit(formula: formulas.Formula, sample: Sample) -> Fit:
+def _is_polynomial(formula: formulas.Formula) -> bool:
+    powers = (PLAIN[QUADRATIC], PLAIN[LINEAR], PLAIN[CONSTANT])
+    return len(formula) > 1 and all(term in powers for _, term in formula)
+
+
+def _inexact_fit(sample: NoisyMeans) -> Fit:
+    """Judge means that have no exact formula: by their noise, and else by their rounding."""
+    if _falls(sample):
+        if sample.repeated:
+            return _lawless("it falls")
+        return _open("from one run each, but it seems to fall: take more seeds", [CONSTANT])
+    found = _noisy_fit(sample)
+    if found.growth or sample.noisy or not sample.grain:
+        return found
+    formula = rounded(sample.sizes, sample.means, sample.grain)
+    is_possible = formula and GROWTHS[formula[0][1].law] in found.possible
+    return _named(formula, sample, exactly=False) if is_possible else found
+
+
+def _falls(sample: NoisyMeans) -> bool:
+    """Say whether no mean rises above the one before, and the last is far below the first."""
+    errors = np.sqrt(sample.variances) / sample.weights
+    steps = np.diff(sample.means)
+    is_steady = (steps <= np.hypot(errors[1:], errors[:-1]) + TINY).all()
+    is_large = -steps.sum() > FALL * np.hypot(errors[0], errors[-1])
+    return bool(is_steady and is_large and (steps < -TINY).sum() >= FEWEST_SIZES - 2)
+
+
+def _exact_fit(formula: formulas.Formula, sample: NoisyMeans) -> Fit:
     factor, term = formula[0]
     if factor < 0 and term.law != CONSTANT:
         return _lawless("it falls" if sample.means[-1] < sample.means.max() else "it levels off")
@@ -105,7 +142,7 @@ def _exact_fit(formula: formulas.Formula, sample: Sample) -> Fit:
     return _named(formula, sample, exactly=not sample.noisy)
 
 
-def _noisy_fit(sample: Sample) -> Fit:
+def _noisy_fit(sample: NoisyMeans) -> Fit:
     sizes = sample.sizes
     curves = [sample.fitted(family(law, sizes)) for law in LAWS]
     others = [(decoy, sample.fitted([decoy.curve])) for decoy in [*decoys(sizes), _power(sample)]]
@@ -114,13 +151,16 @@ def _noisy_fit(sample: Sample) -> Fit:
     if verdict:
         return _lawless(verdict)
     trend = min(sample.chance(sample.fitted([term.at(sizes)]), []) for term in PLAIN[1:])
-    closest_decoy = min((curve for _, curve in others), key=lambda curve: curve.misfit)
+    decoy, closest_decoy = min(others, key=lambda other: other[1].misfit)
     if trend > TREND and sample.chance(closest_decoy, []) > REFUTED:
         return _flat_fit(sample, curves[law])
     best = curves[law]
     rivals = {other: _rival(other, law, sizes) for other in LAWS if other != law}
     chances = {other: sample.chance(best, rival) for other, rival in rivals.items()}
     left = [other for other in chances if chances[other] > REJECTED]
+    if left and decoy.verdict == FASTER and STEEPER * closest_decoy.misfit < best.misfit:
+        more = "take more seeds" if sample.noisy else "measure more sizes"  # larger ones cost much
+        return _open(f"{SYMBOLS[law]} from {decoy.symbol}: {more}", [law, *left])
     if left:
         likeliest = max(left, key=lambda other: chances[other])
         pair = " from ".join(SYMBOLS[each] for each in sorted((law, likeliest)))
@@ -133,7 +173,7 @@ def _noisy_fit(sample: Sample) -> Fit:
 
 
 def _objection(
-    sample: Sample, law: int, best: Curve, others: Sequence[tuple[Decoy, Curve]]
+    sample: NoisyMeans, law: int, best: FittedCurve, others: Sequence[tuple[Decoy, FittedCurve]]
 ) -> tuple[str, Sequence[int]]:
     """Return what else the only law left may be, if anything, and the laws that this allows."""
     sizes = sample.sizes
@@ -166,7 +206,7 @@ def _rival(law: int, favourite: int, sizes: Array) -> list[Array]:
     return family(law, sizes) + [sizes] * (law > LINEAR and favourite != LINEAR)
 
 
-def _power(sample: Sample) -> Decoy:
+def _power(sample: NoisyMeans) -> Decoy:
     """Return the power of the size that fits best."""
     sizes = sample.sizes / sample.sizes[-1]
     power = optimize.minimize_scalar(
@@ -178,7 +218,9 @@ def _power(sample: Sample) -> Decoy:
     return Decoy(symbol, FASTER if power > BEYOND else f"{LIKE} {symbol}", sizes**power)
 
 
-def _refutation(sample: Sample, best: Curve, others: Sequence[tuple[Decoy, Curve]]) -> str:
+def _refutation(
+    sample: NoisyMeans, best: FittedCurve, others: Sequence[tuple[Decoy, FittedCurve]]
+) -> str:
     """Return what the means do that no law does, if that is beyond doubt."""
     sizes = sample.sizes
     falls = [sample.fitted([curve]) for curve in (1 / sizes, -np.log(sizes), -sizes)]
@@ -194,7 +236,7 @@ def _refutation(sample: Sample, best: Curve, others: Sequence[tuple[Decoy, Curve
     return decoy.verdict if all(chance < REFUTED for chance in chances) else ""
 
 
-def _flat_fit(sample: Sample, best: Curve) -> Fit:
+def _flat_fit(sample: NoisyMeans, best: FittedCurve) -> Fit:
     """Judge means that show no growth."""
     flat = sample.fitted([])
     level = float(flat.values[0] / sample.weights[0])
@@ -217,13 +259,13 @@ def _flat_fit(sample: Sample, best: Curve) -> Fit:
     return _named([(level, PLAIN[CONSTANT])], sample, exactly=False)
 
 
-def _ripples(sample: Sample, curve: Curve, scale: float) -> bool:
+def _ripples(sample: NoisyMeans, curve: FittedCurve, scale: float) -> bool:
     """Say whether the residuals of a curve are both more than noise and large."""
     spread = np.sqrt(curve.misfit) / np.linalg.norm(sample.weights)
     return sample.misfits(curve) and bool(spread > RIPPLE * scale)
 
 
-def _approximation(sample: Sample, law: int, best: Curve) -> formulas.Formula:
+def _approximation(sample: NoisyMeans, law: int, best: FittedCurve) -> formulas.Formula:
     """Return the formula of a law with only those lower terms that are significant."""
     sizes = sample.sizes
     terms = [PLAIN[law], *([lower_term(law)] if law in LOWER_TERMS else []), PLAIN[CONSTANT]]
@@ -239,7 +281,7 @@ def _approximation(sample: Sample, law: int, best: Curve) -> formulas.Formula:
         del terms[1 + int(np.argmax(chances))]
 
 
-def _advice(sample: Sample, curves: dict[int, Curve]) -> str:
+def _advice(sample: NoisyMeans, curves: dict[int, FittedCurve]) -> str:
     """Return up to which size to measure so that one of these laws is left, whichever holds."""
     if CONSTANT in curves:
         return _more(sample)
@@ -252,7 +294,7 @@ def _advice(sample: Sample, curves: dict[int, Curve]) -> str:
     return _more(sample)
 
 
-def _settles(sample: Sample, size: int, law: int, curve: Curve, rival: int) -> bool:
+def _settles(sample: NoisyMeans, size: int, law: int, curve: FittedCurve, rival: int) -> bool:
     """Say whether as many sizes as now, up to this one, would tell a curve from a rival law."""
     sizes = sample.sizes
     spaced = np.linspace if np.median(sizes) > sizes[-1] / 3 else np.geomspace
@@ -267,12 +309,12 @@ def _settles(sample: Sample, size: int, law: int, curve: Curve, rival: int) -> b
     return sample.tail(distance / MARGIN, gap / np.linalg.norm(gap), curve) < REJECTED
 
 
-def _more(sample: Sample) -> str:
+def _more(sample: NoisyMeans) -> str:
     """Return the advice to take more seeds, unless all seeds agree."""
     return _further(sample) if sample.repeated and not sample.noisy else "take more seeds"
 
 
-def _further(sample: Sample) -> str:
+def _further(sample: NoisyMeans) -> str:
     """Return the advice to go on to larger sizes, where nothing tells how far."""
     return f"measure up to {_round_sizes(4 * sample.sizes[-1])[0]}"
 
@@ -284,7 +326,7 @@ def _round_sizes(least: float) -> list[int]:
     return [size for size in sizes if size >= least]
 
 
-def _named(formula: formulas.Formula, sample: Sample, *, exactly: bool) -> Fit:
+def _named(formula: formulas.Formula, sample: NoisyMeans, *, exactly: bool) -> Fit:
     growth = GROWTHS[formula[0][1].law]
     text = formulas.written(formula, sample.unit, sample.sizes, exactly=exactly)
     return Fit(growth, text, "", (growth,))

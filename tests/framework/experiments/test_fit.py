@@ -146,3 +146,22 @@ def test_the_unit_does_not_change_the_law(unit):
 
 def test_a_short_staircase_that_matches_a_formula_by_luck_is_not_named():
     assert clean(lambda n: round(math.log2(n)), [3, 6, 9, 12, 15]).doubt.startswith("cannot tell")
+
+
+@pytest.mark.parametrize("rounded", [round, math.floor, math.ceil])
+def test_a_law_that_is_rounded_to_whole_numbers_is_named(rounded):
+    assert clean(lambda n: rounded(n * math.log2(n))).growth == "n log n"
+
+
+def test_an_exact_polynomial_needs_only_a_factor_of_two():
+    assert clean(lambda n: n * (n - 1), range(10, 21)).formula == "n² - n"
+    assert not clean(lambda n: n * math.ceil(math.log2(n)), range(17, 33)).growth
+
+
+def test_means_that_fall_are_called_so_even_if_they_are_few():
+    rounds = {6: 20, 8: 15, 10: 14, 14: 12, 24: 11}
+    assert clean(rounds.get, [*rounds]).doubt == "no law fits: it falls"
+
+
+def test_a_curve_that_doubles_is_not_offered_two_laws_that_fit_worse():
+    assert "2^n" in clean(lambda n: 2**n, range(1, 7)).doubt

@@ -26,7 +26,7 @@ FEWEST_FREEDOMS = 3
 """Autocorrelation lowers the degrees of freedom no further than this, for the same reason."""
 
 
-class Curve(NamedTuple):
+class FittedCurve(NamedTuple):
     """A fitted curve. All but its factors is in units of the noise."""
 
     factors: Array
@@ -40,12 +40,12 @@ class Curve(NamedTuple):
         return float(self.residuals @ self.residuals)
 
 
-def closest(target: Array, curves: Sequence[Array], weights: Array) -> Curve:
+def closest(target: Array, curves: Sequence[Array], weights: Array) -> FittedCurve:
     """Return the constant plus positive multiples of curves that is closest to weighted values."""
     level = weights / np.linalg.norm(weights)
     residuals = target - level * (level @ target)
     if not curves:
-        return Curve(np.zeros(0), target - residuals, residuals, level[:, None])
+        return FittedCurve(np.zeros(0), target - residuals, residuals, level[:, None])
     table = (np.array(curves) * weights).T
     floor = TINY * np.linalg.norm(table, axis=0)
     table -= np.outer(level, level @ table)
@@ -55,7 +55,7 @@ def closest(target: Array, curves: Sequence[Array], weights: Array) -> Curve:
     factors = optimize.nnls(table, residuals, maxiter=100 * len(curves))[0]
     residuals = residuals - table @ factors
     basis = np.linalg.qr(np.column_stack([level, table[:, factors > 0]]))[0]
-    return Curve(factors / units, target - residuals, residuals, basis)
+    return FittedCurve(factors / units, target - residuals, residuals, basis)
 
 
 def _grain(values: Array) -> float:
@@ -66,7 +66,7 @@ def _grain(values: Array) -> float:
     return 0.0
 
 
-class Sample:
+class NoisyMeans:
     """The means of runs, in units of the largest run, each weighted by its noise."""
 
     def __init__(self, sizes: Array, runs: Array) -> None:
@@ -109,7 +109,7 @@ class Sample:
         rows = rows / np.linalg.norm(rows, axis=1, keepdims=True)
         return float((rows[1:] * rows[:-1]).sum() * np.sqrt((self.seeds - 1) / len(rows)))
 
-    def fitted(self, curves: Sequence[Array]) -> Curve:
+    def fitted(self, curves: Sequence[Array]) -> FittedCurve:
         """Return the closest member of a family that leaves residuals to judge it by."""
         curve = closest(self.target, curves, self.weights)
         while curve.basis.shape[1] > len(self.sizes) - SPARE:
@@ -119,11 +119,11 @@ class Sample:
             curve = closest(self.target, curves, self.weights)
         return curve
 
-    def gap(self, curve: Curve, rival: Sequence[Array]) -> Array:
+    def gap(self, curve: FittedCurve, rival: Sequence[Array]) -> Array:
         """Return the part of a curve that no member of a rival family can imitate."""
         return closest(curve.values, rival, self.weights).residuals
 
-    def chance(self, curve: Curve, rival: Sequence[Array]) -> float:
+    def chance(self, curve: FittedCurve, rival: Sequence[Array]) -> float:
         """Return the p-value of a rival family: can noise give the means so much of the gap?"""
         gap = self.gap(curve, rival)
         length = np.linalg.norm(gap)
@@ -131,7 +131,7 @@ class Sample:
             return 1.0
         return self.tail(float(gap @ self.target / length), gap / length, curve)
 
-    def tail(self, distance: float, direction: Array, curve: Curve) -> float:
+    def tail(self, distance: float, direction: Array, curve: FittedCurve) -> float:
         """Return the chance that noise moves the means so far from a curve in a unit direction."""
         estimates = self._seed_variances(direction, curve) if self.noisy else []
         if self.misfits(curve):
@@ -141,7 +141,7 @@ class Sample:
             for variance, freedom in estimates
         )
 
-    def misfits(self, curve: Curve, level: float = MISFIT) -> bool:
+    def misfits(self, curve: FittedCurve, level: float = MISFIT) -> bool:
         """Say whether the seeds fail to explain the residuals of a curve."""
         if not self.noisy:
             return True
@@ -149,14 +149,14 @@ class Sample:
         ratio = special.fdtri(freedom, freedom * max(self.seeds - 1, 1), 1 - level)
         return bool(curve.misfit > ratio * self._noise_around(curve))
 
-    def _freedom(self, curve: Curve) -> int:
+    def _freedom(self, curve: FittedCurve) -> int:
         return len(self.sizes) - int(curve.basis.shape[1])
 
-    def _noise_around(self, curve: Curve) -> float:
+    def _noise_around(self, curve: FittedCurve) -> float:
         """Return the misfit that the seeds would give a curve that is right."""
         return float(((self.errors - curve.basis @ (curve.basis.T @ self.errors)) ** 2).sum())
 
-    def _seed_variances(self, direction: Array, curve: Curve) -> list[tuple[float, float]]:
+    def _seed_variances(self, direction: Array, curve: FittedCurve) -> list[tuple[float, float]]:
         """Return the variance in a direction by the seeds, with its degrees of freedom."""
         sandwich = float(((direction @ self.errors) ** 2).sum())
         pooled = self._noise_around(curve) / self._freedom(curve)
@@ -166,7 +166,7 @@ class Sample:
         welch = parts.sum() ** 2 / (parts**2 / self.freedoms).sum()
         return [(max(sandwich, pooled, parts.sum()), welch)]
 
-    def _residual_variance(self, direction: Array, curve: Curve) -> tuple[float, float]:
+    def _residual_variance(self, direction: Array, curve: FittedCurve) -> tuple[float, float]:
         """Return the variance in a direction by the residuals, with its degrees of freedom."""
         residuals, freedom = curve.residuals, self._freedom(curve)
         unexplained = np.maximum(1 - (curve.basis**2).sum(axis=1), TINY)
