@@ -48,8 +48,8 @@ TREND = 0.025
 """The p-value below which growth, however small, keeps a constant from being named."""
 REFUTED = 1e-5
 """The p-value below which a decoy shows that a law does not fit."""
-FLAT = 0.15
-"""A constant is named if growth by this share of its level is ruled out."""
+FLAT = (0.01, 0.02, 0.05, 0.1, 0.15)
+"""A constant is named with the first of these shares of its level by which it cannot grow."""
 RIPPLE = 0.25
 """Residuals beyond the noise may be this share of a law's growth, or of a constant's level."""
 BEYOND = 2.2
@@ -69,7 +69,7 @@ class Fit(NamedTuple):
 
     growth: str  # one of GROWTHS, or ""
     formula: str  # with a growth: "2n - 2", "about 5.8√n - 2.9"
-    doubt: str  # without one: "cannot tell n from n log n: measure up to 200"
+    doubt: str  # "cannot tell n from n log n: measure up to 200"; or what a constant may hide
     possible: tuple[str, ...]  # the growths that are not ruled out
 
 
@@ -244,19 +244,26 @@ def _flat_fit(sample: NoisyMeans, best: FittedCurve) -> Fit:
         if not (sample.repeated and sample.misfits(best, REFUTED) and not sample.correlated):
             return _open("a constant from an irregular curve: take more seeds", LAWS)
         return _lawless("it goes up and down")
-    left = []
+    if left := _hidden_laws(sample, flat, FLAT[-1] * abs(level)):
+        return _open(f"a constant from {SYMBOLS[left[0]]}: {_more(sample)}", [CONSTANT, *left])
+    if sample.chance(sample.fitted([1 / sample.sizes]), []) < SUSPECT:
+        return _open(f"a constant from a curve that falls: {_more(sample)}", [CONSTANT])
+    bound = next(share for share in FLAT if not _hidden_laws(sample, flat, share * abs(level)))
+    found = _named([(level, PLAIN[CONSTANT])], sample, exactly=False)
+    return found._replace(doubt=f"the noise may hide growth by up to {100 * bound:g} %")
+
+
+def _hidden_laws(sample: NoisyMeans, flat: FittedCurve, growth: float) -> list[int]:
+    """Return the laws by which flat means may yet grow by so much over all sizes."""
+    hidden = []
     for law in LAWS[1:]:
         curve = PLAIN[law].at(sample.sizes)
         rise = closest(curve / np.ptp(curve) * sample.weights, [], sample.weights).residuals
         length = float(np.linalg.norm(rise))
-        distance = FLAT * abs(level) * length - abs(rise @ sample.target) / length
+        distance = growth * length - abs(rise @ sample.target) / length
         if sample.tail(distance, rise / length, flat) > SUSPECT:
-            left.append(law)
-    if left:
-        return _open(f"a constant from {SYMBOLS[left[0]]}: {_more(sample)}", [CONSTANT, *left])
-    if sample.chance(sample.fitted([1 / sample.sizes]), []) < SUSPECT:
-        return _open(f"a constant from a curve that falls: {_more(sample)}", [CONSTANT])
-    return _named([(level, PLAIN[CONSTANT])], sample, exactly=False)
+            hidden.append(law)
+    return hidden
 
 
 def _ripples(sample: NoisyMeans, curve: FittedCurve, scale: float) -> bool:

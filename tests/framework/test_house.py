@@ -140,7 +140,7 @@ def test_no_modules_import_each_other_in_a_circle():
     assert set(TopologicalSorter(imports).static_order()) == graph.modules
 
 
-MOST_MODULES = 132
+MOST_MODULES = 133
 """Of `emulators`, known to these tests: what is published, the entrances of packages,
 algorithms with a literature, and the description and layout of a picture, which the player shares.
  All others can be renamed or merged without editing a test.

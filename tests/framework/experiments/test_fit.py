@@ -165,3 +165,8 @@ def test_means_that_fall_are_called_so_even_if_they_are_few():
 
 def test_a_curve_that_doubles_is_not_offered_two_laws_that_fit_worse():
     assert "2^n" in clean(lambda n: 2**n, range(1, 7)).doubt
+
+
+def test_a_noisy_constant_says_how_much_growth_it_may_hide():
+    found = noisy(lambda n: 10_000 + n, noise=0.1)
+    assert (found.growth, found.doubt) == ("constant", "the noise may hide growth by up to 5 %")
