@@ -34,9 +34,9 @@ class General(NamedTuple):
 GENERAL = {
     "messages": General(lambda run: run.totals.sent, "messages"),
     PER_ENTRY: General(
-        lambda run: run.cost.messages_per_entry,
+        lambda run: run.cost.messages_per_entry(run.result.ended == "done"),
         "messages per entry",
-        "two entries into the critical section",
+        "several entries into the critical section",
     ),
     "busiest": General(lambda run: run.busiest(), "messages of the busiest device"),
     "lost": General(lambda run: run.totals.lost, "lost messages"),

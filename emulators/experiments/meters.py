@@ -44,29 +44,39 @@ class Requests(Observer):
 
 
 class CostOfEntries(Observer):
-    """Observer of the messages between entries into the critical section.
+    """Observer of what an entry into the critical section costs in messages.
 
-    Those of the whole run would include the requests that are still open at its end. These pile up
-    at its beginning, so the first quarter of the entries is left out, too.
+    A request that is still open has cost messages, too. So in a run that a limit stops, only those
+    count that lie between two entries at which equally many devices are waiting.
     """
 
     def __init__(self) -> None:
-        self._sent = 0
-        self._sent_at_entries: list[int] = []
+        self._sent = self._entries = 0
+        self._waiting: set[int] = set()
+        self._first_with: dict[int, tuple[int, int]] = {}
+        self._longest = 0, 0
 
-    @property
-    def messages_per_entry(self) -> float | None:
-        """The mean number of messages from one entry to the next."""
-        counts = self._sent_at_entries[len(self._sent_at_entries) // 4 :]
-        return (counts[-1] - counts[0]) / (len(counts) - 1) if len(counts) > 1 else None
+    def messages_per_entry(self, has_ended: bool) -> float | None:
+        """Return the mean for a run that `has_ended` by itself, or else was stopped."""
+        entries, sent = (self._entries, self._sent) if has_ended else self._longest
+        return sent / entries if entries else None
 
     def on_send(self, event: RawEvent) -> None:
         """Count a message."""
         self._sent += 1
 
+    def on_ask(self, event: RawEvent) -> None:
+        """Note a device that waits."""
+        _, _, device, _ = event
+        self._waiting.add(device)
+
     def on_enter(self, event: RawEvent) -> None:
-        """Note how many messages have been sent before an entry."""
-        self._sent_at_entries.append(self._sent)
+        """Count an entry, and all since the first one at which as many were waiting."""
+        _, _, device, _ = event
+        self._waiting.discard(device)
+        self._entries += 1
+        entries, sent = self._first_with.setdefault(len(self._waiting), (self._entries, self._sent))
+        self._longest = max(self._longest, (self._entries - entries, self._sent - sent))
 
 
 class CausalChains(Observer):

@@ -169,4 +169,4 @@ def test_a_curve_that_doubles_is_not_offered_two_laws_that_fit_worse():
 
 def test_a_noisy_constant_says_how_much_growth_it_may_hide():
     found = noisy(lambda n: 10_000 + n, noise=0.1)
-    assert (found.growth, found.doubt) == ("constant", "the noise may hide growth by up to 5 %")
+    assert (found.growth, found.doubt) == ("constant", "the noise may hide growth by up to 10 %")

@@ -78,8 +78,22 @@ def test_requests_that_pile_up_at_high_load_do_not_count():
     words = ("--lecture", 4, "--algorithm", "RicartAgrawala", "--devices", 16, "--load", "high")
     found = tree(*words, "--seeds", 4, "--measures", "messages_per_entry,messages/entries")
     (row,) = found["rows"]
-    assert row["messages_per_entry"]["mean"] == pytest.approx(30, abs=0.5)
+    assert row["messages_per_entry"]["mean"] == 30
     assert row["messages/entries"]["mean"] > 34
+
+
+def test_in_a_run_that_ends_all_messages_count_for_its_entries():
+    words = (
+        "--lecture",
+        14,
+        "--algorithm",
+        "MonitorDevice",
+        "--exercises",
+        ROOT / "tests/solutions",
+    )
+    found = tree(*words, "--seeds", 1, "--measures", "messages_per_entry,messages/entries")
+    (row,) = found["rows"]
+    assert row["messages_per_entry"] == row["messages/entries"] is not None
 
 
 def test_runs_without_a_value_are_counted(program):
