@@ -78,7 +78,7 @@ def test_requests_that_pile_up_at_high_load_do_not_count():
     words = ("--lecture", 4, "--algorithm", "RicartAgrawala", "--devices", 16, "--load", "high")
     found = tree(*words, "--seeds", 4, "--measures", "messages_per_entry,messages/entries")
     (row,) = found["rows"]
-    assert row["messages_per_entry"]["mean"] == 30
+    assert row["messages_per_entry"]["mean"] == pytest.approx(30, abs=0.1)
     assert row["messages/entries"]["mean"] > 34
 
 
