@@ -35,13 +35,16 @@ def _least_messages(devices: int) -> int:
 
 
 _GOSSIP = ("all_secrets_known", "no_secret_invented", "termination")
+_FEWEST = {"messages": "2n - 2"}
 
 LECTURE = Lecture(
     "Gossip",
     algorithms={
-        "ImprovedGossip": Algorithm((*_GOSSIP, "message_budget")),
+        "ImprovedGossip": Algorithm((*_GOSSIP, "message_budget"), laws=_FEWEST),
         "RingGossip": Algorithm((*_GOSSIP, "neighbors_only")),
-        "ImprovedRingGossip": Algorithm((*_GOSSIP, "neighbors_only", "message_budget")),
+        "ImprovedRingGossip": Algorithm(
+            (*_GOSSIP, "neighbors_only", "message_budget"), laws=_FEWEST
+        ),
     },
     promises=_GOSSIP,
     survives=("delay",),

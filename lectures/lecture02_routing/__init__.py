@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from emulators.course import Algorithm, Assumptions, Lecture, Limits, Measure, MeasuredRun
 from lectures.lecture02_routing.picture import PICTURE
 
 if TYPE_CHECKING:
@@ -31,6 +31,12 @@ def _after_a_failure() -> Sequence[Declared]:
     return (plain(ShortestRoutes, links_in_use, True),)
 
 
+def _rounds_to_settle(run: MeasuredRun) -> float | None:
+    from lectures.lecture02_routing.measures import rounds_to_settle
+
+    return rounds_to_settle(run)
+
+
 # Any delay is allowed. Long ones in a run that goes on to its end show who stops too soon.
 _RINGS = Assumptions(longest_delay=20.0, devices=(3, 8))
 
@@ -52,4 +58,5 @@ LECTURE = Lecture(
     properties=_properties,
     reads=("neighbors", "routing_table", "routing_table_complete", "RipMessage", "RoutableMessage"),
     picture=PICTURE,
+    measures={"rounds_to_settle": Measure(_rounds_to_settle, "rounds until no table changes")},
 )

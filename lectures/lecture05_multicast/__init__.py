@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from emulators.course import Algorithm, Assumptions, Lecture, Limits, Measure, MeasuredRun
 from lectures.lecture05_multicast.picture import PICTURE
 
 if TYPE_CHECKING:
@@ -29,6 +29,18 @@ def _in_groups() -> Sequence[Declared]:
     return (plain(Agreement, CONTENTS, ADDRESSED),)
 
 
+def _messages_per_content(run: MeasuredRun) -> float | None:
+    from emulators.check.reliable_multicast import Multicast
+
+    contents = run.judge.times.total() if isinstance(run.judge, Multicast) else 0
+    return run.statistics.sent / contents if contents else None
+
+
+def _costs(messages: str) -> dict[str, str]:
+    """Return the law for a content. Those still on their way at the end have cost less."""
+    return {"messages_per_content": f"about {messages}"}
+
+
 _ONCE = ("integrity", "validity", "agreement")
 _FEW_CONTENTS = Assumptions(
     devices=(2, 4),
@@ -45,15 +57,16 @@ LECTURE = Lecture(
         "ReliableMulticast": Algorithm(
             survives=("delay", "crash"),
             assumes=_FEW_CONTENTS._replace(most_crashes=lambda devices: devices - 1),
+            laws=_costs("n²"),
         ),
         "ReliableIPMulticast": Algorithm(  # only a later content shows that one is lost
             (*_ONCE, "fifo"), assumes=_FEW_CONTENTS._replace(constants={"PAUSE": (0.2,)})
         ),
-        "TOSEQMulticast": Algorithm((*_ONCE, "total_order")),
+        "TOSEQMulticast": Algorithm((*_ONCE, "total_order"), laws=_costs("2n")),
         "FifoTOSEQMulticast": Algorithm((*_ONCE, "fifo", "causal", "total_order")),
         "ReliableFifoTOSEQMulticast": Algorithm((*_ONCE, "fifo", "total_order")),
-        "ISISMulticast": Algorithm((*_ONCE, "total_order")),
-        "COMulticast": Algorithm((*_ONCE, "fifo", "causal")),
+        "ISISMulticast": Algorithm((*_ONCE, "total_order"), laws=_costs("3n")),
+        "COMulticast": Algorithm((*_ONCE, "fifo", "causal"), laws=_costs("n")),
         "FifoGroupMulticast": _IN_GROUPS,
         "FifoOverlapMulticast": _IN_GROUPS._replace(promises=(*_ONCE, "fifo")),
     },
@@ -65,4 +78,5 @@ LECTURE = Lecture(
     properties=_properties,
     reads=("send", "deliver", "CONTENTS"),
     picture=PICTURE,
+    measures={"messages_per_content": Measure(_messages_per_content, checks="integrity")},
 )

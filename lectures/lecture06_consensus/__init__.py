@@ -95,7 +95,7 @@ LECTURE = Lecture(
             properties=_of_generals,
             assumes=Assumptions(_traitor_or_all, most_liars=1, devices=(4, 7)),
         ),
-        "King": _KING,
+        "King": _KING._replace(laws={"messages": "at most ⌈n/4⌉(n² + n)"}),
         "ByzantineKing": _FAULTY_KING,
         "SlowKing": _FAULTY_KING,
         "AsyncKing": _without_rounds(_KING),

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from emulators.course import Algorithm, Assumptions, Lecture, Limits, Measure, MeasuredRun
 from lectures.lecture10_blockchain import signatures  # noqa: F401  (so that students get it)
 from lectures.lecture10_blockchain.picture import PICTURE
 
@@ -24,6 +24,12 @@ def _requires(devices: int, module: ModuleType) -> str:
     if devices % 2 == 0:
         return ""
     return "needs an even number of devices: every client has a miner of its own"
+
+
+def _forks(run: MeasuredRun) -> int | None:
+    from lectures.lecture10_blockchain.measures import forks
+
+    return forks(run)
 
 
 _FORKS = Assumptions(
@@ -65,4 +71,5 @@ LECTURE = Lecture(
         *("BlockchainAttacker", "FRACTION_OF_ATTACKERS", "TRANSACTIONS_PER_CLIENT"),
     ),
     picture=PICTURE,
+    measures={"forks": Measure(_forks)},
 )

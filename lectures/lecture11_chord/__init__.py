@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from emulators.course import Algorithm, Assumptions, Lecture, Limits, Measure, MeasuredRun
 from emulators.usage_error import UsageError
 from lectures.lecture11_chord.picture import PICTURE
 
@@ -36,9 +36,21 @@ def _requires(devices: int, module: ModuleType) -> str:
     return "needs at least 4 devices: a client, one that joins, two nodes of the ring"
 
 
+def _hops(run: MeasuredRun) -> float | None:
+    from lectures.lecture11_chord.properties import FewHops
+
+    return run.judge.hops_of_a_get() if isinstance(run.judge, FewHops) else None
+
+
 LECTURE = Lecture(
     "Chord",
-    algorithms={"ChordNetwork": Algorithm(roles=("ChordNode", "ChordClient"), requires=_requires)},
+    algorithms={
+        "ChordNetwork": Algorithm(
+            roles=("ChordNode", "ChordClient"),
+            requires=_requires,
+            laws={"hops": "at most log n"},
+        ),
+    },
     promises=("keys_at_owners", "right_ring", "few_hops", "data_found", "termination"),
     survives=("delay",),
     assumes=Assumptions(
@@ -55,4 +67,5 @@ LECTURE = Lecture(
         *("PutMessage", "GetReqMessage", "GetRspMessage", "StartJoinMessage", "JoinDoneMessage"),
     ),
     picture=PICTURE,
+    measures={"hops": Measure(_hops, "hops of a GET between nodes", checks="few_hops")},
 )

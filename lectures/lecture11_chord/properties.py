@@ -331,6 +331,12 @@ class FewHops(Chord):
         self._originals: dict[int, int] = {}
         self._requests = 0
         self._most = 0
+        self._hops_of_gets: dict[int, int] = {}  # by the number of the client's message
+
+    def hops_of_a_get(self) -> float | None:
+        """Return the mean hops of the GETs. A PUT may go on later, when a node hands data over."""
+        hops = self._hops_of_gets.values()
+        return sum(hops) / len(hops) if hops else None
 
     def looked_at(self) -> str:
         """Return how many requests there were, and how long the longest way was."""
@@ -352,6 +358,8 @@ class FewHops(Chord):
         self._flying[event[3][1]] = way
         self._requests += len(way) == 1
         self._most = max(self._most, len(way) - 1)
+        if request[0] == "GetReqMessage":
+            self._hops_of_gets[way[0][3][1]] = len(way) - 1
         if len(way) - 1 > self._bits:
             self._report(request, event[3][3], way)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from emulators.course import Algorithm, Assumptions, Lecture, Limits
+from emulators.course import Algorithm, Assumptions, Lecture, Limits, Measure, MeasuredRun
 from lectures.lecture18_raft.picture import PICTURE
 
 if TYPE_CHECKING:
@@ -30,6 +30,18 @@ def _properties() -> Sequence[Declared]:
         progress.FewMessages,
         progress.ShortLogs,
     )
+
+
+def _election_time(run: MeasuredRun) -> float | None:
+    from lectures.lecture18_raft.measures import election_time
+
+    return election_time(run)
+
+
+def _election_terms(run: MeasuredRun) -> int | None:
+    from lectures.lecture18_raft.measures import election_terms
+
+    return election_terms(run)
 
 
 # A broken rule is named before the damage that it does.
@@ -66,4 +78,8 @@ LECTURE = Lecture(
         *("PROPOSERS", "COMMANDS", "CLIENTS", "OPERATIONS"),
     ),
     picture=PICTURE,
+    measures={
+        "election_time": Measure(_election_time, "time until the first leader (s)"),
+        "election_terms": Measure(_election_terms, "term of the first leader"),
+    },
 )
