@@ -70,14 +70,16 @@ def draw(sweep: Sweep) -> None:
 
 
 def compact(svg: str) -> str:
-    """Return a figure without metadata, names of groups and indents, and with shorter numbers."""
+    """Return a figure without what does not show: metadata, indents, spare fonts and digits."""
     svg = re.sub(r'<metadata>.*?</metadata>|<!DOCTYPE.*?>|(?<=<g) id="[^"]*"', "", svg, flags=re.S)
     svg = re.sub(r"<[^?>][^>]*>", _compact_tag, svg)
     return re.sub(r">\s+<", ">\n<", svg)
 
 
 def _compact_tag(tag: re.Match[str]) -> str:
-    return re.sub(r"(\.\d\d)\d+", r"\1", " ".join(tag[0].split()))
+    text = re.sub(r' transform="rotate\(-0 [^"]*"', "", " ".join(tag[0].split()))
+    text = re.sub(r"(?<='DejaVu Sans', )[^;]*?(?=sans-serif)", "", text)
+    return re.sub(r"(\.\d\d)\d+", r"\1", text)
 
 
 if __name__ == "__main__":
