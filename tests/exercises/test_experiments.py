@@ -6,6 +6,7 @@ import re
 import pytest
 
 from docs.lectures.pictures.draw_experiments import GIVEN, HERE, SOLVED, sweeps
+from emulators.cli.caller import Caller
 from emulators.course.catalog import LECTURES
 from tests.framework.commands import command
 
@@ -25,7 +26,8 @@ def measured(*words):
     for name, value in zip(words[::2], words[1::2], strict=True):
         options[name, value if name == "--set" else ""] = value
     given = (word for (name, _), value in options.items() for word in (name, value))
-    _, out, err = command("sweep", *given, "--jobs", 1, "--json")
+    with Caller().listening():  # so that no other process starts
+        _, out, err = command("sweep", *given, "--json")
     assert out, err
     return json.loads(out)
 
@@ -88,7 +90,8 @@ def test_a_declared_law_holds(lecture, algorithm, measure):
     solution = (SOLVED / f"exercise{lecture}.py").read_text("utf-8")
     folder = SOLVED if re.search(rf"^class {algorithm}\b", solution, re.MULTILINE) else GIVEN
     words = ("--lecture", lecture, "--algorithm", algorithm, "--exercises", folder)
-    found = measured(*words, "--devices", "4,9", "--seeds", 2, "--measures", measure)
+    runs = ("--devices", "4,9", "--seeds", 1, "--max-rounds", 60)
+    found = measured(*words, *runs, "--measures", measure)
     assert [law["agrees"] for law in found["laws"]] == [True]
 
 

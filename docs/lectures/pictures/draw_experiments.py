@@ -71,7 +71,7 @@ def draw(sweep: Sweep) -> None:
 
 def compact(svg: str) -> str:
     """Return a figure without what does not show: metadata, indents, spare fonts and digits."""
-    svg = re.sub(r'<metadata>.*?</metadata>|<!DOCTYPE.*?>|(?<=<g) id="[^"]*"', "", svg, flags=re.S)
+    svg = re.sub(r'(?s)<metadata>.*?</metadata>|<!DOCTYPE.*?>|(?<=<g) id="[^"]*"', "", svg)
     svg = re.sub(r"<[^?>][^>]*>", _compact_tag, svg)
     return re.sub(r">\s+<", ">\n<", svg)
 
