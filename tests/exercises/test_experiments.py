@@ -90,7 +90,7 @@ def test_a_declared_law_holds(lecture, algorithm, measure):
     solution = (SOLVED / f"exercise{lecture}.py").read_text("utf-8")
     folder = SOLVED if re.search(rf"^class {algorithm}\b", solution, re.MULTILINE) else GIVEN
     words = ("--lecture", lecture, "--algorithm", algorithm, "--exercises", folder)
-    runs = ("--devices", "4,9", "--seeds", 1, "--max-rounds", 60)
+    runs = ("--devices", "4,9", "--seeds", 1, *(("--max-rounds", 60) if lecture == 5 else ()))
     found = measured(*words, *runs, "--measures", measure)
     assert [law["agrees"] for law in found["laws"]] == [True]
 
