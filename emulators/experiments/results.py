@@ -99,6 +99,12 @@ class Row:
             for sample in samples
         ]
 
+    def lacking(self, measure: str) -> int:
+        """Return how many runs have not failed, and yet lack a measure that other runs have."""
+        values = zip(self.samples.values(), self.values(measure), strict=True)
+        lacks = [value is None for sample, value in values if not sample.failure]
+        return 0 if all(lacks) else sum(lacks)
+
     def summary(self, measure: str) -> Summary | None:
         """Return the summary of a measure, or None if no run has it."""
         values = [value for value in self.values(measure) if value is not None]
@@ -222,8 +228,12 @@ class Results:
 
     @cached_property
     def curves(self) -> list[Curve]:
-        """All curves that have a point, measure by measure."""
-        others = [name for name in self.plan.varied if name != self.plan.axis]
+        """The curves of the figure."""
+        return self.curves_along(self.plan.axis)
+
+    def curves_along(self, axis: str) -> list[Curve]:
+        """Return all curves along an option that have a point, measure by measure."""
+        others = [name for name in self.plan.varied if name != axis]
         groups: dict[str, list[Row]] = {}
         for row in self.rows:
             groups.setdefault(name_of(row.point, others), []).append(row)
@@ -231,7 +241,7 @@ class Results:
             curve
             for measure in (*self.measures, *self.properties)
             for name, rows in groups.items()
-            if (curve := Curve(name, measure, self.plan.axis, rows)).measured
+            if (curve := Curve(name, measure, axis, rows)).measured
         ]
 
     @property
