@@ -53,7 +53,7 @@ _SAFE = Algorithm(
 LECTURE = Lecture(
     "A distributed monitor",
     algorithms={
-        "MonitorDevice": Algorithm(laws={"messages_per_entry": "at most n"}),
+        "MonitorDevice": Algorithm(laws={"messages/entries": "at most n"}),
         "BoundedBuffer": Algorithm(properties=_of_buffer),
         "SafeMonitorDevice": _SAFE,
         "SafeBoundedBuffer": _SAFE._replace(  # the others wait for the items of one that crashes
