@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from itertools import permutations
 from typing import NamedTuple
 
 import numpy as np
@@ -11,9 +12,12 @@ from scipy import optimize
 from emulators.experiments import formulas
 from emulators.experiments.curves import (
     CONSTANT,
+    FAR,
     FASTER,
     GROWTHS,
+    HIGHER_TERMS,
     LAWS,
+    LIKE,
     LINEAR,
     LOWER_TERMS,
     PLAIN,
@@ -25,25 +29,31 @@ from emulators.experiments.curves import (
     family,
     lower_term,
 )
-from emulators.experiments.sample import Curve, Sample, closest
+from emulators.experiments.sample import TINY, Curve, Sample, closest
 
 FEWEST_SIZES = 5
 """With fewer, a curve of three parameters fits nearly anything."""
 NARROWEST = 3
 """The least ratio of largest to smallest size: from 17 to 32, ⌈log₂ n⌉ is a constant."""
-REJECTED = 0.002
+REJECTED = 0.0005
 """The p-value below which a rival is ruled out."""
-SUSPECT = 0.02
+SUSPECT = 0.01
 """The p-value below which a better curve keeps a law from being named."""
+TREND = 0.025
+"""The p-value below which growth, however small, keeps a constant from being named."""
 REFUTED = 1e-5
 """The p-value below which a decoy shows that a law does not fit."""
-FLAT = 0.2
+FLAT = 0.15
 """A constant is named if growth by this share of its level is ruled out."""
 RIPPLE = 0.25
 """Residuals beyond the noise may be this share of a law's growth, or of a constant's level."""
+BEYOND = 2.2
+"""Up to this power, a curve may be n² less some lower terms."""
+PERFECT = 1e-4
+"""The share of a mean by which a power between the laws may miss it, if it is to refute them."""
 FURTHEST = 100
 """Advice goes up to so many times the largest size."""
-MARGIN = 1.7
+MARGIN = 1.15
 """Advice aims at so many times the gap that just rules a rival out, so that it mostly does."""
 
 
@@ -78,25 +88,24 @@ def _fit(sizes: Array, runs: Array) -> Fit:
         size = _round_sizes(2 * NARROWEST * sizes[0])[0]
         advice = f"{FEWEST_SIZES} sizes or more, " * (len(sizes) < FEWEST_SIZES) + f"up to {size}"
         return _open(f"from # = {sizes[0]:.0f} to {sizes[-1]:.0f}: measure {advice}", LAWS)
-    unit = float(np.nanmax(np.abs(runs))) or 1.0
-    sample = Sample(sizes, runs / unit)
-    formula = formulas.exact(sizes, sample.means)
+    sample = Sample(sizes, runs)
+    formula = formulas.exact(sizes, sample.means, sample.grain)
     # Means of whole numbers that vary can be on a line by luck, but hardly at many sizes.
     if formula and not (sample.noisy and len(sizes) < len(formula) + FEWEST_SIZES):
-        return _exact_fit(formula, sample, unit)
-    return too_few if len(sizes) < FEWEST_SIZES else _noisy_fit(sample, unit)
+        return _exact_fit(formula, sample)
+    return too_few if len(sizes) < FEWEST_SIZES else _noisy_fit(sample)
 
 
-def _exact_fit(formula: formulas.Formula, sample: Sample, unit: float) -> Fit:
+def _exact_fit(formula: formulas.Formula, sample: Sample) -> Fit:
     factor, term = formula[0]
     if factor < 0 and term.law != CONSTANT:
         return _lawless("it falls" if sample.means[-1] < sample.means.max() else "it levels off")
     if term.law > QUADRATIC:
         return _lawless(FASTER)
-    return _named(formula, sample, unit, exactly=not sample.noisy)
+    return _named(formula, sample, exactly=not sample.noisy)
 
 
-def _noisy_fit(sample: Sample, unit: float) -> Fit:
+def _noisy_fit(sample: Sample) -> Fit:
     sizes = sample.sizes
     curves = [sample.fitted(family(law, sizes)) for law in LAWS]
     others = [(decoy, sample.fitted([decoy.curve])) for decoy in [*decoys(sizes), _power(sample)]]
@@ -104,28 +113,52 @@ def _noisy_fit(sample: Sample, unit: float) -> Fit:
     verdict = _refutation(sample, curves[law], others)
     if verdict:
         return _lawless(verdict)
-    if min(sample.chance(sample.fitted([term.at(sizes)]), []) for term in PLAIN[1:]) > SUSPECT:
-        return _flat_fit(sample, unit)
+    trend = min(sample.chance(sample.fitted([term.at(sizes)]), []) for term in PLAIN[1:])
+    closest_decoy = min((curve for _, curve in others), key=lambda curve: curve.misfit)
+    if trend > TREND and sample.chance(closest_decoy, []) > REFUTED:
+        return _flat_fit(sample, curves[law])
     best = curves[law]
     rivals = {other: _rival(other, law, sizes) for other in LAWS if other != law}
     chances = {other: sample.chance(best, rival) for other, rival in rivals.items()}
-    left = sorted((o for o in chances if chances[o] > REJECTED), key=lambda o: -chances[o])
+    left = [other for other in chances if chances[other] > REJECTED]
     if left:
-        pair = " from ".join(SYMBOLS[each] for each in sorted((law, left[0])))
-        return _open(f"{pair}: {_advice(sample, law, best, left)}", [law, *left])
-    further = f"measure up to {_round_sizes(4 * sizes[-1])[0]}"
+        likeliest = max(left, key=lambda other: chances[other])
+        pair = " from ".join(SYMBOLS[each] for each in sorted((law, likeliest)))
+        possible = {each: curves[each] for each in (law, *left)}
+        return _open(f"{pair}: {_advice(sample, possible)}", possible)
+    objection, laws = _objection(sample, law, best, others)
+    if objection:
+        return _open(f"{SYMBOLS[law]} from {objection}: {_further(sample)}", laws)
+    return _named(_approximation(sample, law, best), sample, exactly=False)
+
+
+def _objection(
+    sample: Sample, law: int, best: Curve, others: Sequence[tuple[Decoy, Curve]]
+) -> tuple[str, Sequence[int]]:
+    """Return what else the only law left may be, if anything, and the laws that this allows."""
+    sizes = sample.sizes
     own = family(law, sizes)
-    for higher in LAWS[law + 1 :]:
-        if sample.chance(sample.fitted([*own, PLAIN[higher].at(sizes)]), own) < SUSPECT / 2:
-            return _open(f"{SYMBOLS[law]} from {SYMBOLS[higher]}: {further}", LAWS[law:])
-    for decoy, curve in sorted(others, key=lambda other: other[1].misfit):
+    lower = [1 / sizes, *(term.at(sizes) for term in PLAIN[1:law])]
+    amendments = (sample.fitted([*own, curve, -curve]) for curve in lower)
+    amended = min(amendments, key=lambda curve: curve.misfit)
+
+    def beats(curves: list[Array]) -> bool:
+        """Say whether curves fit better than the law, and a lower term is not the reason."""
+        curve = sample.fitted(curves)
         better = curve.misfit < best.misfit and sample.chance(curve, own) < SUSPECT
-        if better or (decoy.far and sample.chance(best, [decoy.curve]) > SUSPECT):
-            near = LAWS[max(law - 1, 0) : law + 2] if better else [law]
-            return _open(f"{SYMBOLS[law]} from {decoy.symbol}: {further}", near)
+        return better and sample.chance(amended, curves) > FAR
+
+    for term in PLAIN[law + 1 :] or HIGHER_TERMS:
+        if beats([*own, term.at(sizes)]):
+            return term.text.replace("₂", ""), LAWS[law:]
+    for decoy, _ in sorted(others, key=lambda other: other[1].misfit):
+        if beats([decoy.curve]):
+            return decoy.symbol, LAWS[law - 1 : law + 2]
+        if decoy.level < 1 and sample.chance(best, [decoy.curve]) > decoy.level:
+            return decoy.symbol, [law]
     if _ripples(sample, best, float(np.ptp(best.values / sample.weights)) / 2):
-        return _open(f"{SYMBOLS[law]} from an irregular curve: {further}", LAWS)
-    return _named(_approximation(sample, law), sample, unit, exactly=False)
+        return "an irregular curve", LAWS
+    return "", [law]
 
 
 def _rival(law: int, favourite: int, sizes: Array) -> list[Array]:
@@ -142,7 +175,7 @@ def _power(sample: Sample) -> Decoy:
     if power < 0:
         return Decoy("a curve that levels off", "it levels off", -(sizes**power))
     symbol = f"#^{power:.2f}".rstrip("0").rstrip(".")
-    return Decoy(symbol, FASTER if power > 2 else f"it grows like {symbol}", sizes**power)
+    return Decoy(symbol, FASTER if power > BEYOND else f"{LIKE} {symbol}", sizes**power)
 
 
 def _refutation(sample: Sample, best: Curve, others: Sequence[tuple[Decoy, Curve]]) -> str:
@@ -154,19 +187,19 @@ def _refutation(sample: Sample, best: Curve, others: Sequence[tuple[Decoy, Curve
         return "it falls"
     decoy, curve = min(others, key=lambda other: other[1].misfit)
     # A sum of two laws looks like a power between them, so such a power has to fit exactly.
-    between = decoy.verdict.startswith("it grows like")
-    if between and curve.misfit > 1e-9 * sample.fitted([]).misfit:
+    perfect = np.allclose(curve.values, sample.target, rtol=PERFECT, atol=TINY)
+    if decoy.verdict.startswith(LIKE) and not perfect:
         return ""
     chances = (sample.chance(curve, _rival(law, CONSTANT, sizes)) for law in LAWS)
     return decoy.verdict if all(chance < REFUTED for chance in chances) else ""
 
 
-def _flat_fit(sample: Sample, unit: float) -> Fit:
+def _flat_fit(sample: Sample, best: Curve) -> Fit:
     """Judge means that show no growth."""
     flat = sample.fitted([])
     level = float(flat.values[0] / sample.weights[0])
     if _ripples(sample, flat, abs(level)):
-        if not (sample.repeated and sample.misfits(flat, REFUTED)):
+        if not (sample.repeated and sample.misfits(best, REFUTED) and not sample.correlated):
             return _open("a constant from an irregular curve: take more seeds", LAWS)
         return _lawless("it goes up and down")
     left = []
@@ -175,13 +208,13 @@ def _flat_fit(sample: Sample, unit: float) -> Fit:
         rise = closest(curve / np.ptp(curve) * sample.weights, [], sample.weights).residuals
         length = float(np.linalg.norm(rise))
         distance = FLAT * abs(level) * length - abs(rise @ sample.target) / length
-        if sample.tail(distance, rise / length, flat) > REJECTED:
+        if sample.tail(distance, rise / length, flat) > SUSPECT:
             left.append(law)
     if left:
-        return _open(f"a constant from {SYMBOLS[left[0]]}: take more seeds", [CONSTANT, *left])
-    if sample.chance(sample.fitted([1 / sample.sizes]), []) < SUSPECT / 2:
-        return _open("a constant from a curve that falls: take more seeds", [CONSTANT])
-    return _named([(level, PLAIN[CONSTANT])], sample, unit, exactly=False)
+        return _open(f"a constant from {SYMBOLS[left[0]]}: {_more(sample)}", [CONSTANT, *left])
+    if sample.chance(sample.fitted([1 / sample.sizes]), []) < SUSPECT:
+        return _open(f"a constant from a curve that falls: {_more(sample)}", [CONSTANT])
+    return _named([(level, PLAIN[CONSTANT])], sample, exactly=False)
 
 
 def _ripples(sample: Sample, curve: Curve, scale: float) -> bool:
@@ -190,11 +223,10 @@ def _ripples(sample: Sample, curve: Curve, scale: float) -> bool:
     return sample.misfits(curve) and bool(spread > RIPPLE * scale)
 
 
-def _approximation(sample: Sample, law: int) -> formulas.Formula:
+def _approximation(sample: Sample, law: int, best: Curve) -> formulas.Formula:
     """Return the formula of a law with only those lower terms that are significant."""
     sizes = sample.sizes
     terms = [PLAIN[law], *([lower_term(law)] if law in LOWER_TERMS else []), PLAIN[CONSTANT]]
-    best = sample.fitted(family(law, sizes))
     while True:
         inverse = np.linalg.pinv(np.array([term.at(sizes) * sample.weights for term in terms]).T)
         factors = inverse @ sample.target
@@ -202,30 +234,47 @@ def _approximation(sample: Sample, law: int) -> formulas.Formula:
             sample.tail(float(abs(row @ sample.target)), row, best)
             for row in inverse[1:] / np.linalg.norm(inverse[1:], axis=1, keepdims=True)
         ]
-        if max(chances, default=0) < SUSPECT / 2:
+        if max(chances, default=0) < SUSPECT:
             return list(zip(factors.tolist(), terms, strict=True))
         del terms[1 + int(np.argmax(chances))]
 
 
-def _advice(sample: Sample, law: int, best: Curve, rivals: Sequence[int]) -> str:
-    """Return up to which size as many sizes as now would rule the rivals out, if any would."""
-    sizes = sample.sizes
-    if CONSTANT in rivals:
-        return "take more seeds"
-    gap = sample.gap(best, _rival(rivals[0], law, sizes))
-    direction = gap / (np.linalg.norm(gap) or 1)
-    offset = (best.values / sample.weights - best.factors @ family(law, sizes))[0]
-    for size in _round_sizes(2 * sizes[-1]):
-        if size > FURTHEST * sizes[-1]:
-            break
-        stretch = np.log(size / sizes[0]) / np.log(sizes[-1] / sizes[0])
-        wider = np.round(sizes[0] * (sizes / sizes[0]) ** stretch)
-        weights = sample.weights * (sizes / wider) ** (sample.power / 2)
-        values = (offset + best.factors @ family(law, wider, sizes)) * weights
-        misfit = min(closest(values, _rival(rival, law, wider), weights).misfit for rival in rivals)
-        if sample.tail(np.sqrt(misfit) / MARGIN, direction, best) < REJECTED:
+def _advice(sample: Sample, curves: dict[int, Curve]) -> str:
+    """Return up to which size to measure so that one of these laws is left, whichever holds."""
+    if CONSTANT in curves:
+        return _more(sample)
+    for size in _round_sizes(2 * sample.sizes[-1]):
+        if size <= FURTHEST * sample.sizes[-1] and all(
+            _settles(sample, size, law, curves[law], rival)
+            for law, rival in permutations(curves, 2)
+        ):
             return f"measure up to {size}"
-    return "take more seeds"
+    return _more(sample)
+
+
+def _settles(sample: Sample, size: int, law: int, curve: Curve, rival: int) -> bool:
+    """Say whether as many sizes as now, up to this one, would tell a curve from a rival law."""
+    sizes = sample.sizes
+    spaced = np.linspace if np.median(sizes) > sizes[-1] / 3 else np.geomspace
+    wider = spaced(sizes[0], size, len(sizes)).round()
+    old = curve.values / sample.weights
+    new = old + curve.factors @ np.subtract(family(law, wider, sizes), family(law, sizes))
+    # The noise keeps its share of the values; the floor is for a curve that passes through zero.
+    floor = np.abs(old).max() / FURTHEST
+    weights = sample.weights * (np.abs(old) + floor) / (np.abs(new) + floor)
+    distance = np.sqrt(closest(new * weights, _rival(rival, law, wider), weights).misfit)
+    gap = sample.gap(curve, _rival(rival, law, sizes))
+    return sample.tail(distance / MARGIN, gap / np.linalg.norm(gap), curve) < REJECTED
+
+
+def _more(sample: Sample) -> str:
+    """Return the advice to take more seeds, unless all seeds agree."""
+    return _further(sample) if sample.repeated and not sample.noisy else "take more seeds"
+
+
+def _further(sample: Sample) -> str:
+    """Return the advice to go on to larger sizes, where nothing tells how far."""
+    return f"measure up to {_round_sizes(4 * sample.sizes[-1])[0]}"
 
 
 def _round_sizes(least: float) -> list[int]:
@@ -235,9 +284,9 @@ def _round_sizes(least: float) -> list[int]:
     return [size for size in sizes if size >= least]
 
 
-def _named(formula: formulas.Formula, sample: Sample, unit: float, *, exactly: bool) -> Fit:
+def _named(formula: formulas.Formula, sample: Sample, *, exactly: bool) -> Fit:
     growth = GROWTHS[formula[0][1].law]
-    text = formulas.written(formula, unit, sample.sizes, exactly=exactly)
+    text = formulas.written(formula, sample.unit, sample.sizes, exactly=exactly)
     return Fit(growth, text, "", (growth,))
 
 

@@ -8,7 +8,19 @@ from itertools import combinations
 
 import numpy as np
 
-from emulators.experiments.curves import CONSTANT, LINEAR, PLAIN, QUADRATIC, TERMS, Array, Term
+from emulators.experiments.curves import (
+    CONSTANT,
+    HIGHER_TERMS,
+    LINEAR,
+    LOGARITHMIC,
+    N_LOG_N,
+    PLAIN,
+    QUADRATIC,
+    RARE_TERMS,
+    TERMS,
+    Array,
+    Term,
+)
 
 Formula = list[tuple[float, Term]]
 """A sum of multiples of terms, the leading one first."""
@@ -21,18 +33,24 @@ SPARE = 2
 """How many more sizes than parameters make an exact fit more than luck; a step needs one more."""
 LEVELS = 3
 """How many levels tell a staircase from a jump."""
+EVIDENCE = 40
+"""The least spare sizes times squared height of a staircase: 2, 3, 3, 4, 4 is ⌈√n⌉ by luck."""
 DENOMINATOR = 1000
 """The largest denominator of a coefficient that is written exactly."""
 
-POWERS = (Term(QUADRATIC + 1, "#⁴", lambda n: n**4), Term(QUADRATIC + 1, "#³", lambda n: n**3))
 
+def exact(sizes: Array, values: Array, grain: float) -> Formula:
+    """Return the shortest formula that gives the values; nothing if none does or two laws do.
 
-def exact(sizes: Array, values: Array) -> Formula:
-    """Return the shortest formula that gives the values; nothing if none does or two laws do."""
+    The values differ by multiples of the grain, which is 0 if they are not whole numbers.
+    """
+    height = float(np.ptp(values)) / grain if grain else np.inf
     tolerance = EXACT * np.ptp(values) + ROUNDING * np.abs(values).max()
-    columns = {term: term.at(sizes) for term in (*POWERS, *TERMS, PLAIN[CONSTANT])}
+    columns = {
+        term: term.at(sizes) for term in (*HIGHER_TERMS, *TERMS, *RARE_TERMS, PLAIN[CONSTANT])
+    }
     for group in _shapes():
-        shapes = [(*shape, PLAIN[CONSTANT]) for shape in group if _testable(shape, columns)]
+        shapes = [(*shape, PLAIN[CONSTANT]) for shape in group if _testable(shape, columns, height)]
         if not shapes:
             continue
         tables = np.array([[columns[term] for term in shape] for shape in shapes])
@@ -43,7 +61,7 @@ def exact(sizes: Array, values: Array) -> Formula:
             list(zip(factors[index].tolist(), shapes[index], strict=True))
             for index in np.flatnonzero(errors <= tolerance)
         ]
-        found = [formula for formula in found if not _cancels(formula)]
+        found = [formula for formula in found if not _cancels(formula, values)]
         if found:
             return found[0] if len({formula[0][1].law for formula in found}) == 1 else []
     return []
@@ -52,32 +70,36 @@ def exact(sizes: Array, values: Array) -> Formula:
 def _shapes() -> Iterator[list[tuple[Term, ...]]]:
     """Yield the terms that a formula may have beside its constant, the simplest kinds first."""
     yield [()]
-    for terms in (PLAIN[1:], TERMS):
+    terms: Sequence[Term]
+    for terms in (PLAIN[1:], TERMS + RARE_TERMS):
         yield [(term,) for term in terms]
     for terms in (PLAIN[1:], TERMS):
         yield [tuple(sorted(pair, key=lambda term: -term.law)) for pair in combinations(terms, 2)]
-    yield [(POWERS[1], PLAIN[QUADRATIC], PLAIN[LINEAR])]
-    yield [(*POWERS, PLAIN[QUADRATIC], PLAIN[LINEAR])]
+    yield [(term, PLAIN[QUADRATIC], PLAIN[LINEAR]) for term in HIGHER_TERMS]
+    yield [(PLAIN[N_LOG_N], PLAIN[LINEAR], PLAIN[LOGARITHMIC])]
 
 
-def _testable(shape: Sequence[Term], columns: dict[Term, Array]) -> bool:
-    """Say whether there are enough sizes for an exact fit of these terms to mean something."""
+def _testable(shape: Sequence[Term], columns: dict[Term, Array], height: float) -> bool:
+    """Say whether an exact fit of these terms would be more than luck."""
     steps = sum(term.stepped for term in shape)
-    return len(columns[PLAIN[CONSTANT]]) >= len(shape) + 1 + SPARE + steps and all(
-        np.count_nonzero(np.diff(columns[term])) + 1 >= LEVELS for term in shape
-    )
+    spare = len(columns[PLAIN[CONSTANT]]) - len(shape) - 1
+    if (steps or len(shape) > 1) and spare * height**2 < EVIDENCE * len(shape) ** 2:
+        return False
+    levels = (np.count_nonzero(np.diff(columns[term])) + 1 for term in shape)
+    return spare >= SPARE + steps and all(count >= LEVELS for count in levels)
 
 
-def _cancels(formula: Formula) -> bool:
-    """Say whether a term of the leading law is subtracted, as in ⌈n/2⌉ - ⌊n/2⌋."""
+def _cancels(formula: Formula, values: Array) -> bool:
+    """Say whether terms only make a saw together, as ⌈n/2⌉ - ⌊n/2⌋ and n - 5⌈√n⌉ do."""
     leading = [factor for factor, term in formula if term.law == formula[0][1].law]
-    return min(leading) < 0 < max(leading)
+    steps = any(term.stepped for _, term in formula)
+    return min(leading) < 0 < max(leading) or (steps and np.diff(values).min() < -ROUNDING)
 
 
 def written(formula: Formula, unit: float, sizes: Array, *, exactly: bool) -> str:
     """Return a formula times a unit: in fractions if it holds exactly with them, else rounded."""
     largest = max(abs(factor) * float(term.at(sizes).max()) for factor, term in formula)
-    parts = []
+    parts: list[tuple[float, Fraction, Term]] = []
     for share, term in formula:
         factor = float(np.nan_to_num(share * unit))
         slack = 100 * ROUNDING * largest / float(term.at(sizes).max()) * unit
