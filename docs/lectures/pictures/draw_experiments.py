@@ -1,7 +1,7 @@
 """Draws the figures of the lectures: python3 docs/lectures/pictures/draw_experiments.py [N …].
 
-Each ``sweep … --plot NAME.svg`` in the text of lecture N gives ``experiment-NN-NAME.svg``. It runs
-the reference solution, unless the text measures classes that are given.
+The first ``sweep … --plot NAME.svg`` in the text of lecture N gives ``experiment-NN.svg``, any
+other ``experiment-NN-NAME.svg``. They run the reference solution, unless the classes are given.
 """
 
 import re
@@ -33,11 +33,13 @@ class Sweep(NamedTuple):
     lecture: int
     words: tuple[str, ...]
     plot: str
+    is_first_figure: bool
 
     @property
     def figure(self) -> Path:
         """The file that the text shows."""
-        return HERE / f"experiment-{self.lecture:02}-{self.plot}"
+        ending = ".svg" if self.is_first_figure else f"-{self.plot}"
+        return HERE / f"experiment-{self.lecture:02}{ending}"
 
     @property
     def exercises(self) -> Path:
@@ -47,7 +49,7 @@ class Sweep(NamedTuple):
 
 def sweeps() -> list[Sweep]:
     """Return the commands `sweep` of all lecture texts."""
-    found = []
+    found: list[Sweep] = []
     for text in sorted(HERE.parent.glob("[0-9][0-9].md")):
         for line in _SWEEP.findall(text.read_text(encoding="utf-8")):
             words, plot = shlex.split(line, comments=True), ""
@@ -55,7 +57,8 @@ def sweeps() -> list[Sweep]:
                 place = words.index("--plot")
                 plot = words[place + 1]
                 del words[place : place + 2]
-            found.append(Sweep(int(text.stem), tuple(words), plot))
+            is_first = not any(one.plot and one.lecture == int(text.stem) for one in found)
+            found.append(Sweep(int(text.stem), tuple(words), plot, is_first))
     return found
 
 
