@@ -7,7 +7,7 @@ from itertools import permutations
 from typing import NamedTuple
 
 import numpy as np
-from scipy import optimize
+from scipy import optimize, special
 
 from emulators.course.laws import GROWTHS
 from emulators.experiments import formulas
@@ -38,8 +38,6 @@ NARROWEST = 3
 """The least ratio of largest to smallest size: from 17 to 32, ⌈log₂ n⌉ is a constant."""
 NARROWEST_OF_POLYNOMIAL = 2
 """The same for an exact line or parabola: n⌈log₂ n⌉ has a step in every such range."""
-FALL = 8
-"""By so many standard errors the means have to fall, if that is to be beyond doubt."""
 REJECTED = 0.0005
 """The p-value below which a rival is ruled out."""
 SUSPECT = 0.01
@@ -112,11 +110,14 @@ def _is_polynomial(formula: formulas.Formula) -> bool:
 
 def _inexact_fit(sample: NoisyMeans) -> Fit:
     """Judge means that have no exact formula: by their noise, and else by their rounding."""
-    if _falls(sample):
+    if _moves(sample, -1):
         if sample.repeated:
             return _lawless("it falls")
         return _open("from one run each, but it seems to fall: take more seeds", [CONSTANT])
     found = _noisy_fit(sample)
+    if SYMBOLS[CONSTANT] in found.doubt and _moves(sample, 1):
+        laws = LAWS[1:] if sample.repeated else LAWS
+        found = _open(f"by which law it rises: {_more(sample)}", laws)
     if found.growth or sample.noisy or not sample.grain:
         return found
     formula = rounded(sample.sizes, sample.means, sample.grain)
@@ -124,13 +125,14 @@ def _inexact_fit(sample: NoisyMeans) -> Fit:
     return _named(formula, sample, exactly=False) if is_possible else found
 
 
-def _falls(sample: NoisyMeans) -> bool:
-    """Say whether no mean rises above the one before, and the last is far below the first."""
+def _moves(sample: NoisyMeans, sign: int) -> bool:
+    """Say whether the means steadily rise (1) or fall (-1), by more than their noise explains."""
     errors = np.sqrt(sample.variances) / sample.weights
-    steps = np.diff(sample.means)
-    is_steady = (steps <= np.hypot(errors[1:], errors[:-1]) + TINY).all()
-    is_large = -steps.sum() > FALL * np.hypot(errors[0], errors[-1])
-    return bool(is_steady and is_large and (steps < -TINY).sum() >= FEWEST_SIZES - 2)
+    steps = sign * np.diff(sample.means)
+    is_steady = (steps >= -np.hypot(errors[1:], errors[:-1]) - TINY).all()
+    distance = steps.sum() / (np.hypot(errors[0], errors[-1]) + TINY)
+    is_large = not sample.noisy or special.stdtr(max(sample.seeds - 1, 1), -distance) < FAR
+    return bool(is_steady and is_large and (steps > TINY).sum() >= FEWEST_SIZES - 2)
 
 
 def _exact_fit(formula: formulas.Formula, sample: NoisyMeans) -> Fit:

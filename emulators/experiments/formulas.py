@@ -36,7 +36,9 @@ LEVELS = 3
 EVIDENCE = 40
 """The least spare sizes times squared height of a staircase: 2, 3, 3, 4, 4 is ⌈√n⌉ by luck."""
 DENOMINATOR = 1000
-"""The largest denominator of a coefficient that is written exactly."""
+"""A coefficient is written exactly as a decimal if its denominator divides this …"""
+HANDY = 12
+"""… and as a fraction if it is no larger than this."""
 
 
 def exact(sizes: Array, values: Array, grain: float) -> Formula:
@@ -107,6 +109,8 @@ def written(formula: Formula, unit: float, sizes: Array, *, exactly: bool) -> st
             whole = abs(factor - round(factor)) <= slack
             fraction = Fraction(factor).limit_denominator(1 if whole else DENOMINATOR)
             exactly = exactly and abs(fraction - factor) <= slack and abs(factor) < 1 / ROUNDING
+            is_handy = fraction.denominator <= HANDY or DENOMINATOR % fraction.denominator == 0
+            exactly = exactly and is_handy
             parts.append((factor, fraction, term))
     text = ""
     for factor, fraction, term in parts:

@@ -12,8 +12,8 @@ def rounds_to_settle(run: MeasuredRun) -> float | None:
     tables: dict[tuple[int | None, int], object] = {}
     last = None
     for event in run.trace.of("send"):
-        if is_a(event.subject, "RipMessage"):
-            link, table = (event.device, event.subject[3]), field(event.subject, "table")
+        if event.envelope is not None and is_a(event.subject, "RipMessage"):
+            link, table = (event.device, event.envelope.destination), field(event.subject, "table")
             if tables.get(link) != table:
                 tables[link], last = table, event.time
     return None if last is None else last / ROUND

@@ -57,7 +57,7 @@ def sweeps() -> list[Sweep]:
                 place = words.index("--plot")
                 plot = words[place + 1]
                 del words[place : place + 2]
-            is_first = not any(one.plot and one.lecture == int(text.stem) for one in found)
+            is_first = not any(other.plot and other.lecture == int(text.stem) for other in found)
             found.append(Sweep(int(text.stem), tuple(words), plot, is_first))
     return found
 
@@ -87,7 +87,7 @@ def _compact_tag(tag: re.Match[str]) -> str:
 
 if __name__ == "__main__":
     lectures = [int(word) for word in sys.argv[1:]]
-    for one in sweeps():
-        if one.plot and (one.lecture in lectures or not lectures):
-            draw(one)
-            print(one.figure.relative_to(PROJECT), end="\n\n")
+    for sweep in sweeps():
+        if sweep.plot and (sweep.lecture in lectures or not lectures):
+            draw(sweep)
+            print(sweep.figure.relative_to(PROJECT), end="\n\n")
