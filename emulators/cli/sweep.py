@@ -50,7 +50,7 @@ def experiment_from(options: argparse.Namespace, axes: Axes, has_files: bool = T
 
     Without `has_files` its classes are in a notebook: only this process can run them.
     """
-    sweep_options.check(options)
+    sweep_options.check(options, axes)
     plan = plan_from(options, axes, has_files)
     if options.plot:
         _check_figure(plan)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import argparse
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -155,15 +155,24 @@ def take_choices(options: argparse.Namespace) -> list[list[Choice]]:
     return found
 
 
-def check(options: argparse.Namespace) -> None:
+def check(options: argparse.Namespace, axes: Iterable[Iterable[Choice]]) -> None:
     """Raise `UsageError` for options that make no sweep, and warn of those without an effect."""
     check_options_of_many(options, "a sweep", _REFUSED, _IGNORED)
     input_limits.at_most(options.jobs or 1, input_limits.PROCESSES, "processes in --jobs")
     if options.cluster:
         warn_of_ignored(options, ["jobs"], "with --cluster")
+    words = (word for axis in axes for choice in axis for word in choice.words)
+    taken = {os.path.realpath(word) for word in words if os.path.isfile(word)}
     for path in filter(None, [*options.plot, options.csv, options.json_file]):
-        folder = next(folder for folder in path.absolute().parents if os.path.exists(folder))
-        if os.path.isdir(path):
-            raise UsageError(f"cannot write {path}: it is a folder")
-        if not folder.is_dir() or not os.access(path if os.path.exists(path) else folder, os.W_OK):
-            raise UsageError(f"cannot write {path}: choose a folder in which you may write")
+        if os.path.realpath(path) in taken or path.suffix == ".py":
+            raise UsageError(f"{path} is a program, or named twice: choose another file to write")
+        taken.add(os.path.realpath(path))
+        _check_writable(path)
+
+
+def _check_writable(path: Path) -> None:
+    folder = next(folder for folder in path.absolute().parents if os.path.exists(folder))
+    if os.path.isdir(path):
+        raise UsageError(f"cannot write {path}: it is a folder")
+    if not folder.is_dir() or not os.access(path if os.path.exists(path) else folder, os.W_OK):
+        raise UsageError(f"cannot write {path}: choose a folder in which you may write")

@@ -65,10 +65,12 @@ def _are_sentences(value: object) -> bool:
     )
 
 
-def _are_laws(value: object) -> bool:
+def _wrong_laws(laws: Mapping[str, object]) -> Iterator[tuple[str, str]]:
     from emulators.course.laws import is_law
 
-    return isinstance(value, Mapping) and _are_names((*value,)) and all(map(is_law, value.values()))
+    for text in laws.values():
+        if not is_law(text):
+            yield "laws", f'formulas in n, as "2(n - 1)", or words, as "linear"; {text!r} is none'
 
 
 def _table_of(kind: type) -> Rule:
@@ -118,7 +120,10 @@ _RULES: dict[str, Rule] = {
     "measures": _table_of(Measure),
     "read": _FUNCTION,
     **dict.fromkeys(("label", "checks"), _TEXT),
-    "laws": (_are_laws, 'a dictionary of formulas in n, as {"messages": "2(n - 1)"}'),
+    "laws": (
+        lambda value: isinstance(value, Mapping) and _are_names((*value,)),
+        'a dictionary, as {"messages": "2(n - 1)"}',
+    ),
 }
 
 
@@ -133,6 +138,8 @@ def flaws(
         fits, words = _RULES[name]
         if not fits(value):
             yield name, words
+        elif name == "laws":
+            yield from _wrong_laws(value)
         elif name in ("picture", "assumes"):
             yield from flaws(value)
         elif name in ("algorithms", "measures"):

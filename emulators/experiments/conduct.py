@@ -93,10 +93,14 @@ class _Experiment:
         ]
 
     def _try_measures(self, workers: Workers) -> None:
-        """Do one run of each program, and raise `UsageError` for a measure that none has."""
-        firsts, seeds = first_of_each_program(self._plan.points), self._plan.seeds[:1]
-        self._do(workers, firsts, seeds)
-        samples = [self._samples[point][seeds[0]] for point in firsts]
+        """Raise `UsageError` for a measure that no program has in its first or its last row."""
+        points, seeds = self._plan.points, self._plan.seeds[:1]
+        tried = [*first_of_each_program(points)]
+        self._do(workers, tried, seeds)
+        if all(self._samples[point][seeds[0]].unknown for point in tried):
+            tried += [len(points) - 1 - place for place in first_of_each_program(points[::-1])]
+            self._do(workers, tried, seeds)
+        samples = [self._samples[point][seeds[0]] for point in tried]
         for name in samples[0].unknown:
             if all(name in run.unknown and not run.failure and not run.todos for run in samples):
                 if self._journal is not None:

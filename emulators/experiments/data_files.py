@@ -30,7 +30,7 @@ def records_of_points(results: Results) -> list[Record]:
         for measure in (*results.measures, *results.properties):
             told = row.summary(measure) if row.has_mean(measure) else None
             record[measure] = told and told.mean
-            for part in ("low", "high", "sd", "min", "max"):
+            for part in ("low", "high", "sd", "min", "max", "runs"):
                 record[f"{measure}_{part}"] = told and getattr(told, part)
         records.append(record | {f"{name}_published": x for name, x in row.point.published.items()})
     return records

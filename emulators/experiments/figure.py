@@ -130,7 +130,9 @@ def _style(number: int) -> dict[str, Any]:
 
 def _title(results: Results, width: int) -> str:
     runs = len(results.plan.seeds)
-    notes = [f"Mean of {runs} runs, with its 95 % interval" if runs > 1 else "One run each"]
+    are_fewer = any(told.runs < runs for curve in results.curves for _, told in curve.measured)
+    mean = f"Mean of {'up to ' * are_fewer}{runs} runs, with its 95 % interval"
+    notes = ["NOT IMPLEMENTED YET"] * bool(results.todos) + [mean if runs > 1 else "One run each"]
     notes += results.plan.conditions
     if failed := sum(row.failed for row in results.rows):
         notes.append(f"{failed:,} of {runs * len(results.rows):,} runs failed")
@@ -217,7 +219,7 @@ class _Panel:
             looks: Any = {"marker": "_", "markersize": 24, "linestyle": "none"} if is_point else {}
             places, values = zip(*known, strict=True)
             (line,) = self._axes.plot(
-                places, values, color="black", linewidth=0.7, zorder=1, **looks
+                places, values, color="black", linewidth=0.6, zorder=3, **looks
             )
             self._notes["theory"] = line
         return f" (theory: {law.text})"

@@ -55,12 +55,16 @@ def finding_of(curve: Curve, fits: bool) -> Finding:
     if any(sample.todos for row in curve.rows for sample in row.samples.values()):
         return Finding(curve, doubt="cannot tell: the program is not implemented yet" * fits)
     whole = [(row, told) for row, told in curve.measured if not curve.limit_of(row)]
+    if fits and not whole:
+        limit = curve.limit_of(curve.measured[0][0])
+        return Finding(curve, doubt=f"cannot tell: runs are cut short by --max-{limit}")
     fit = _fit(curve, whole) if fits else None
     law, caveat = curve.law, _caveat(curve, len(whole))
     theory, agrees = _compared(law, curve, whole, fit) if law else ("", None)
     if fit is None:
         return Finding(curve, theory=theory, agrees=agrees, caveat=caveat)
-    return Finding(curve, fit.formula, fit.growth, fit.doubt, theory, agrees, caveat)
+    doubt = "" if fit.growth and agrees else fit.doubt  # what else it might be: the theory decides
+    return Finding(curve, fit.formula, fit.growth, doubt, theory, agrees, caveat)
 
 
 def _fit(curve: Curve, measured: _Measured) -> Fit:

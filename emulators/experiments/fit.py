@@ -19,9 +19,11 @@ from emulators.experiments.curves import (
     LAWS,
     LIKE,
     LINEAR,
+    LOGARITHMIC,
     LOWER_TERMS,
     PLAIN,
     QUADRATIC,
+    ROOT,
     SYMBOLS,
     Array,
     Decoy,
@@ -52,6 +54,8 @@ RIPPLE = 0.25
 """Residuals beyond the noise may be this share of a law's growth, or of a constant's level."""
 BEYOND = 2.2
 """Up to this power, a curve may be n² less some lower terms."""
+MOSTLY = 0.6
+"""A square root is named only if a line cannot make this share of the growth beside a logarithm."""
 STEEPER = 4
 """A curve above all laws is named as the rival if its misfit is so many times smaller."""
 PERFECT = 1e-4
@@ -67,7 +71,7 @@ class Fit(NamedTuple):
 
     growth: str  # one of GROWTHS, or ""
     formula: str  # with a growth: "2n - 2", "about 5.8√n - 2.9"
-    doubt: str  # "cannot tell n from n log n: measure up to 200"; or what a constant may hide
+    doubt: str  # "cannot tell n from n log n: measure up to 200"; or what else may hide
     possible: tuple[str, ...]  # the growths that are not ruled out
 
 
@@ -164,14 +168,31 @@ def _noisy_fit(sample: NoisyMeans) -> Fit:
         more = "take more seeds" if sample.noisy else "measure more sizes"  # larger ones cost much
         return _open(f"{SYMBOLS[law]} from {decoy.symbol}: {more}", [law, *left])
     if left:
-        likeliest = max(left, key=lambda other: chances[other])
-        pair = " from ".join(SYMBOLS[each] for each in sorted((law, likeliest)))
         possible = {each: curves[each] for each in (law, *left)}
-        return _open(f"{pair}: {_advice(sample, possible)}", possible)
+        return _open(f"{_apart(possible)}: {_advice(sample, possible)}", possible)
     objection, laws = _objection(sample, law, best, others)
     if objection:
         return _open(f"{SYMBOLS[law]} from {objection}: {_further(sample)}", laws)
-    return _named(_approximation(sample, law, best), sample, exactly=False)
+    found = _named(_approximation(sample, law, best), sample, exactly=False)
+    return _root_or_sum(sample, best, found) if law == ROOT else found
+
+
+def _apart(laws: Iterable[int]) -> str:
+    """Return in words which laws cannot be told apart: all of them, so that the true one is in."""
+    first, *others = (SYMBOLS[law] for law in sorted(laws))
+    return f"{first} from {' or '.join(others)}" if len(others) < 3 else "which law it is"
+
+
+def _root_or_sum(sample: NoisyMeans, best: FittedCurve, root: Fit) -> Fit:
+    """Compare a square root with sums of a line and a logarithm, which can look just like it."""
+    line, logarithm = (PLAIN[law].at(sample.sizes) for law in (LINEAR, LOGARITHMIC))
+    mostly_line = MOSTLY * line / np.ptp(line) + (1 - MOSTLY) * logarithm / np.ptp(logarithm)
+    if sample.chance(best, [line, mostly_line]) > SUSPECT:
+        return _open(f"√# from # + log #: {_further(sample)}", [ROOT, LINEAR])
+    smooth = sample.fitted([PLAIN[ROOT].at(sample.sizes)])  # steps may only follow the noise
+    if sample.chance(smooth, [line, logarithm]) > SUSPECT and sample.noisy:
+        return root._replace(doubt="a line plus a logarithm would look much the same")
+    return root
 
 
 def _objection(
@@ -247,7 +268,7 @@ def _flat_fit(sample: NoisyMeans, best: FittedCurve) -> Fit:
             return _open("a constant from an irregular curve: take more seeds", LAWS)
         return _lawless("it goes up and down")
     if left := _hidden_laws(sample, flat, FLAT[-1] * abs(level)):
-        return _open(f"a constant from {SYMBOLS[left[0]]}: {_more(sample)}", [CONSTANT, *left])
+        return _open(f"a constant from slow growth: {_more(sample)}", [CONSTANT, *left])
     if sample.chance(sample.fitted([1 / sample.sizes]), []) < SUSPECT:
         return _open(f"a constant from a curve that falls: {_more(sample)}", [CONSTANT])
     bound = next(share for share in FLAT if not _hidden_laws(sample, flat, share * abs(level)))

@@ -5,6 +5,7 @@ from __future__ import annotations
 import statistics
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
+from numbers import Real
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.course.declaration import Measure, MeasuredRun
@@ -14,6 +15,7 @@ from emulators.experiments.meters import CausalChains, CostOfEntries, Requests
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
 from emulators.trace.events import Trace
+from emulators.usage_error import UsageError
 
 if TYPE_CHECKING:
     from emulators.runs.prepared_run import Result
@@ -136,7 +138,7 @@ class Gauge:
             return self.totals.by_type().get(name, 0)
         found = [] if measure in _ABOVE_ATTRIBUTES else self._public(name)
         if not found and measure in self._own:
-            return self._declared(self._own[measure])
+            return _checked(measure, self._declared(self._own[measure]))
         if not found and measure in GENERAL:
             return GENERAL[measure].read(self)
         plain = name.lstrip("_")
@@ -180,6 +182,14 @@ class Gauge:
 def _message_classes(things: Iterable[object]) -> Iterator[str]:
     kinds = (thing for thing in things if isinstance(thing, type))
     return (kind.__name__ for kind in kinds if issubclass(kind, MessageStub))
+
+
+def _checked(measure: str, value: object) -> float | None:
+    """Return what a measure of a lecture has given. Raises `UsageError` if that is no number."""
+    if value is not None and not isinstance(value, Real):
+        kind = type(value).__name__
+        raise UsageError(f"your declaration: the measure {measure} must be a number, not {kind}")
+    return finite(value)
 
 
 def _rounded(number: float) -> float:

@@ -9,10 +9,11 @@ from emulators.check.judgement import holding
 from emulators.check.tally import tally_lines
 from emulators.errors import legible
 from emulators.experiments.findings import Finding, has_sizes, needs_fit
-from emulators.experiments.measures import BY_CLASS, GENERAL, OF_CLASS
+from emulators.experiments.measures import BY_CLASS, GENERAL, OF_CLASS, PER_ENTRY
 from emulators.experiments.plan import DEVICES, text_of
 from emulators.experiments.results import Results, Row, name_of
 from emulators.experiments.summary import Summary
+from emulators.usage_error import closest_match
 
 MOST_BAD_RUNS = 10
 """So many bad runs are named in words; files have all of them."""
@@ -157,10 +158,28 @@ def remarks(results: Results) -> Iterator[str]:
     for measure in results.measures:
         if lacking := sum(row.lacking(measure) for row in results.rows):
             yield f"{lacking:,} of {runs:,} runs have no {measure}, and do not count for its mean"
+    yield from _on_load(results)
+    yield from _on_misspelt_laws(results)
     yield from (f"Not implemented yet: {text}" for text in results.todos)
     if failed := sum(row.failed for row in results.rows):
         has_brackets = any(row.has_only_failed for row in results.rows)
         yield (
             f"{failed:,} of {runs:,} runs failed, and "
-            "do not count" + "; a mean in brackets is up to the failures" * has_brackets
+            "do not count" + "; where all failed, brackets show how far they got" * has_brackets
         )
+
+
+def _on_load(results: Results) -> Iterator[str]:
+    plan = results.plan
+    if "load" in plan.values and not results.has_load:
+        yield "--load makes no difference: no device has looked at has_work"
+    is_implied = "load" not in plan.values and plan.points[0].config.load == "low"
+    if is_implied and results.has_load and len(results.measures) + len(results.properties) > 1:
+        yield f"All columns are at low load, because of {PER_ENTRY}; --load high changes that"
+
+
+def _on_misspelt_laws(results: Results) -> Iterator[str]:
+    known = {*GENERAL, *results.plan.own_measures, *results.measures}
+    for name in sorted({name for row in results.rows for name in row.point.declared.laws} - known):
+        if meant := closest_match(name, results.measures, cutoff=0.85):
+            yield f"The lecture has a law for {name!r}, which is not measured; is it {meant}?"

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 from emulators.check.judgement import HOLDS, VIOLATED
 from emulators.check.tally import Tally
 from emulators.course.laws import Law, law_of
-from emulators.experiments.measures import BY_CLASS, FAILURE_RATE, OF_CLASS, PER_ENTRY
+from emulators.experiments.measures import BY_CLASS, FAILURE_RATE, OF_CLASS, PER_ENTRY, ROUNDS, TIME
 from emulators.experiments.plan import DEVICES, PROGRAM_OPTIONS, Plan, Point, is_number, text_of
 from emulators.experiments.sampler import Sample
 from emulators.experiments.summary import Summary, summary, summary_of_share
@@ -155,12 +155,14 @@ class Curve:
     def limit_of(self, row: Row) -> str:
         """Return the limit that has cut runs of a row short, or an empty text.
 
-        An algorithm that never ends is meant to run until the limit of rounds or time.
+        An algorithm that never ends is meant to run until the limit of rounds or time, so that
+        only its duration means nothing.
         """
         limits = [sample.limit for sample in row.samples.values() if sample.limit]
         if not limits or self.measure in _AVERAGES or self.is_share:
             return ""
-        return limits[0] if self._can_end else "messages" * ("messages" in limits)
+        is_cut = self._can_end or self.measure in (ROUNDS, TIME)
+        return limits[0] if is_cut else "messages" * ("messages" in limits)
 
     @cached_property
     def _can_end(self) -> bool:
@@ -188,6 +190,11 @@ class Results:
     def samples(self) -> Iterator[Sample]:
         """The samples of all runs."""
         return (sample for row in self.rows for sample in row.samples.values())
+
+    @property
+    def has_load(self) -> bool:
+        """Whether ``--load`` makes a difference to some run."""
+        return any(sample.has_load for sample in self.samples)
 
     @property
     def todos(self) -> list[str]:
@@ -253,8 +260,7 @@ class Results:
         if not self.plan.points[0].command:  # classes of a notebook
             program = ", ".join(self.plan.values["algorithm"])
         first, varied = self.plan.points[0].config, self.plan.varied
-        has_load = any(sample.has_load for sample in self.samples) and "load" not in varied
-        load = [_LOADS[first.load]] * has_load
+        load = [_LOADS[first.load]] * (self.has_load and "load" not in varied)
         conditions = [f"{first.type} network"] * ("type" not in varied) + load
         return ": ".join(filter(None, [program, ", ".join(conditions)]))
 

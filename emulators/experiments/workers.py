@@ -222,7 +222,8 @@ class _Work:
             return Sample(failure="Failed: there is not enough memory for this run")
         except Exception as error:
             mistake = mistake_in_course(error)
-            return UsageError(mistake) if mistake else fault(error)
+            run = f"with --devices {job.config.devices} --seed {job.config.seed}"
+            return UsageError(f"{mistake} ({run})") if mistake else fault(error)
 
     def _sample(self, job: Job) -> Sample:
         if job.luggage != self._luggage:

@@ -69,6 +69,12 @@ class WithClock(Copies):
     time = 7
 
 
+class Late(Device):
+    def run(self):
+        if self.number_of_devices > 3:
+            self.late = 1
+
+
 class Noisy(Device):
     """What it sends depends on the seed, and on the hashes of texts."""
 

@@ -170,3 +170,17 @@ def test_a_curve_that_doubles_is_not_offered_two_laws_that_fit_worse():
 def test_a_noisy_constant_says_how_much_growth_it_may_hide():
     found = noisy(lambda n: 10_000 + n, noise=0.1)
     assert (found.growth, found.doubt) == ("constant", "the noise may hide growth by up to 10 %")
+
+
+@pytest.mark.parametrize("factor", [3, 5, 10])
+def test_a_line_plus_a_logarithm_is_not_called_a_square_root_without_a_doubt(factor):
+    for seed in range(5):
+        found = noisy(lambda n: n + factor * math.log2(n), noise=0.1, seeds=10, seed=seed)
+        assert found.growth in ("", "linear") or "logarithm" in found.doubt
+
+
+def test_a_doubt_names_every_law_that_is_left():
+    fits = (noisy(lambda n: n, noise=0.2, seeds=10, seed=seed) for seed in range(12))
+    three = ("linear", "n log n", "quadratic")
+    doubts = {found.doubt.partition(":")[0] for found in fits if found.possible == three}
+    assert doubts == {"cannot tell n from n log n or n²"}

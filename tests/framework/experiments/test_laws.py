@@ -12,8 +12,9 @@ def greeted(run):
     return len([*run.trace.of("send")]) / len(run.devices) * run.constant("COPIES", 0)
 
 LECTURE = Lecture(
-    algorithms={{"Counted": Algorithm(laws={{"messages": {law!r}}})}},
-    measures={{"hops": Measure(greeted), "wrong": Measure(lambda run: run.devices[99])}},
+    algorithms={{"Counted": Algorithm(laws={{"messages": {law!r}, "rouds": "1"}})}},
+    measures={{"hops": Measure(greeted), "wrong": Measure(lambda run: run.devices[99])}}
+    | {{"text": Measure(lambda run: "many")}},
 )
 """
 
@@ -143,8 +144,23 @@ def test_a_measure_of_a_lecture_takes_the_place_of_a_general_one(lecture):
 def test_a_mistake_in_a_measure_names_its_line(lecture):
     said = refusal("sweep", *lecture("n"), "--measures", "wrong", "--jobs", 1)
     assert said.startswith("your declaration, line 9")
+    assert said.endswith("(with --devices 3 --seed 1)")
+
+
+def test_a_measure_that_is_no_number_is_a_mistake_of_the_declaration(lecture):
+    assert "text must be a number, not str" in sweep(*lecture("n"), "--measures", "text").err
+
+
+def test_a_law_for_a_misspelt_measure_is_pointed_out(lecture):
+    assert "law for 'rouds', which is not measured; is it rounds?" in sweep(*lecture("n")).err
+
+
+def test_the_limit_of_an_endless_algorithm_is_no_law_of_its_rounds():
+    words = ("--lecture", 4, "--algorithm", "TokenRing", "--max-rounds", 5, "--seeds", 1)
+    (found,) = tree(*words, "--devices", "2:8", "--measures", "rounds")["laws"]
+    assert found["doubt"] == "cannot tell: runs are cut short by --max-rounds"
 
 
 @pytest.mark.parametrize("text", ["2m", "n +", "__import__('os')", "", "cubic", 3])
 def test_a_law_that_is_no_formula_is_a_mistake_of_the_declaration(text, lecture):
-    assert "laws" in refusal("sweep", *lecture(text))
+    assert f"{text!r} is none" in refusal("sweep", *lecture(text))

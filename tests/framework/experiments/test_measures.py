@@ -58,6 +58,16 @@ def test_what_is_no_number_is_no_measure(name, program):
     assert "there is no measure" in answer.err
 
 
+def test_a_number_may_appear_only_in_larger_runs(program):
+    rows = tree(*program("Late"), "--devices", "3,4", "--measures", "late", "--seeds", 1)["rows"]
+    assert [row["late"] and row["late"]["mean"] for row in rows] == [None, 4]
+
+
+def test_other_columns_are_said_to_be_at_low_load_too():
+    words = (*MUTEX, "--algorithm", "TokenRing", "--measures", "entries,messages_per_entry")
+    assert "All columns are at low load" in sweep(*words).err
+
+
 def test_a_score_is_that_of_the_lecture():
     words = ("--lecture", 15, "--algorithm", "ReplicationNetwork", "--max-rounds", 20)
     words += ("--exercises", ROOT / "tests" / "solutions")

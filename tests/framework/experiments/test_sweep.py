@@ -130,6 +130,8 @@ def test_sizes_that_an_algorithm_cannot_have_are_left_out_with_a_warning():
         ("--by los --loss 0,0.1", "did you mean loss?"),
         ("--plot figure.gif", "must end in .svg, .png or .pdf"),
         ("--plot figure.svg --by devices --max-rounds 1:30", "too many curves"),
+        ("--csv mine.py", "is a program"),
+        ("--csv same --json same", "named twice"),
         ("--csv .", "it is a folder"),
         ("--csv README.md/table.csv", "cannot write"),
     ],
