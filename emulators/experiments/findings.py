@@ -63,7 +63,8 @@ def finding_of(curve: Curve, fits: bool) -> Finding:
     theory, agrees = _compared(law, curve, whole, fit) if law else ("", None)
     if fit is None:
         return Finding(curve, theory=theory, agrees=agrees, caveat=caveat)
-    doubt = "" if fit.growth and agrees else fit.doubt  # what else it might be: the theory decides
+    is_settled = fit.growth and agrees and law is not None and law.kind != AT_MOST
+    doubt = "" if is_settled else fit.doubt  # the theory rules out what else it might be
     return Finding(curve, fit.formula, fit.growth, doubt, theory, agrees, caveat)
 
 

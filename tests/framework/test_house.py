@@ -92,6 +92,7 @@ def hidden_imports(source, layer):
     return found
 
 
+@pytest.mark.slow
 def test_no_string_imports_a_higher_layer():
     found = []
     for file in (ROOT / "emulators").rglob("*.py"):
@@ -147,6 +148,7 @@ algorithms with a literature, and the description and layout of a picture, which
 """
 
 
+@pytest.mark.slow
 def test_tests_speak_to_the_framework_as_its_users_do():
     known = set()
     for file in (ROOT / "tests" / "framework").rglob("*.py"):

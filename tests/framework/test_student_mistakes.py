@@ -186,7 +186,8 @@ SOLUTIONS = "--exercises tests/solutions --lecture 6 --algorithm"
 @pytest.mark.slow
 def test_a_search_without_an_end_asks_a_run(tmp_path, checks, status: int, words: str) -> None:
     answers = "self.medium.send(GossipMessage(self.index, message.source, {self.index}))"
-    answer = run(tmp_path, UNION, answers, "explore", "--budget", 10, *checks)
+    bounds = ("--states", 2000, "--budget", 20)  # so that time is left for the run
+    answer = run(tmp_path, UNION, answers, "explore", *bounds, *checks)
     assert (answer.status, words in answer.out) == (status, True)
 
 

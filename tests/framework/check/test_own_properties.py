@@ -160,7 +160,8 @@ def ask(tmp_path, monkeypatch):
 
 
 WAYS = [
-    *("run", "run --type async", "sweep --seeds 2", "explore", "explore --type sync"),
+    *("run", "run --type async", "explore", "explore --type sync"),
+    pytest.param("sweep --seeds 2 --jobs 1", marks=pytest.mark.slow),
     pytest.param("explore --strategy dfs", marks=pytest.mark.slow),
     pytest.param("explore --strategy random --budget 1", marks=pytest.mark.slow),
     pytest.param("explore --strategy pct --budget 1", marks=pytest.mark.slow),

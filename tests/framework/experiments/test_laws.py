@@ -102,6 +102,7 @@ def test_a_wide_interval_confirms_no_law(lecture):
     assert law(*lecture("20n"), count="20 * n", noise=0.3)["agrees"] is None
 
 
+@pytest.mark.slow
 def test_a_limit_makes_no_law(program):
     found = law(*program("Counted"), "--max-messages", 100, count="10 * n", devices="3:40")
     assert found["growth"] in ("linear", None)
@@ -141,6 +142,7 @@ def test_a_measure_of_a_lecture_takes_the_place_of_a_general_one(lecture):
     assert tree(*words)["rows"][0]["hops"]["mean"] == 7
 
 
+@pytest.mark.slow
 def test_a_mistake_in_a_measure_names_its_line(lecture):
     said = refusal("sweep", *lecture("n"), "--measures", "wrong", "--jobs", 1)
     assert said.startswith("your declaration, line 9")

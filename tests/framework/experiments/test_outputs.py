@@ -13,6 +13,7 @@ from emulators.sweep import sweep as measure
 from tests.framework.experiments.programs import PING, sweep
 
 
+@pytest.mark.slow
 def test_a_figure_is_written_in_each_kind_and_keeps_text_as_text(program, tmp_path):
     files = [tmp_path / "new" / f"figure.{kind}" for kind in ("svg", "PNG", "pdf")]
     words = ("--devices", "3,4", "--set", r"TEXT='$\\x$ <b>','_二'", "--measures", "messages")
@@ -23,6 +24,7 @@ def test_a_figure_is_written_in_each_kind_and_keeps_text_as_text(program, tmp_pa
     assert [file.read_bytes()[:4] for file in files[1:]] == [b"\x89PNG", b"%PDF"]
 
 
+@pytest.mark.slow
 def test_curves_differ_without_colour_and_the_theory_is_a_thin_line():
     options = {"lecture": 4, "devices": [4, 9], "seeds": 1, "max_rounds": 30, "jobs": 1}
     found = measure(["Centralised", "RicartAgrawala"], measures="messages_per_entry", **options)
@@ -66,6 +68,7 @@ def of_a_cell(monkeypatch):
     return Greeter
 
 
+@pytest.mark.slow
 def test_a_notebook_gets_figure_law_and_data_frame(of_a_cell):
     found = measure(of_a_cell, devices=range(2, 9), seeds=2, measures=["messages"])
     assert [law.growth for law in found.laws] == ["quadratic"]
@@ -80,6 +83,7 @@ def test_without_pandas_the_data_are_dictionaries(of_a_cell, monkeypatch):
     assert measure(of_a_cell, seeds=1).points[0]["messages"] == 9
 
 
+@pytest.mark.slow
 def test_a_script_gives_options_as_values(program):
     options = {"file": program("")[1], "type": "async", "fifo": [False, True], "jobs": 1}
     settings = {"PAIR": (3, 4), "COPIES": range(1, 3)}

@@ -42,6 +42,7 @@ def test_a_run_that_ends_its_process_stops_nothing(program):
     assert "a process has ended" in rows[1]["bad_runs"][0]["problem"]
 
 
+@pytest.mark.slow
 def test_a_fault_of_ours_in_a_worker_is_said_without_a_traceback(monkeypatch):
     broken = "import emulators.experiments.meters as meters; meters.seconds = None;"
     monkeypatch.setattr(child_process, "CHILD", child_process.CHILD + broken)
@@ -73,6 +74,7 @@ def interrupted(program, tmp_path):
 
 
 @with_signals
+@pytest.mark.slow
 def test_an_interrupted_sweep_gives_its_finished_rows(interrupted, tmp_path):
     done, _ = interrupted("SIGINT")
     assert done.returncode == 130
