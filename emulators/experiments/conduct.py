@@ -1,4 +1,4 @@
-"""How an experiment is conducted: every point with every seed, each run at most once."""
+"""Main loop of an experiment: runs every point with every seed, and collects the samples."""
 
 from __future__ import annotations
 

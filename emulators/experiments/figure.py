@@ -1,4 +1,4 @@
-"""Figure of an experiment: a panel for each measure, a line for each curve, the theory thin.
+"""Figure of an experiment: a panel for each measure, with its curves and their theory.
 
 Curves differ in colour, in marker and in dashes, so that any of the three tells them apart.
 """

@@ -110,6 +110,8 @@ def _compared(
             agrees = True
         else:
             remark = " (take more seeds to compare)"
+    if agrees and law.kind == AT_MOST:  # a program that does nothing keeps any bound
+        return f"within the lecture's bound: {law.text}", agrees
     words = {True: "as the", False: "not as the", None: "the"}[agrees]
     return f"{words} lecture says: {law.text}{remark}", agrees
 

@@ -1,4 +1,4 @@
-"""Formulas: the one that values obey exactly, and how a formula is written."""
+"""Formulas of growth: the search for one that gives some values exactly, and its text."""
 
 from __future__ import annotations
 

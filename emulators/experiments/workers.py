@@ -7,7 +7,6 @@ has failed, and the next one gets a new process.
 from __future__ import annotations
 
 import contextlib
-import os
 import pickle
 import queue
 import threading
@@ -21,9 +20,8 @@ from emulators.blame import FrameworkFault, fault
 from emulators.course.mistakes import mistake_in_course
 from emulators.errors import Failure
 from emulators.experiments.sampler import Sample, Sampler
-from emulators.processes import child_process
 from emulators.processes.cluster import Purpose, on_cluster
-from emulators.processes.worker_process import WorkerProcess, write
+from emulators.processes.worker_process import WorkerProcess, serve, write
 from emulators.runs.config import RunConfig
 from emulators.runs.luggage import Luggage, Places
 from emulators.simulation import watchdog
@@ -240,11 +238,4 @@ class _Work:
 
 def main() -> None:
     """Be a worker, until there are no more jobs."""
-    child_process.ignore_interrupts()
-    child_process.die_with_parent()
-    work = _Work(child_process.take_standard_input(), child_process.take_standard_output())
-    threading.Thread(target=work.listen, name="orders", daemon=True).start()
-    try:
-        work.work()
-    finally:
-        os._exit(0)
+    serve(_Work)

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import pickle
 import threading
-from typing import IO
+from collections.abc import Callable
+from typing import IO, NoReturn, Protocol
 
 from emulators.processes import child_process
 
@@ -42,3 +44,25 @@ def write(pipe: IO[bytes] | None, *things: object) -> None:
     assert pipe is not None
     pipe.write(b"".join(map(pickle.dumps, things)))
     pipe.flush()
+
+
+class Work(Protocol):
+    """Interface of what a worker process does."""
+
+    def listen(self) -> None:
+        """Read orders, in a thread of its own."""
+
+    def work(self) -> None:
+        """Carry them out."""
+
+
+def serve(make: Callable[[IO[bytes], IO[bytes]], Work]) -> NoReturn:
+    """Be a worker process: do the work that is made for the pipes of orders and reports."""
+    child_process.ignore_interrupts()
+    child_process.die_with_parent()
+    work = make(child_process.take_standard_input(), child_process.take_standard_output())
+    threading.Thread(target=work.listen, name="orders", daemon=True).start()
+    try:
+        work.work()
+    finally:
+        os._exit(0)

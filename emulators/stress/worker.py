@@ -17,8 +17,7 @@ from dataclasses import replace
 from typing import IO, Any
 
 from emulators.errors import describe
-from emulators.processes import child_process
-from emulators.processes.worker_process import WorkerProcess, write
+from emulators.processes.worker_process import WorkerProcess, serve, write
 from emulators.runs.luggage import Luggage, Places
 from emulators.simulation import watchdog
 from emulators.stress.series import Attacker, Report, Series
@@ -143,11 +142,4 @@ def _as_asked(report: Report, done: Series, asked: Series, here: Places) -> Repo
 
 def main() -> None:
     """Be a worker, until the crew ends this process."""
-    child_process.ignore_interrupts()
-    child_process.die_with_parent()
-    work = _Work(child_process.take_standard_input(), child_process.take_standard_output())
-    threading.Thread(target=work.listen, name="orders", daemon=True).start()
-    try:
-        work.work()
-    finally:
-        os._exit(0)
+    serve(_Work)

@@ -85,6 +85,11 @@ def test_a_declared_law_is_compared(declared, count, agrees, lecture):
     assert law(*lecture(declared), count=count)["agrees"] is agrees
 
 
+def test_a_bound_that_is_kept_is_not_called_agreement(lecture):
+    out = sweep(*lecture("at most n²"), "--set", "COUNT='0'", "--seeds", 2).out
+    assert "within the lecture's bound: at most n²" in out
+
+
 def test_a_difference_from_the_lecture_is_named(lecture):
     out = sweep(*lecture("2n"), "--devices", "3,5", "--seeds", 2).out
     assert "not as the lecture says: 2n (5, not 10, for n = 5)" in out
