@@ -8,6 +8,7 @@ from typing import Any
 from weakref import WeakKeyDictionary
 
 from emulators.EmulatorStub import repeats_first_release
+from emulators.slots import own_slots
 
 _ADDRESSES = ("source", "destination")
 _FIELDS_OF_ADDRESSES = (
@@ -72,11 +73,11 @@ class MessageStub:
         self.__dict__["_destination"] = destination
 
     def __str__(self) -> str:
-        slots = getattr(self, "__slots__", ())
-        names = [*vars(self), *([slots] if isinstance(slots, str) else slots)]
+        declaring = (cls for cls in type(self).__mro__ if "__slots__" in vars(cls))
+        attributes = {name: name for name in vars(self)} | own_slots(next(declaring, object))
         fields = [
-            f"{name.lstrip('_')}={_short(getattr(self, name, None))}"
-            for name in names
+            f"{name.lstrip('_')}={_short(getattr(self, attribute, None))}"
+            for name, attribute in attributes.items()
             if name.lstrip("_") not in (*_ADDRESSES, "sender")
         ]
         route = f"{type(self).__name__} {self._source} -> {self._destination}"

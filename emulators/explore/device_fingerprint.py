@@ -12,7 +12,7 @@ import collections
 import enum
 import inspect
 import os
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable
 from datetime import timedelta, timezone
 from decimal import Decimal
 from functools import partial
@@ -33,6 +33,7 @@ from typing import Any
 from emulators.explore.suspended_frame import EMPTY, NotComparable, analysis_of, stack_values
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.Medium import Medium
+from emulators.slots import slots
 from emulators.trace.copies import IMMUTABLE
 
 Fingerprint = tuple[Any, ...]
@@ -331,8 +332,7 @@ def _layout_of(kind: type) -> tuple[Writer | None, tuple[str, ...]]:
         if base in (int, str, float):
             inherited = partial(_put_as, base)
         inherited = inherited or _BUILT_IN.get(base)
-    names = [name for base in kind.__mro__ for name in _slots_of(base)]
-    found = inherited, tuple(dict.fromkeys(names))
+    found = inherited, tuple(dict.fromkeys(slots(kind)))
     if not _is_local_class(kind):
         _layouts[kind] = found
     return found
@@ -340,14 +340,6 @@ def _layout_of(kind: type) -> tuple[Writer | None, tuple[str, ...]]:
 
 def _put_as(kind: Any, encoder: Encoder, value: Any) -> None:
     encoder.put(kind(value))
-
-
-def _slots_of(kind: type) -> Iterator[str]:
-    names = vars(kind).get("__slots__", ())
-    for name in (names,) if isinstance(names, str) else tuple(names):
-        private = name.startswith("__") and not name.endswith("__")
-        if name not in ("__dict__", "__weakref__"):
-            yield f"_{kind.__name__.lstrip('_')}{name}" if private else name
 
 
 _BUILT_IN: dict[Any, Writer] = {

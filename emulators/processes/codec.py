@@ -20,6 +20,7 @@ from emulators.Device import Device
 from emulators.errors import StudentError
 from emulators.legacy_syntax import CallableFlag, CallableInt, CallableList
 from emulators.MessageStub import MessageStub
+from emulators.slots import slots
 from emulators.trace.copies import IMMUTABLE, all_immutable
 
 _TUPLE, _SET, _FROZENSET, _BIG, _TEXT, _COMPLEX, _BYTES, _ENUM, _RECORD, _OBJECT, _DICT = range(
@@ -324,24 +325,6 @@ def _is_plain(cls: type) -> bool:
         return not issubclass(cls, Enum) and _new(cls) is not None
     except TypeError:  # its objects are built in C, as those of list or Exception
         return False
-
-
-_NO_FIELDS = ("__dict__", "__weakref__")
-
-
-def slots(cls: type) -> list[str]:
-    """Return the names of the attributes that a class declares in ``__slots__``."""
-    found: list[str] = []
-    for base in cls.__mro__:
-        names = vars(base).get("__slots__", ())
-        names = (names,) if isinstance(names, str) else tuple(names)
-        found += [_mangled(base, name) for name in names if name not in _NO_FIELDS]
-    return found
-
-
-def _mangled(cls: type, name: str) -> str:
-    hidden = name.startswith("__") and not name.endswith("__")
-    return f"_{cls.__name__.lstrip('_')}{name}" if hidden else name
 
 
 def attributes_of(value: Any) -> dict[str, Any]:

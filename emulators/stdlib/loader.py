@@ -38,6 +38,7 @@ from emulators.stdlib.wide_hash import wide_hash
 PROJECT = Path(place.PROJECT).resolve()
 """The folder that contains ``exercises``."""
 _PACKAGE = "exercises"
+_FRAMEWORK = "emulators"
 _DECLARATIONS = "lectures."
 _lazily = getattr(builtins, "__lazy_import__", None)
 """Python's own function, which only the code of a module can call."""
@@ -241,7 +242,12 @@ class Loader:
         return module
 
     def _student_file(self, name: str, importer: str) -> Path | None:
-        if is_library_file(importer):
+        """Return the file of the student that an import means, or None.
+
+        The framework and the lectures are never the student's, even if they lie in the same folder.
+        """
+        is_given = name == _FRAMEWORK or name.startswith((f"{_FRAMEWORK}.", _DECLARATIONS))
+        if is_given or is_library_file(importer):
             return None
         inside = name.removeprefix(f"{_PACKAGE}.")
         relative = os.path.join(*inside.split("."))  # a `Path` takes longer than the search

@@ -15,6 +15,7 @@ from typing import Any
 from emulators.errors import StudentError, describe
 from emulators.legacy_syntax import CallableFlag, CallableInt, CallableList
 from emulators.MessageStub import MessageStub
+from emulators.slots import slots
 
 IMMUTABLE: frozenset[type] = frozenset({int, str, bool, float, bytes, type(None)})
 """Types whose values cannot change: they are shared instead of copied."""
@@ -160,15 +161,8 @@ def has_slots(cls: Any) -> bool:
 def _slots(message: object) -> dict[str, Any]:
     if not has_slots(type(message)):
         return {}
-    names = [name for name in _slot_names(type(message)) if hasattr(message, name)]
+    names = [name for name in slots(type(message)) if hasattr(message, name)]
     return {name: getattr(message, name) for name in names}
-
-
-def _slot_names(cls: type) -> list[str]:
-    """Return the names of all attributes that a class and its bases keep in slots."""
-    declared = [vars(base).get("__slots__", ()) for base in cls.__mro__]
-    names = [(slots,) if isinstance(slots, str) else tuple(slots) for slots in declared]
-    return [name for some in names for name in some if name not in ("__dict__", "__weakref__")]
 
 
 def restore(message: MessageStub, fields: dict[str, Any]) -> None:
@@ -177,9 +171,9 @@ def restore(message: MessageStub, fields: dict[str, Any]) -> None:
     if own is not None and not has_slots(type(message)):
         own.update(fields)
         return
-    slots = _slot_names(type(message))
+    in_slots = slots(type(message))
     for name, value in fields.items():
-        if own is not None and name not in slots:
+        if own is not None and name not in in_slots:
             own[name] = value
         else:
             object.__setattr__(message, name, value)

@@ -2,6 +2,7 @@
 
 import io
 import json
+import shutil
 
 import pytest
 
@@ -73,3 +74,12 @@ def test_its_algorithms_are_listed():
 )
 def test_a_mistake_is_one_line(arguments, words):
     assert words in refusal(*arguments)
+
+
+@pytest.mark.parametrize(("source", "algorithm"), [("demo", "PingPong"), ("exercise18", "Naive")])
+def test_it_may_lie_beside_the_framework_and_the_lectures(source, algorithm, tmp_path):
+    for folder in ("emulators", "lectures"):
+        shutil.copytree(ROOT / folder, tmp_path / folder, ignore=shutil.ignore_patterns("*.pyc"))
+    shutil.copy(ROOT / "exercises" / f"{source}.py", tmp_path / "mine.py")
+    done = command("--file", "mine.py", "--algorithm", algorithm, "--seed", 1, "--max-rounds", 3)
+    assert (done.status, done.err) == (0, "")

@@ -14,7 +14,8 @@ from hypothesis import strategies as st
 
 from emulators.MessageStub import MessageStub
 from emulators.processes.codec import ClassRegistry, Codec
-from emulators.trace.events import Envelope, copy_message_fields
+from emulators.trace.copies import copy_message_fields, restore
+from emulators.trace.events import Envelope
 
 CODEC = Codec(ClassRegistry(lambda: [sys.modules[__name__]]))
 made: list[object] = []
@@ -218,3 +219,20 @@ def test_sets_keep_the_orders_on_which_recordings_rest():
     arrived = copy_message_fields(Note(0, 1, thinned))["text"]
     nested = copy_message_fields(Note(0, 1, [thinned]))["text"][0]
     assert [list(arrived), list(nested)] == [list(thinned.copy()), list(copy.deepcopy(thinned))]
+
+
+class Secretive(MessageStub):
+    __slots__ = ("__value",)
+
+    def __init__(self, value):
+        super().__init__(0, 1)
+        self.__value = value
+
+    def value(self):
+        return self.__value
+
+
+def test_a_private_slot_of_a_message_is_copied_and_shown():
+    copy = Secretive(None)
+    restore(copy, copy_message_fields(Secretive(7)))
+    assert (copy.value(), str(copy)) == (7, "Secretive 0 -> 1: value=7")
