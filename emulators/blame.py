@@ -90,7 +90,7 @@ def fault_of_observer(
     if kind.__module__.startswith("emulators."):
         return fault(error, when)
     problem = f"{_OF_OBSERVER} {kind.__name__}, not of a device: {describe(error)}"
-    return Failure(None, when, problem, location_of_error(error), ours=True)
+    return Failure(None, when, problem, location_of_error(error), ours=True, error=error)
 
 
 def fault(error: BaseException, when: str = "") -> Failure:

@@ -264,6 +264,10 @@ class Failure:
     ours: bool = False
     raised_in: str = ""
     """The function that has raised an exception; `place` may be the student's call of it."""
+    tolerated: bool = True
+    """Whether grading overlooks it if it is not `fatal`, as it does a message to no device."""
+    error: Exception | None = field(default=None, compare=False, repr=False)
+    """The exception of an observer from outside the framework."""
 
     @property
     def headline(self) -> str:

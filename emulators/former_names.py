@@ -92,6 +92,7 @@ MOVED = {
     "cli.grade": "cli.grade_class cli.grade_mutants",
     "course.property_registry": "check.factories",
     "grading.batch.submitted_files": "grading.downloads.paths",
+    "grading.grader": "grading.error_verdicts",
     "grading.runs": "grading.schedules",
     "page.export_formats": "page.html_page page.notebook_cell page.repeated_run page.text_formats",
     "page.run_data": "picture.sentences check.describe_violations page.event_table runs.verdict",

@@ -106,6 +106,10 @@ class Course(Mapping[int, Lecture]):
         """Return the path of a lecture's suite."""
         return self._file(number, folders.SUITES, f"test_lecture{number}.py")
 
+    def has_given_suite(self, number: int) -> bool:
+        """Return whether a lecture's suite came with the framework, or with the handout."""
+        return self.suite(number).is_relative_to(_path(_real(ORIGINALS), folders.SUITES))
+
     def solution(self, number: int) -> Path:
         """Return the path of a lecture's reference solution."""
         return self._file(number, "tests", "solutions", f"{self[number].file}.py")

@@ -23,6 +23,7 @@ from emulators.Device import Device
 from emulators.errors import Failure, Unresponsive
 from emulators.grading.director import STORY, Director
 from emulators.grading.long_runs import work_of
+from emulators.grading.verdict import NotPassed
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
@@ -204,7 +205,8 @@ class GradedRun:
     that watched. `hangs`: it was stopped because it cost too much, see `effort`.
     `exempted` has the devices that were not judged, and `unjudged` the judgements that had nothing
     to judge, each with the reason; `judged` names the others.
-    `doubt` is why a judgement cannot tell. `liars` are the devices that the scenario lets lie.
+    `doubt` is why a judgement cannot tell, or its exception in a run that has failed anyway.
+    `liars` are the devices that the scenario lets lie.
     `stopped_by` names the limit at which it was stopped, such as ``messages``.
     `story` is that of the case in words, a line for each step.
     """
@@ -225,7 +227,7 @@ class GradedRun:
     exempted: dict[int, str] = field(default_factory=dict)
     judged: list[str] = field(default_factory=list)
     unjudged: dict[str, str] = field(default_factory=dict)
-    doubt: CannotTell | None = None
+    doubt: Exception | None = None
     liars: set[int] = field(default_factory=set)
     stopped_by: str = ""
     story: list[str] = field(default_factory=list)
@@ -350,7 +352,7 @@ def graded_run(
         result = made.go_as_part()
         if recorder is not None:
             recorder.end(result)
-        undecided = _undecided(result)
+        undecided = [fault for _, fault in result.faults]
         printed = _printed(result)
         raise_if_ours(result.failures)
         run = _as_graded(made, result, output.getvalue(), printed)
@@ -377,9 +379,9 @@ def graded_run(
             try:
                 violation = None if isinstance(judgement, Property) else _asked(judgement, run)
                 run.violations += [] if violation is None else [violation]
-            except CannotTell as doubt:
-                undecided.append(doubt)
-        run.doubt = next(iter(undecided), None)
+            except Exception as error:
+                undecided.append(error)
+        run.doubt = _first_doubt(undecided, run)
         made.emulator.observers.clear()
     return run
 
@@ -429,12 +431,13 @@ def _asked(judgement: Any, run: GradedRun) -> Violation | None:
     )
 
 
-def _undecided(result: Result) -> list[CannotTell]:
-    """Return why properties cannot tell. Raises what a property has raised by mistake."""
-    for _, fault in result.faults:
-        if not isinstance(fault, CannotTell):
-            raise fault
-    return [fault for _, fault in result.faults if isinstance(fault, CannotTell)]
+def _first_doubt(errors: Sequence[Exception], run: GradedRun) -> Exception | None:
+    """Return why a judgement has no answer. Raises its exception, unless the run has failed."""
+    has_failed = bool(run.failures or run.violations)
+    for error in errors:
+        if isinstance(error, NotPassed) or not (isinstance(error, CannotTell) or has_failed):
+            raise error
+    return min(errors, key=lambda error: isinstance(error, CannotTell), default=None)
 
 
 def _printed(result: Result) -> list[str]:

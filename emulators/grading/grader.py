@@ -4,28 +4,25 @@ from __future__ import annotations
 
 import contextlib
 import time
-import traceback
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
 from functools import partial
-from pathlib import Path
+from typing import TYPE_CHECKING
 
-from emulators.blame import FrameworkFault
-from emulators.check.property import CannotTell, Missing, PropertyMistake
-from emulators.check.readers import missing_in
+from emulators.check.property import CannotTell
 from emulators.course.catalog import current_course
-from emulators.course.declaration import Lecture
 from emulators.course.earlier_templates import earlier_templates
-from emulators.course.mistakes import located, mistake_in_course, part_of_course
 from emulators.course.template_choice import has_original
 from emulators.course.unfinished import has_given_mistake, is_given
-from emulators.errors import Unresponsive, describe, is_engine_file, location_of_error
+from emulators.errors import Unresponsive, location_of_error
+from emulators.former_names import moved_names
+from emulators.grading.error_verdicts import could_not_tell, is_theirs, verdict_of_error
 from emulators.grading.given_classes import BriefTest, unchanged_classes
 from emulators.grading.runs import SENTENCES_OF_ANY_RUN
 from emulators.grading.stand_ins import with_stand_ins
 from emulators.grading.submission import Submission
-from emulators.grading.suites import Case, Fits
+from emulators.grading.suites import Case, Fits, suite
 from emulators.grading.verdict import NotAsked, NotPassed, Outcome, Verdict
 from emulators.simulation.watchdog import OBJECTS_OF_MANY_RUNS, rare_garbage_collection
 from emulators.usage_error import UsageError
@@ -68,8 +65,6 @@ class Report:
         fine = {Outcome.PASSED, Outcome.NOT_ASKED, Outcome.NOT_YET_IMPLEMENTED}
         return 0 if set(self.counts) <= fine else 1
 
-
-REPORT = "this is a fault of the framework and not of the submission: please report it"
 
 _BRIEFLY = "unchanged, so tested briefly"
 _UNTESTED = (Outcome.NOT_YET_IMPLEMENTED, Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED)
@@ -282,13 +277,13 @@ def _verdict(case: Case, submission: Submission) -> Verdict:
             place=verdict.place,
         )
     except CannotTell as doubt:
-        return _could_not_tell(case, doubt)
+        return could_not_tell(case, doubt)
     except Unresponsive as error:  # a second time, while the first one is reported
-        place = location_of_error(error) if _is_theirs(submission, error) else None
+        place = location_of_error(error) if is_theirs(submission, error) else None
         words = f"{error}" + (f", at {place}" if place else "")
         return Verdict(case, Outcome.FAILED, words, case.sentence, gist=str(error), place=place)
     except Exception as error:
-        return _verdict_of_error(case, submission, error)
+        return verdict_of_error(case, submission, error, partial(_is_sound, case, submission))
     return Verdict(case, Outcome.PASSED)
 
 
@@ -298,58 +293,23 @@ def _fits_hint(verdict: NotPassed) -> bool:
     return not is_unjudged and verdict.expected not in SENTENCES_OF_ANY_RUN
 
 
-def _verdict_of_error(case: Case, submission: Submission, error: Exception) -> Verdict:
-    """Return the verdict for an exception: failed if it arose in the student's code."""
-    if isinstance(error, MemoryError):
-        words = "it needs more memory than there is"
-        return Verdict(case, Outcome.FAILED, words, case.sentence)
-    cause = error.__cause__ if isinstance(error, PropertyMistake) and error.__cause__ else error
-    place = location_of_error(cause)
-    if place is not None and _is_theirs(submission, cause):
-        words = f"{describe(cause)}, at {place}"
-        gist = describe(cause)
-        return Verdict(case, Outcome.FAILED, words, case.sentence, gist=gist, place=place)
-    if missing := _missing_attribute(submission, cause):
-        return _could_not_tell(case, missing)
-    if isinstance(error, PropertyMistake):
-        part = part_of_course(error.file)
-        words = located(part, error.file, error.line, error.problem) if part else str(error)
-        return Verdict(case, Outcome.SUITE_ERROR, words)
-    if isinstance(error, FrameworkFault) and error.is_of_observer:  # as the suite's adversary
-        return Verdict(case, Outcome.SUITE_ERROR, f"{error.failure.place}: {error.failure.problem}")
-    suite = getattr(getattr(case.judge, "__code__", None), "co_filename", "")
-    is_suites = not _is_ours(error)
-    if is_suites and (mistake := mistake_in_course(error, "" if is_engine_file(suite) else suite)):
-        return Verdict(case, Outcome.SUITE_ERROR, mistake)
-    details = tuple(traceback.format_exception(error))
-    return Verdict(case, Outcome.FRAMEWORK_ERROR, describe(error), hint=REPORT, details=details)
+def _is_sound(case: Case, submission: Submission) -> bool:
+    """Return whether a case is known to work: the reference solution passes it.
+
+    A handout has no solutions. Its suites were tried before they were handed out.
+    """
+    if submission.sound_cases is not None:
+        return case.name in submission.sound_cases
+    course, lecture = current_course(), submission.lecture
+    if lecture not in course or not course.suite(lecture).is_file():
+        return False
+    same = [known for known in suite(lecture) if known.name == case.name]
+    if not same or not (solution := course.solution(lecture)).is_file():
+        return bool(same) and course.has_given_suite(lecture)
+    runs = {name: getattr(submission, name) for name in ("seeds", "first", "in_turns")}
+    reference = Submission(lecture, solution.parent, evidence=False, sound_cases=(), **runs)
+    return judged(same[0], reference).outcome is Outcome.PASSED
 
 
-def _could_not_tell(case: Case, doubt: CannotTell) -> Verdict:
-    return Verdict(case, Outcome.COULD_NOT_RUN, f"{doubt}: {doubt.hint}")
-
-
-def _missing_attribute(submission: Submission, error: BaseException) -> Missing | None:
-    """Return what the program lacks, if an exception arose from a name that the lecture reads."""
-    if not isinstance(error, AttributeError) or error.obj is None or not error.name:
-        return None
-    reads = current_course().get(submission.lecture, Lecture()).reads
-    return missing_in(error.obj, error.name) if error.name.lstrip("_") in reads else None
-
-
-def _is_theirs(submission: Submission, error: BaseException) -> bool:
-    """Return whether an exception passed through a file of the submission."""
-    theirs = submission.folder.resolve()
-    files = (Path(step.filename).resolve() for step in traceback.extract_tb(error.__traceback__))
-    return any(file.is_relative_to(theirs) and not part_of_course(str(file)) for file in files)
-
-
-def _is_ours(error: Exception) -> bool:
-    """Return whether the framework has raised an exception that no argument of a suite explains."""
-    last = traceback.extract_tb(error.__traceback__)[-1].filename
-    is_below = is_engine_file(last) and not Path(last).is_relative_to(_GRADING)
-    of_argument = isinstance(error, (TypeError, ValueError, AttributeError, UsageError))
-    return isinstance(error, FrameworkFault) or (is_below and not of_argument)
-
-
-_GRADING = Path(__file__).parent
+if not TYPE_CHECKING:  # new code imports them from where they are
+    __getattr__ = moved_names(__name__)

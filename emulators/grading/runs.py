@@ -427,7 +427,7 @@ def _counts(failure: Failure, run: GradedRun, judged_apart: str) -> bool:
         return False
     if judged_apart and failure.raised_in == judged_apart:
         return False
-    return failure.fatal and not failure.problem.startswith(_DEADLOCK)
+    return (failure.fatal or not failure.tolerated) and not failure.problem.startswith(_DEADLOCK)
 
 
 def _gist_of(failure: Failure) -> str:

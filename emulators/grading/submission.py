@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import cycle, islice, product
@@ -74,6 +74,8 @@ class Submission(FormerMethods):
     """Is told the runs that a case has judged, but for those of a search."""
     evidence_of: Callable[[GradedRun, str], Evidence] | None = field(default=None, compare=False)
     """Makes the evidence of a failed run and its context, in place of `evidence.evidence`."""
+    sound_cases: Collection[str] | None = field(default=None, compare=False)
+    """The cases that the reference solution passes, where that cannot be tried when it matters."""
 
     @property
     def is_original(self) -> bool:

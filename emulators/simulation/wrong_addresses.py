@@ -9,7 +9,15 @@ from itertools import islice
 from traceback import walk_stack
 from typing import Any
 
-from emulators.errors import Failure, callers, kind_of, location_of_frame, safe_str, warning
+from emulators.errors import (
+    Failure,
+    callers,
+    kind_of,
+    location_of_frame,
+    location_of_function,
+    safe_str,
+    warning,
+)
 from emulators.simulation.failing_line import (
     FailingLine,
     Origin,
@@ -46,10 +54,13 @@ class WrongAddresses:
         if known in self._told:
             return
         self._told.add(known)
+        if "_destination" not in envelope.fields:
+            self._report_unaddressed(envelope)
+            return
         problem, hint = self._no_channel(envelope) if exists else self._unknown_device(envelope)
         text = f"it sent a message to device {address}, which {problem}"
         came_from = []
-        if envelope.destination is None and "_destination" in envelope.fields:
+        if envelope.destination is None:
             text = f"the destination is None: {safe_str(envelope.open())}"
             hint = _source_of_none(envelope.cls) or "see where the destination should have been set"
             came_from = [f"called at {place}" for place in callers(sys._getframe())]
@@ -66,6 +77,25 @@ class WrongAddresses:
                 last_message=last_message(self._ports[sender]),
                 hint=hint,
                 fatal=False,
+            )
+        )
+
+    def _report_unaddressed(self, envelope: Envelope) -> None:
+        """Report a message that has no destination at all, at the constructor of its class."""
+        name, sending = envelope.cls.__name__, self._findings.present_line()
+        constructor = location_of_function(attribute_of(envelope.cls, "__init__"))
+        is_written = constructor is not None and bool(constructor.source)
+        self._findings.report(
+            Failure(
+                device=envelope.sender,
+                when=self._findings.when(),
+                problem=f"it sent a {name} that has no destination",
+                place=constructor if is_written else sending,
+                details=[f"sent at {sending}"] if is_written and sending else [],
+                last_message=last_message(self._ports[envelope.sender]),
+                hint=f"call super().__init__(sender, destination) in {name}",
+                fatal=False,
+                tolerated=False,
             )
         )
 
@@ -107,10 +137,6 @@ class WrongAddresses:
 
     def _unknown_device(self, envelope: Envelope) -> tuple[str, str]:
         """Return the error for a message to a device that does not exist."""
-        cls = envelope.cls.__name__
-        if "_destination" not in envelope.fields:
-            hint = f"call super().__init__(sender, destination) in {cls}"
-            return f"does not exist: {cls}", hint
         hint = f"there are devices 0 to {len(self._ports) - 1}"
         if isinstance(envelope.destination, str):
             hint += ", and their indices are numbers, not texts"

@@ -70,7 +70,7 @@ SendsToNobody | [send(Hello(1, 99))] | which does not exist: Hello 1 -> 99 | are
 SendsToNone | [send(] | the destination is None: Hello 1 -> None | where the destination should have
 SendsGenerator | [send(] | cannot be copied: its field 'content' holds a generator | send only data
 SendsMedium | [send(] | cannot be copied: its field 'content' holds a Medium | send only data
-SendsForgetfulMessage | [send(] | call super().__init__(sender, destination) in ForgetfulMessage
+SendsForgetfulMessage | in __init__ | has no destination | call super().__init__(sender, destina
 WaitsWithAnothersMedium | [[0].wait_for_next_round()] | the medium of device 0 is waited on by
 UsesRealThread | [medium.wait] | a medium was used from a real thread | with the module threading
 Recurses | [self.go_wrong()] | RecursionError: maximum recursion depth

@@ -22,6 +22,7 @@ import time
 from collections.abc import Callable, Generator, Iterable, Iterator
 from concurrent.futures import FIRST_COMPLETED, Executor, Future, ThreadPoolExecutor, wait
 from dataclasses import asdict, dataclass, field, replace
+from functools import lru_cache
 from itertools import islice
 from pathlib import Path
 from typing import Any
@@ -56,6 +57,7 @@ _KILLED = "unshare: sigprocmask"
 """What unshare complains about where its child was killed, and it cannot kill itself likewise."""
 _TESTING = re.compile(rb'\["\w+","testing",\[(\d{1,6}),"(.*)"\]\]\n')
 """The line of an answer that says what a `Watch` is told."""
+_ERRORS = (str(Outcome.SUITE_ERROR), str(Outcome.FRAMEWORK_ERROR))
 _ROOM = 2**20
 """Bytes that have to be free when a submission was judged."""
 _MOST_ANSWER = 30_000_000
@@ -75,8 +77,9 @@ Watch = Callable[[int, str], None]
 class Job:
     """Order to grade one submission, with all its files, so that another machine can do it.
 
-    `names` and `rests_on` are as in a `Submission`, `full` as in a `Judging`. `course` is the
-    folder of the course, if that is not the framework's; the other machine must have it there.
+    `names`, `rests_on` and `sound_cases` are as in a `Submission`, `full` as in a `Judging`.
+    `course` is the folder of the course, if that is not the framework's; the other machine must
+    have it there.
     """
 
     lecture: int
@@ -90,6 +93,7 @@ class Job:
     rests_on: str = ""
     full: bool = False
     watch: Watch | None = None
+    sound_cases: tuple[str, ...] = ()
 
 
 def judge(job: Job) -> Record:
@@ -105,7 +109,28 @@ def judge(job: Job) -> Record:
 
 def _judged_with_care(job: Job) -> Record:
     record = _judged_once(job)
+    if errors := [verdict["name"] for verdict in record.verdicts if verdict["outcome"] in _ERRORS]:
+        job = replace(job, sound_cases=_sound_cases(job, errors))
     return _judged_once(job) if record.trouble else record
+
+
+def _sound_cases(job: Job, suspects: list[str]) -> tuple[str, ...]:
+    """Return the cases that are known to work. The process of a submission sees no solution."""
+    course = _course_of(job)
+    solution = course.solution(job.lecture)
+    if not solution.is_file():
+        return tuple(suspects) if course.has_given_suite(job.lecture) else ()
+    files = tuple((file.name, file.read_bytes()) for file in sorted(solution.parent.glob("*.py")))
+    entry = Entry(solution.name, files, file=solution.name)
+    return _passed(replace(job, entry=entry, names=(), rests_on="", full=True, watch=None))
+
+
+@lru_cache(maxsize=4)
+def _passed(job: Job) -> tuple[str, ...]:
+    verdicts = _judged_once(job).verdicts
+    return tuple(
+        verdict["name"] for verdict in verdicts if verdict["outcome"] == str(Outcome.PASSED)
+    )
 
 
 def _judged_once(job: Job) -> Record:
@@ -183,6 +208,7 @@ def _run(job: Job, course: Course, own: Path, wall: str, secret: str) -> _Ended:
         "names": job.names,
         "rests_on": job.rests_on,
         "full": job.full,
+        "sound_cases": job.sound_cases,
         "limits": asdict(job.limits),
     }
     with (own / "errors.txt").open("wb") as errors:

@@ -9,7 +9,8 @@ from pathlib import Path
 from typing import Any
 
 from emulators.files import write_whole
-from emulators.grading.grader import REPORT, Report
+from emulators.grading.error_verdicts import REPORT
+from emulators.grading.grader import Report
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Evidence, Outcome, Verdict

@@ -64,7 +64,7 @@ def main() -> int:
     folder = Path(job["folder"])
     cases = suite(job["lecture"])
     options = {"seeds": job["seeds"], "out": Path(job["out"]), "rests_on": job["rests_on"]}
-    submission = Submission(job["lecture"], folder, **options)
+    submission = Submission(job["lecture"], folder, sound_cases=job["sound_cases"], **options)
     submission = submission.named(dict(job["names"]))
     _load_all()
     confinement = Confinement(folder, Path(job["scratch"]))

@@ -1,0 +1,161 @@
+"""Verdict for an exception in a case: whether the submission, the suite or the framework caused it.
+
+A suite computes with values of the program. So an exception in its code may be the submission's
+fault, too: that is so if a value can explain it, and the case works on the reference solution.
+"""
+
+from __future__ import annotations
+
+import traceback
+from collections.abc import Callable
+from pathlib import Path
+from types import ModuleType
+
+from emulators.blame import FrameworkFault
+from emulators.check.property import CannotTell, Missing, PropertyMistake
+from emulators.check.readers import missing_in
+from emulators.course.catalog import current_course
+from emulators.course.declaration import Lecture
+from emulators.course.mistakes import located, mistake_in_course, part_of_course
+from emulators.Device import Device
+from emulators.errors import (
+    SourceLocation,
+    describe,
+    is_engine_file,
+    is_library_file,
+    listed,
+    location_of_error,
+    shown_path,
+)
+from emulators.grading.submission import Submission
+from emulators.grading.suites import Case
+from emulators.grading.verdict import Outcome, Verdict
+from emulators.MessageStub import MessageStub
+from emulators.usage_error import UsageError
+
+REPORT = "this is a fault of the framework and not of the submission: please report it"
+_GRADING = Path(__file__).parent
+_CHECKS = _GRADING.with_name("check")
+_OF_VALUES = (
+    *(ArithmeticError, AttributeError, LookupError, RecursionError, StopIteration, TypeError),
+    *(ValueError, FileNotFoundError, IsADirectoryError, NotADirectoryError),
+)
+"""The exceptions that an unexpected value causes in correct code."""
+
+
+def verdict_of_error(
+    case: Case, submission: Submission, error: Exception, is_sound: Callable[[], bool]
+) -> Verdict:
+    """Return the verdict for an exception. `is_sound` tells whether the case itself works."""
+    if isinstance(error, MemoryError):
+        return Verdict(case, Outcome.FAILED, "it needs more memory than there is", case.sentence)
+    cause = _cause_of(error)
+    place = location_of_error(cause)
+    if place is not None and is_theirs(submission, cause):
+        gist = describe(cause)
+        words = f"{gist}, at {place}"
+        return Verdict(case, Outcome.FAILED, words, case.sentence, gist=gist, place=place)
+    if missing := _missing_attribute(submission, cause):
+        return could_not_tell(case, missing)
+    verdict = _verdict_of_others(case, error)
+    is_of_judge = verdict.outcome is Outcome.SUITE_ERROR or _passed_through(cause, _CHECKS)
+    if is_of_judge and _may_be_of_value(cause) and is_sound():
+        return _unreadable(case, submission, cause)
+    return verdict
+
+
+def could_not_tell(case: Case, doubt: CannotTell) -> Verdict:
+    """Return the verdict on a case whose judgement cannot decide."""
+    return Verdict(case, Outcome.COULD_NOT_RUN, f"{doubt}: {doubt.hint}")
+
+
+def is_theirs(submission: Submission, error: BaseException) -> bool:
+    """Return whether an exception passed through a file of the submission."""
+    folder = submission.folder.resolve()
+    return any(
+        file.is_relative_to(folder) and not (part_of_course(str(file)) or is_engine_file(str(file)))
+        for file in _files_of(error)
+    )
+
+
+def _cause_of(error: Exception) -> BaseException:
+    """Return the exception that a property or an observer has raised, or else the error itself."""
+    if isinstance(error, FrameworkFault) and error.is_of_observer:
+        return error.failure.error or error
+    return error.__cause__ if isinstance(error, PropertyMistake) and error.__cause__ else error
+
+
+def _verdict_of_others(case: Case, error: Exception) -> Verdict:
+    """Return the verdict that blames the suite or the framework, by where an exception arose."""
+    if isinstance(error, PropertyMistake):
+        part = part_of_course(error.file)
+        words = located(part, error.file, error.line, error.problem) if part else str(error)
+        return Verdict(case, Outcome.SUITE_ERROR, words)
+    if isinstance(error, FrameworkFault) and error.is_of_observer:  # as the suite's adversary
+        return Verdict(case, Outcome.SUITE_ERROR, f"{error.failure.place}: {error.failure.problem}")
+    suite = getattr(getattr(case.judge, "__code__", None), "co_filename", "")
+    is_suites = not _is_ours(error)
+    if is_suites and (mistake := mistake_in_course(error, "" if is_engine_file(suite) else suite)):
+        return Verdict(case, Outcome.SUITE_ERROR, mistake)
+    details = tuple(traceback.format_exception(error))
+    return Verdict(case, Outcome.FRAMEWORK_ERROR, describe(error), hint=REPORT, details=details)
+
+
+def _unreadable(case: Case, submission: Submission, error: BaseException) -> Verdict:
+    """Return the verdict on a program with a value that the suite cannot compute with."""
+    if isinstance(error, AttributeError) and error.name and _is_of_program(error.obj):
+        return could_not_tell(case, missing_in(error.obj, error.name.lstrip("_")))
+    steps = reversed(traceback.extract_tb(error.__traceback__))
+    step = next(step for step in steps if not is_library_file(step.filename))
+    place = SourceLocation(Path(shown_path(step.filename)).name, step.lineno or 0, step.name)
+    names = [name for name in _reads(submission) if name.islower()]
+    kept = f"{listed(names)}, and " if names else ""
+    return Verdict(
+        case,
+        Outcome.COULD_NOT_RUN,
+        f"your program has a value that the grader cannot read ({describe(error)}, in "
+        f"`{step.line}`, {place.file}, line {place.line}): keep {kept}the fields of the given "
+        "messages of the types that the template gives them",
+    )
+
+
+def _reads(submission: Submission) -> tuple[str, ...]:
+    return current_course().get(submission.lecture, Lecture()).reads
+
+
+def _missing_attribute(submission: Submission, error: BaseException) -> Missing | None:
+    """Return what the program lacks, if an exception arose from a name that the lecture reads."""
+    if not isinstance(error, AttributeError) or error.obj is None or not error.name:
+        return None
+    return (
+        missing_in(error.obj, error.name) if error.name.lstrip("_") in _reads(submission) else None
+    )
+
+
+def _may_be_of_value(error: BaseException) -> bool:
+    """Return whether a value of the program can explain an exception; a misspelled name cannot."""
+    if isinstance(error, AttributeError) and not _is_of_program(error.obj):
+        return not type(error.obj).__module__.startswith("emulators.")
+    return isinstance(error, _OF_VALUES)
+
+
+def _is_of_program(owner: object) -> bool:
+    if isinstance(owner, ModuleType):
+        return owner.__name__.startswith("exercises.")
+    return isinstance(owner, (Device, MessageStub))
+
+
+def _is_ours(error: Exception) -> bool:
+    """Return whether the framework has raised an exception that no argument of a suite explains."""
+    last = _files_of(error)[-1]
+    is_below = is_engine_file(str(last)) and not last.is_relative_to(_GRADING.resolve())
+    of_argument = isinstance(error, (TypeError, ValueError, AttributeError, UsageError))
+    return isinstance(error, FrameworkFault) or (is_below and not of_argument)
+
+
+def _passed_through(error: BaseException, folder: Path) -> bool:
+    return any(file.is_relative_to(folder.resolve()) for file in _files_of(error))
+
+
+def _files_of(error: BaseException) -> list[Path]:
+    return [Path(step.filename).resolve() for step in traceback.extract_tb(error.__traceback__)]
