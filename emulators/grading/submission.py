@@ -14,7 +14,7 @@ from emulators.course.class_source import defines
 from emulators.course.device_classes import find_algorithms
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.template_choice import template_of_file
-from emulators.course.unfinished import adds_nothing_to, is_given, is_open
+from emulators.course.unfinished import adds_nothing_to, is_given, is_open, open_parts
 from emulators.errors import UsageError
 from emulators.grading.coverage import Coverage
 from emulators.grading.director import LONGEST_STORY, Director
@@ -329,6 +329,11 @@ class Submission(FormerMethods):
     def is_as_given(self, algorithm: str) -> bool:
         """Return whether the class for this algorithm does what it did in the template."""
         return is_given(self.file, self.name_of(algorithm), self.template)
+
+    def is_unfinished(self) -> bool:
+        """Return whether the class of the case has a method that is empty, or marked `todo`."""
+        name = self.name_of(self.algorithm)
+        return is_open(self.file, name) or bool(open_parts(self.file, name, self.template))
 
     def name_of(self, algorithm: str) -> str:
         """Return the name of the student's class for a published algorithm."""

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from emulators.check.property import is_a
 from emulators.grading import case
-from emulators.grading.verdict import NotYetImplemented
+from emulators.grading.verdict import Failed, NotYetImplemented
 
 LONG = {"max_rounds": 400, "max_time": 40, "max_messages": 10_000}
 LOSSY = {"max_rounds": 1000, "max_time": 100, "max_messages": 20_000}
@@ -149,9 +149,8 @@ def test_the_channel_changes_nothing(submission):
     runs = submission.runs(devices=(2, 4, 9), seeds=4, **LONG)
     runs.satisfy("mutual_exclusion", everyone_enters_again_and_again)
     if not has_a_channel(submission):
-        raise NotYetImplemented(
-            f"{submission.name_of(RELIABLE)} answers nothing, and sends nothing again"
-        )
+        verdict = NotYetImplemented if submission.is_unfinished() else Failed
+        raise verdict(f"{submission.name_of(RELIABLE)} answers nothing, and sends nothing again")
 
 
 @case(

@@ -161,7 +161,7 @@ def answer(device, name):
     except TypeError as error:
         if error.__traceback__.tb_next is not None:
             raise
-    raise NotYetImplemented(f"{name} shall have no parameter but self")
+    raise CouldNotRun(f"{name} must have no parameter but self")
 
 
 def acts_as_rule(run, name):
@@ -459,7 +459,11 @@ def test_messages_reach_far_devices(submission):
             return
         sent += [ends_of(message) in wanted for _, message in what_was_sent_far(run)]
     if not sent:
-        raise NotYetImplemented("no RoutableMessage is sent by any device")
+        nothing = "no RoutableMessage is sent by any device"
+        if submission.is_original or submission.is_unfinished():
+            raise NotYetImplemented(nothing)
+        hint = "use_network is called only when routing_table_complete returns True: does it?"
+        raise made.blame(run, "in none of them", run.wrong(nothing, hint=hint))
     if any(sent):
         raise CouldNotRun("every run was over while its RoutableMessage was still on its way")
     nobody = "no RoutableMessage is sent to a device that is not a neighbor"
