@@ -49,6 +49,9 @@ class EmulatorStub:
     second_release = False
     """Whether a recording of the second release is repeated that holds a fault of that release: a
     KeyError when a device asks for the critical section, enters it and sends at one time."""
+    third_release = False
+    """Whether a recording is repeated that needs the rules of the first three releases: a device
+    that a person crashes loses no message, and servers linger equally long on every network."""
     scheduler: Scheduler | None = None
     """The scheduler that runs the tasks of the devices."""
 

@@ -16,6 +16,7 @@ from emulators.check.device_copies import (
     translation_into,
 )
 from emulators.check.judgement import (
+    BLOCKED,
     HOLDS,
     NOT_JUDGED,
     NOT_OVER,
@@ -390,12 +391,14 @@ class SafeProperty(Observer):
         """Return whether the property has had something to judge in the run so far."""
         with contextlib.suppress(Exception):
             if self.fault is None and (self.is_over or not has_end(self.judge)):
-                return self._without_violation()[0] == HOLDS
+                return self._without_violation()[0] != NOTHING
         return False
 
     def _without_violation(self) -> tuple[str, str]:
-        """Return `HOLDS` and of what, or `NOTHING` and why."""
+        """Return `HOLDS` and of what, or else `BLOCKED` or `NOTHING` and why."""
         judge, devices = self.judge, self._devices()
+        if judge._blocked_because:
+            return BLOCKED, judge._blocked_because
         if reason := ask(judge, judge.not_judged, devices):
             return NOTHING, str(reason)
         looked_at = str(ask(judge, judge.looked_at, devices) or "")

@@ -11,6 +11,8 @@ from emulators.errors import devices
 
 HOLDS = "holds"
 VIOLATED = "violated"
+BLOCKED = "blocked"
+"""Devices wait for something that a fault keeps from them, as the algorithm allows."""
 NOTHING = "nothing to judge"
 UNDECIDED = "cannot tell"
 NOT_JUDGED = "not judged"
@@ -48,9 +50,16 @@ class Judgement:
         """`GOOD`, `BAD` or `OPEN`."""
         return {HOLDS: GOOD, VIOLATED: BAD}.get(self.outcome, OPEN)
 
+    @property
+    def is_judged(self) -> bool:
+        """Whether the property has had something to judge, and has come to a result."""
+        return self.outcome in (HOLDS, VIOLATED, BLOCKED)
+
     def __str__(self) -> str:
         if self.outcome == VIOLATED:
             return f"{self.name} is violated"
+        if self.outcome == BLOCKED:
+            return f"{self.name}: {BLOCKED}"
         if self.outcome != HOLDS:
             return f"{self.name}: {self.outcome}: {self.detail}"
         holds = holding(self.name)
@@ -63,7 +72,7 @@ class Judgement:
             "sentence": self.sentence,
             "outcome": self.outcome,
             "holds": {HOLDS: True, VIOLATED: False}.get(self.outcome),
-            "judged": self.tone != OPEN,
+            "judged": self.is_judged,
             "looked_at": self.detail if self.outcome == HOLDS else "",
             "exempt": [{"device": index, "reason": why} for index, why in self.exempt.items()],
             "reason": "" if self.outcome == HOLDS else self.detail,

@@ -119,6 +119,7 @@ class Property(Observer):
 
     number_of_devices = 0
     violation: Violation | None = None
+    _blocked_because = ""
     _round = 0
     _drifting_clocks: Mapping[int, DriftingClock] = {}
 
@@ -206,6 +207,10 @@ class Property(Observer):
                 str(hint),
                 notes=tuple(str(notes[at]) for at in shown if at < len(notes)),
             )
+
+    def report_blocked(self, reason: str) -> None:
+        """Say, in `end`, who waits for whom in a run that is blocked without being wrong."""
+        self._blocked_because = str(reason)
 
     def not_judged(self) -> str:
         """Return why there was nothing to judge, as in ``nothing was delivered``, or an empty

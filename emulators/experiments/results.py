@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any, NamedTuple
 
-from emulators.check.judgement import HOLDS, VIOLATED
+from emulators.check.judgement import BLOCKED, HOLDS, VIOLATED
 from emulators.check.tally import Tally
 from emulators.course.laws import Law, law_of
 from emulators.experiments.measures import BY_CLASS, FAILURE_RATE, OF_CLASS, PER_ENTRY, ROUNDS, TIME
@@ -92,7 +92,7 @@ class Row:
             return [float(bool(sample.failure)) for sample in samples]
         if measure in self.tallies:
             said = [{vote.name: vote.outcome for vote in run.votes}.get(measure) for run in samples]
-            is_judged = HOLDS in said or VIOLATED in said
+            is_judged = not {HOLDS, VIOLATED, BLOCKED}.isdisjoint(said)
             return [float(outcome == HOLDS) if is_judged else None for outcome in said]
         return [
             None if sample.failure and not self.has_only_failed else _value(sample, measure)

@@ -68,7 +68,7 @@ UNASKED = "(promises)"
 """As the only one of `RunConfig.checks`: a run is judged by its promises, though nobody asked."""
 OWN_CLOCKS = "each with its own clock"
 """What a heading says of the devices, in place of the type of the network."""
-RELEASES = ("first_release", "second_release")
+RELEASES = ("first_release", "second_release", "third_release")
 """Options for recordings that need the rules of an earlier release; `EmulatorStub` has those."""
 
 
@@ -122,6 +122,7 @@ class RunConfig:
     template: str = ""
     attack: Attack | None = None
     load: str = "high"
+    third_release: bool = False
 
     @property
     def declaration(self) -> Lecture:

@@ -119,6 +119,7 @@ def config_of(header: Header, exercises: Path | None = None) -> RunConfig:
         steps=options.get("steps"),
         first_release=options.get("first_release", False),
         second_release=options.get("second_release", False),
+        third_release=options.get("third_release", False),
         must_end=options.get("must_end", False),
         load=options.get("load", "high"),
         network=Network.parse(network, "the recording") if network is not None else None,

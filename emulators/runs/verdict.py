@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 from emulators.check.describe_violations import mentioned
 from emulators.check.judgement import (
     BAD,
+    BLOCKED,
     GOOD,
     NOT_JUDGED,
     OPEN,
@@ -91,6 +92,14 @@ def verdict_of(result: Result) -> Verdict:
         headline, also = (_failure(result), also) if result.failures else (_deadlock(result), [])
         hit = _setback_notes(result)
         return Verdict(BAD, headline, [*hit, *also, *beyond], judgements, "Nobody can go on", hit)
+    return _verdict_of_properties(result, judgements, beyond)
+
+
+def _verdict_of_properties(
+    result: Result, judgements: Sequence[Judgement], beyond: Sequence[str]
+) -> Verdict:
+    """Return the verdict of a run without a failure; `beyond` is what nothing was promised for."""
+    config, violated = result.config, _violated(judgements)
     ending, exempt = _ending(result), [*filter(None, [exempt_in_words(*judgements)])]
     short = ending.partition(" (")[0]
     if violated:
@@ -100,16 +109,26 @@ def verdict_of(result: Result) -> Verdict:
         reason = "".join(first.detail.splitlines()[:1])
         is_missing = first.violation is not None and first.violation.at_end
         hit = _setback_notes(result, mentioned(reason)) if is_missing else []
-        notes = [*hit, *also, *exempt, *beyond]
+        notes = [*hit, *_cut_off(result) * is_missing, *also, *exempt, *beyond]
         return Verdict(BAD, f"{ending}, {word} {reason}", notes, judgements, short, hit)
     hit = _setback_notes(result) if ending.startswith("Not") else []
     if not judgements:
         notes = [*hit, f"nothing was checked ({_why_unchecked(config)})"]
         return Verdict(OPEN, ending, notes, (), short, hit)
     ordered = sorted(judgements, key=lambda judgement: judgement.tone != GOOD)
+    if blocked := [found for found in judgements if found.outcome == BLOCKED]:
+        notes = [str(found) for found in ordered if found.outcome != BLOCKED]
+        return Verdict(OPEN, f"Blocked: {blocked[0].detail}", notes, judgements)
     is_good = ordered[-1].tone == GOOD and not (ending.startswith("Not") or _is_cut(result))
     notes = [*hit, *map(str, ordered), *exempt]
     return Verdict(GOOD if is_good else OPEN, ending, notes, judgements, short, hit)
+
+
+def _cut_off(result: Result) -> list[str]:
+    """Return a note if the servers of a run were stopped while messages were in transit."""
+    count = 0 if _is_in_processes(result) else result.emulator.servers.cut_off
+    messages = f"{count} message{'s' * (count > 1)}"
+    return [f"the servers were stopped with {messages} in transit (see `lingers`)"] * (count > 0)
 
 
 def setbacks_of(result: Result, waiting: Collection[int]) -> list[Setback]:

@@ -6,11 +6,13 @@ from typing import TYPE_CHECKING
 
 from emulators.Device import lingers, serves
 from emulators.kernel.time_units import ROUND, ticks
-from emulators.trace.events import Observer, RawEvent
+from emulators.trace.events import Envelope, Observer, RawEvent
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
+_WITHOUT_HEARTBEATS = 10
+"""The factor on the time to linger for servers that only react to messages."""
 _LAST = (1 << 40) + 1
 """Rank of a look at the run: after the faults of the same moment."""
 
@@ -20,6 +22,8 @@ class Servers(Observer):
 
     All is quiet when nothing can happen any more. Servers that send heartbeats never get there:
     they may linger for a time after the last other device has ended and the last fault is over.
+    While messages are in transit that time is longer on slow links, and if there are no heartbeats.
+    `cut_off` is the number of messages that were in transit when it was over.
     """
 
     def __init__(self, run: Simulation) -> None:
@@ -28,6 +32,10 @@ class Servers(Observer):
         self._linger = ticks(max((lingers(run.device_at(at)) for at in self.indices), default=0))
         self._calm_since = 0
         self._is_looking = self.is_over = False
+        self._received_at: dict[int | None, int] = {}
+        self._last_heartbeat = 0
+        self._slowest = ROUND
+        self.cut_off = 0
 
     @property
     def are_alone(self) -> bool:
@@ -40,6 +48,15 @@ class Servers(Observer):
         self._calm_since = event[1]
 
     on_restart = on_partition = on_heal = on_crash
+
+    def on_receive(self, event: RawEvent) -> None:
+        """Note when a device has last received a message."""
+        self._received_at[event[2]] = event[1]
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note a message that is no reaction to another one."""
+        if self._received_at.get(event[2]) != event[1]:
+            self._last_heartbeat = event[1]
 
     def watch(self) -> None:
         """Begin to look for the end if only servers are left, and a common clock can tell it."""
@@ -57,13 +74,30 @@ class Servers(Observer):
         if not self.are_alone:  # one of the others was restarted
             self._is_looking = False
             return
+        in_transit = self._in_transit()
+        ways = (sent.arrives - sent.sent for sent in in_transit if sent.arrives > scheduler.now)
+        self._slowest = max(self._slowest, *ways, 0)
         if self._expects_fault():
             self._calm_since = scheduler.now
-        elif scheduler.now - self._calm_since >= self._linger or self._all_wait():
+        elif scheduler.now - self._calm_since >= self._patience(in_transit) or self._all_wait():
+            self.cut_off = len(in_transit)
             self.is_over = True  # a step of its own, in which properties see a quiet network
             scheduler.call_first_at(scheduler.now, _LAST, self._run.timing.all_ended)
             return
         self._look_again()
+
+    def _in_transit(self) -> list[Envelope]:
+        """Return the messages on their way to the devices that are running."""
+        ports = self._run.unfinished()
+        return [Envelope(*envelope) for port in ports for envelope in (*port.inbox, *port.arriving)]
+
+    def _patience(self, in_transit: list[Envelope]) -> int:
+        """Return for how long the servers may linger. The declared time is meant for fast links."""
+        if not in_transit or self._run.third_release:
+            return self._linger
+        has_heartbeats = 2 * (self._run.scheduler.now - self._last_heartbeat) <= self._linger
+        factor = 1 if has_heartbeats else _WITHOUT_HEARTBEATS
+        return self._linger * factor * self._slowest // ROUND
 
     def _expects_fault(self) -> bool:
         """Return whether a fault is still to begin or to end."""

@@ -113,6 +113,7 @@ class Simulation(EmulatorStub):
         within: Callable[[], AbstractContextManager[None]] = nullcontext,
         first_release: bool = False,
         second_release: bool = False,
+        third_release: bool = False,
         is_given: IsGiven = nothing_given,
         adversary: Adversary | None = None,
         attack: Attack | None = None,
@@ -122,6 +123,7 @@ class Simulation(EmulatorStub):
         self.limits = limits or Limits()
         self.fifo = fifo_channels(fifo, network)
         self.first_release, self.second_release = first_release, second_release
+        self.third_release = third_release
         self.closed = False
         self.before_close: list[Callable[[], None]] = []
         self._ids = list(range(number_of_devices))

@@ -359,11 +359,20 @@ class SteppingEmulator(Simulation):
             self.timing.put(port, (max(latest, self.scheduler.now) + ROUND, *envelope[1:]))
 
     def _do_crash(self, index: int) -> None:
+        """Crash a device. It loses its inbox, and all that is sent to it until it restarts."""
         port = self._port(index)
         if port.ended:
             raise UsageError(f"device {index} is not running")
+        if self.third_release:
+            self.stop_device(port)
+        else:
+            self._network().crash(port, None)
+
+    def stop_device(self, port: Port) -> None:
+        """Crash a device, and leave its messages in transit, as a schedule does."""
         self.lifecycle.crash(port)
         self.lifecycle.stop_when_all_ended()
+        self.looks_for_deadlock = False
 
     def leave_round(self, port: Port) -> None:
         """Remove a crashing device from the round, and forget a message chosen for it."""
@@ -374,8 +383,13 @@ class SteppingEmulator(Simulation):
     def _do_restart(self, index: int) -> None:
         """Restart a device from its beginning; a running one crashes first."""
         port = self._port(index)
+        if not port.ended and not self.third_release:
+            network = self._network()  # what has not arrived yet is not lost
+            network.crash(port, lambda: self.scheduler.now + 1)
+            network.recover(port)
+            return
         if not port.ended:
-            self._do_crash(index)
+            self.stop_device(port)
         if self.scheduler.stopped == "ended":
             self.scheduler.stopped, self.ended = "", False
         self.lifecycle.restart(port)
@@ -391,10 +405,14 @@ class SteppingEmulator(Simulation):
         one, other = (self._port(index).index for index in divmod(link, LINK))
         if one == other:
             raise UsageError(f"device {one} has no link to itself")
+        self._network().switch_link(one, other)
+
+    def _network(self) -> FaultInjector:
+        """Return the fault injector. A run on a reliable network gets one when it is needed."""
         if self.fault_injector is None:
             self.fault_injector = FaultInjector(self, Network(), len(self._ids))
             self.connect_ports()
-        self.fault_injector.switch_link(one, other)
+        return self.fault_injector
 
     def _do_swap(self, subject: int = 0) -> None:
         """Exchange the timing: messages in transit, and devices that wait, go over into it."""

@@ -431,9 +431,10 @@ class ScheduleTiming(EventTiming):
     def _inject(self, fault: EnabledAction) -> None:
         if fault.kind == "restart":
             self._restart(self.ports[fault.device])
+        elif fault.kind == "crash":
+            self.simulation.stop_device(self.ports[fault.device])
         else:
-            subject = fault.device if fault.kind == "crash" else fault.subject
-            self.simulation.carry_out("drop" if fault.kind == "lose" else fault.kind, subject)
+            self.simulation.carry_out("drop" if fault.kind == "lose" else fault.kind, fault.subject)
 
     def _restart(self, port: Port) -> None:
         """Crash a device and start it again, without its timers; its messages go on waiting."""

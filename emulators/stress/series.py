@@ -16,7 +16,7 @@ from itertools import count
 from random import Random
 from typing import NamedTuple
 
-from emulators.check.judgement import HOLDS
+from emulators.check.judgement import BLOCKED, HOLDS
 from emulators.network.attack import Step
 from emulators.runs.config import RunConfig
 from emulators.simulation.own_clocks import StepTiming
@@ -98,7 +98,7 @@ class Tally:
             if emulator.stopped_by == "moves" and guard.judge.is_of_the_end():
                 continue
             judgement = guard.judgement()
-            if judgement.outcome == HOLDS:
+            if judgement.outcome in (HOLDS, BLOCKED):
                 self.judged[guard.name] += 1
             elif judgement.violation is None:
                 self.unjudged.setdefault(guard.name, judgement.detail)

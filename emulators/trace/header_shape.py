@@ -53,6 +53,7 @@ class _Options(msgspec.Struct):
     follow: bool = False
     first_release: bool = False
     second_release: bool = False
+    third_release: bool = False
     must_end: bool = False
     load: Literal["low", "high"] = "high"
     file: str = ""

@@ -378,6 +378,7 @@ def _whole_line(file: BinaryIO, begin: bytes) -> bytes | None:
     return begin + file.readline()
 
 
+_IN_TRANSIT = {"send": 1, "duplicate": 1, "receive": -1, "lose": -1}
 _PIECE = 1 << 16
 _UNREADABLE = (msgspec.MsgspecError, UnicodeDecodeError, RecursionError, MemoryError)
 
@@ -403,6 +404,7 @@ class Recorded:
         self.events = 0
         self.longest_round = 0
         self.has_bare_message = False  # as text: its class and route, and no fields
+        self.in_transit = 0  # messages that are neither received nor lost in the end
         self.has_deadlock = False
         self.has_key_error = False  # whose key is the index of the device that fails
         try:
@@ -465,6 +467,7 @@ class Recorded:
             round_began = line.t if line.e == "round" else round_began
             if b" -> " in text and line.e != "fail" and _BARE_MESSAGE.search(text):
                 self.has_bare_message = True
+            self.in_transit += _IN_TRANSIT.get(line.e, 0)
             self.has_deadlock |= line.e == "fail" and line.s == DEADLOCK
             self.has_key_error |= line.e == "fail" and line.s == f"KeyError: {line.d}"
             if line.e == "finish":

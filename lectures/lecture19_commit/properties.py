@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from emulators.check.property import Property, field, is_a
 from emulators.check.slowest_message import longest_way
-from emulators.errors import devices
+from emulators.errors import devices, wait
 from emulators.kernel.time_units import ROUND, ticks
 from emulators.trace.events import RawEvent
 from lectures.lecture19_commit.given import (
@@ -235,6 +235,15 @@ class AllDecide(AfterFaults):
                 self._exempt[bank] = f"from {self.name}, as {excuse}"
             else:
                 self._report(bank)
+        self._report_waiting()
+
+    def _report_waiting(self) -> None:
+        """Say who waits for whom, if participants that have voted yes cannot decide."""
+        waiting = [bank for bank in self.having(PREPARED) if bank not in self.down]
+        if waiting and self.blocked():
+            why = "is down" if COORDINATOR in self.down else "is cut off"
+            who = f"{devices(waiting)} {wait(waiting)}"
+            self.report_blocked(f"{who} for the coordinator, which {why}")
 
     def _excuse(self, bank: int, run: Simulation) -> str:
         if bank in self.down:
@@ -280,6 +289,11 @@ class AllDecide(AfterFaults):
         after = f" And after the crash of {devices(sorted(crashed))}?" * bool(crashed)
         return f"does the coordinator decide? Who sees to it that device {bank} learns it?{after}"
 
+    def not_judged(self) -> str:
+        """Return why there is nothing to judge if nobody has decided, and nobody had to."""
+        is_idle = not (self.blocked() or self.having(REFUSED, COMMITTED, ABORTED))
+        return "nobody has had the time to decide" if is_idle and not self.violation else ""
+
     def exempt(self) -> dict[int, str]:
         """Return the participants that need not have decided."""
         return self._exempt
@@ -292,6 +306,9 @@ class AllDecide(AfterFaults):
 
 class NoNeedlessBlocking(AllDecide):
     """A participant is blocked only if all participants that are up are uncertain."""
+
+    def _report_waiting(self) -> None:
+        """Say nothing: this property holds if blocking cannot be avoided."""
 
     def _knowing(self) -> list[int]:
         certain = self.having(None, REFUSED, COMMITTED, ABORTED)

@@ -146,12 +146,13 @@ def _beyond_lights(verdict: Verdict, failure: Failure | None) -> list[str]:
     """Return the notes of a verdict without what the lights and the failure say."""
     said = {*map(str, verdict.judgements), *(verdict.setbacks if failure else ())}
     notes = [note for note in verdict.notes if note not in said and not note.startswith(_VIOLATED)]
-    unjudged = [f"“{title_of(found.name)}”" for found in verdict.judgements if found.tone != GOOD]
+    unjudged = [f"“{title_of(found.name)}”" for found in verdict.judgements if not found.is_judged]
     if verdict.tone == BAD or not verdict.judgements:
         return notes
     if unjudged:
         return [*notes, f"this run says nothing of {errors.listed(unjudged)}"]
-    return ["all that was checked holds", *notes]
+    is_blocked = any(found.tone != GOOD for found in verdict.judgements)
+    return [f"all {'else ' * is_blocked}that was checked holds", *notes]
 
 
 def _kept(name: str) -> str:

@@ -146,3 +146,39 @@ def test_a_client_that_waits_for_ever_is_a_deadlock_without_the_server(emulator)
     ran = run(emulator, system(lambda self: self.medium.wait_for_message()))
     assert ran.simulation.deadlocked
     assert [*ran.simulation.standing] == [1]
+
+
+class Relay(Device):
+    """Passes one message on to the next device. Device 0 begins."""
+
+    serves, has_heard = True, False
+
+    def run(self):
+        if self.index == 0:
+            self.medium.send(Note(0, 1))
+        while True:
+            if self.medium.receive() is None:
+                self.medium.wait_for_next_round()
+            elif self.index + 1 < self.number_of_devices:
+                self.medium.send(Note(self.index, self.index + 1))
+            else:
+                self.has_heard = True
+
+
+@both
+@pytest.mark.parametrize(("devices", "latency"), [(5, 2), (100, None)])
+def test_servers_are_not_stopped_while_a_message_makes_its_way(emulator, devices, latency):
+    network = {"latency": {"value": f"{latency}s"}} if latency else {}
+    assert run(emulator, Relay, devices, **faults(**network)).devices[-1].has_heard
+
+
+def test_servers_with_heartbeats_linger_longer_on_slow_links():
+    class Chatty(Relay):
+        def run(self):
+            while True:
+                self.medium.send(Note(self.index, 1 - self.index))
+                self.medium.receive_all()
+                self.medium.wait_for_next_round()
+
+    ran = run(AsyncEmulator, Chatty, 2, **faults(latency={"value": "0.3s"}))
+    assert (ran.simulation.stopped_by, length(ran)) == ("", pytest.approx(6, abs=0.11))
