@@ -30,6 +30,7 @@ class Setbacks(Observer):
         self._losses: dict[tuple[int, int], tuple[int, RawEvent]] = {}
         self._crashes: dict[int, RawEvent] = {}
         self._down: set[int] = set()
+        self._first: dict[str, int] = {}
 
     @classmethod
     def of(cls, run: Simulation) -> Setbacks:
@@ -40,19 +41,37 @@ class Setbacks(Observer):
         run.observe(setbacks := cls())
         return setbacks
 
+    def on_partition(self, event: RawEvent) -> None:
+        """Note when a kind of event has first happened."""
+        self._first.setdefault(event[0], event[1])
+
+    on_duplicate = on_corrupt = on_fail = on_partition
+
+    def later_than(self, time: int) -> set[str]:
+        """Return the kinds of events that have happened in the run, but only after a time."""
+        return {kind for kind, first in self._first.items() if first > time}
+
+    @property
+    def first_failure(self) -> int | None:
+        """The time at which a device has first failed, if one has."""
+        return self._first.get("fail")
+
     def on_lose(self, event: RawEvent) -> None:
         """Count a loss; the channel of the latest one is the last."""
+        self._first.setdefault(event[0], event[1])
         channel = event[3][2], event[2]
         count, _ = self._losses.pop(channel, (0, None))
         self._losses[channel] = count + 1, event
 
     def on_crash(self, event: RawEvent) -> None:
         """Note that a device is down."""
+        self._first.setdefault(event[0], event[1])
         self._crashes[event[2]] = event
         self._down.add(event[2])
 
     def on_restart(self, event: RawEvent) -> None:
         """Note that a device is back."""
+        self._first.setdefault(event[0], event[1])
         self._down.discard(event[2])
 
     def crash(self) -> Setback | None:

@@ -121,7 +121,7 @@ def _print_declared(config: RunConfig) -> None:
         "promises": ", ".join(known.promises or ["nothing"]),
         "must survive": ", ".join(known.survives or ["no fault"]),
         "is meant for": "{} to {} devices".format(*known.devices) if known.devices else "",
-        "needs": "rounds: --type sync" if known.in_rounds else "",
+        "needs": "rounds: --type sync" if known.in_rounds else "clocks" * known.needs_clocks,
         "roles": ", ".join(known.roles),
         "the grader reads": ", ".join(lecture.reads),
         "stops after": f"{rounds:,} rounds, {seconds:g} virtual seconds or {messages:,} messages",

@@ -14,7 +14,7 @@ from emulators.course.declaration import NO_LECTURE
 from emulators.errors import UsageError
 from emulators.input_limits import read_text
 from emulators.network.scenario import Network, network_from_options
-from emulators.runs.config import exercise_file, usual_devices
+from emulators.runs.config import exercise_file, usual_devices, usual_type
 from emulators.runs.run import RunConfig, config_of, digest
 from emulators.runs.unsuitable_runs import lack_of_rounds, only_a_role
 from emulators.start.file_locations import command
@@ -66,21 +66,30 @@ def config_from(
     if options.script is not None:
         given = _with_script(options.script, given)
     checks = tuple(options.checks)
+    if recorded is None:
+        given = _completed(given, called)
     network = _network(options, given, recorded)
     if network is not None:
         given["network"] = network
     if recorded is not None:
         return replace(_replayed_config(recorded, given), checks=checks)
-    if _is_one_file(given):
-        given.setdefault("lecture", NO_LECTURE)
-    _check_complete(given, called)
-    given.setdefault("type", "sync")
     config = RunConfig(**given, checks=checks)
     if role := only_a_role(config):
         warn(f"{config.algorithm} is {role}")
     if lack := lack_of_rounds(config):
         warn(lack)
     return config if "devices" in given else replace(config, devices=usual_devices(config))
+
+
+def _completed(given: dict[str, Any], called: str) -> dict[str, Any]:
+    """Return the settings of a new run with its lecture and its timing. Raises `UsageError`."""
+    given = {"lecture": NO_LECTURE, **given} if _is_one_file(given) else given
+    _check_complete(given, called)
+    folder = given.get("exercises", default_exercises())
+    usual = usual_type(RunConfig(given["lecture"], given["algorithm"], exercises=folder))
+    if given.get("type") == "stepping":
+        return {**given, "synchronous": usual == "sync"}
+    return {"type": usual, **given}
 
 
 def _check_complete(given: dict[str, Any], called: str) -> None:

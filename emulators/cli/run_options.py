@@ -74,7 +74,8 @@ def _add_program(parser: Parser, group: Options) -> None:
     add(
         "--type",
         metavar="TYPE",
-        help="sync (default), async, stepping; real processes: process, zeromq",
+        help="sync (default, unless the algorithm needs clocks), async, stepping; "
+        "real processes: process, zeromq",
     )
     add("--devices", type=types.whole_number, metavar="N", help="how many (default: 3)")
     add("--seed", type=types.whole_number, metavar="S", help="repeat a run: the number it printed")

@@ -436,12 +436,12 @@ def do(walk: Walk, line: str) -> None:
 
 
 KEYS = (
-    ("space", "one step (also: enter, right, page down)"),
+    ("space", "one step (also: right, page down)"),
     ("n", "next change: on to the next step that changes what a device shows"),
     ("t", "together: a broadcast as one step, on or off"),
     ("o", "only the messages of one device, or of one class"),
     ("f", "fast-forward while held; after a short press, until the next key"),
-    ("c", "leave stepping: the run continues to its end, and its results follow"),
+    ("enter", "leave stepping: the run continues to its end, and its results follow (also: c)"),
     ("q", "quit: the run ends here"),
     ("tab", "messages in transit"),
     ("s", "pick the message that is received next"),

@@ -23,9 +23,9 @@ _FIRST_REPEAT = 0.8
 """Seconds after which a key that is held has surely repeated itself."""
 _GAP = 0.25
 """Seconds between two repetitions of a key that is held, at most."""
-_SHORT = "Keys: space or enter step, b back, c go on to the end, q quit, tab messages, ? all keys"
+_SHORT = "Keys: space step, b back, enter run to the end, q quit, tab messages, ? all keys"
 _MEANING = {
-    **dict.fromkeys(("space", "enter", "right", "page down"), "step"),
+    **dict.fromkeys(("space", "right", "page down"), "step"),
     **dict.fromkeys(("left", "page up"), "back"),
 }
 
@@ -86,13 +86,13 @@ class ByKeys:
         self._doubles = DuplicateKeys(clock)
         step, back = self._step, walk.back
         self._actions: dict[str, Callable[[], object]] = {
-            **dict.fromkeys(("space", "enter", "right", "page down"), step),
+            **dict.fromkeys(("space", "right", "page down"), step),
             **dict.fromkeys(("b", "left", "page up"), back),
             "n": lambda: walk.step(to_change=True),
             "t": walk.switch_broadcasts,
             "o": self._only,
             "f": self._fast_forward,
-            **dict.fromkeys(("c", "end"), walk.leave),
+            **dict.fromkeys(("enter", "c", "end"), walk.leave),
             "q": walk.quit,
             "tab": walk.queue,
             "s": self._pick,

@@ -75,7 +75,7 @@ def _file_or_algorithm(word: str) -> str:
     for lecture, found in _lectures_with_algorithms():
         chosen = {known.lower(): known for known in found}.get(name.lower(), "")
         if name == lecture.file:
-            chosen = _usual(lecture, found)
+            chosen = _usual(lecture)
         if chosen:
             return f"--lecture {lecture.number} --algorithm {chosen}"
     found = _algorithms_in(word) if word.endswith(".py") and word.split() == [word] else []
@@ -85,8 +85,8 @@ def _file_or_algorithm(word: str) -> str:
 def first_runs() -> tuple[list[str], list[str]]:
     """Return the options of two runs to begin with: the course's first, and its first graded."""
     course, runs = current_course(), []
-    for lecture, found in _lectures_with_algorithms():
-        runs.append(["--lecture", str(lecture.number), "--algorithm", _usual(lecture, found)])
+    for lecture, _ in _lectures_with_algorithms():
+        runs.append(["--lecture", str(lecture.number), "--algorithm", _usual(lecture)])
         suite = course.locate(lecture.number, SUITES, f"test_lecture{lecture.number}.py")
         if os.path.isfile(suite):
             return runs[0], runs[-1]
@@ -115,8 +115,11 @@ def _algorithms_in(file: str) -> list[str]:
         return []
 
 
-def _usual(lecture: Lecture, found: list[str]) -> str:
-    return next((name for name in found if name in lecture.networks), found[0])
+def _usual(lecture: Lecture) -> str:
+    from emulators.course.roles import algorithms_and_parts, usual_algorithm
+
+    file = current_course().locate(lecture.number, "exercises", f"{lecture.file}.py")
+    return usual_algorithm(lecture, algorithms_and_parts(lecture, file)[0] or _algorithms_in(file))
 
 
 def used_up(budget: float) -> str:

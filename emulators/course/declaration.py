@@ -74,7 +74,7 @@ class Algorithm(NamedTuple):
     """What a lecture says about a class of its exercise file. None means: as the lecture says.
 
     A class that extends it inherits `promises`, `survives`, `assumes`, `devices`, `in_rounds`,
-    `properties` and `laws`. The other fields are about this very class.
+    `needs_clocks`, `properties` and `laws`. The other fields are about this very class.
     """
 
     promises: tuple[str, ...] | None = None
@@ -101,6 +101,8 @@ class Algorithm(NamedTuple):
     """The bounds of the faults that it survives."""
     laws: Mapping[str, str] = _NOTHING
     """By measure, what the theory says for n devices: ``2(n - 1)``, ``at most n``, ``linear``."""
+    needs_clocks: bool = False
+    """Whether rounds distort it, so that it runs asynchronously unless rounds are asked for."""
 
 
 class MeasuredRun(NamedTuple):
@@ -216,6 +218,8 @@ class Lecture(NamedTuple):
     """The bounds of the faults that every algorithm survives."""
     measures: Mapping[str, Measure] = _NOTHING
     """Its own measures. One with the name of a general measure takes its place."""
+    needs_clocks: bool = False
+    """Whether every algorithm `needs_clocks`."""
 
     def __str__(self) -> str:
         return "this file" if self.number == NO_LECTURE else f"lecture {self.number}"
@@ -237,7 +241,11 @@ class Lecture(NamedTuple):
             survives=self.survives if declared.survives is None else declared.survives,
             devices=declared.devices or self.devices,
             assumes=declared.assumes or self.assumes,
+            needs_clocks=(declared.needs_clocks or self.needs_clocks) and not declared.in_rounds,
         )
 
 
-_INHERITED = ("promises", "survives", "assumes", "devices", "in_rounds", "properties", "laws")
+_INHERITED = (
+    *("promises", "survives", "assumes", "devices", "in_rounds", "needs_clocks", "properties"),
+    "laws",
+)

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
 from emulators.course.declaration import Lecture
-from emulators.course.device_classes import find_bases, source_of_file
+from emulators.course.device_classes import find_algorithms, find_bases, source_of_file
 from emulators.System import System
 from emulators.usage_error import UsageError
 
@@ -32,6 +32,21 @@ def roles_in(lecture: Lecture, path: Path | str) -> dict[str, str]:
         for base in filter(roles.__contains__, extended):
             roles.setdefault(name, roles[base])
     return roles
+
+
+def algorithms_and_parts(lecture: Lecture, path: Path | str) -> tuple[list[str], list[str]]:
+    """Return the device classes of a file that can be run, and those that are only parts.
+
+    Raises SyntaxError and OSError.
+    """
+    bases = (name for name, known in lecture.algorithms.items() if known.only_extended)
+    parts = [*roles_in(lecture, path), *bases]
+    return [name for name in find_algorithms(path) if name not in parts], parts
+
+
+def usual_algorithm(lecture: Lecture, algorithms: Sequence[str]) -> str:
+    """Return with which of the algorithms of its file a lecture begins, or an empty text."""
+    return next((name for name in (*lecture.networks, *algorithms) if name in algorithms), "")
 
 
 def role_tables(path: Path | str) -> Mapping[str, ast.expr]:

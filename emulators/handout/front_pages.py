@@ -5,9 +5,8 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Mapping, Sequence
 
+from emulators.course import roles
 from emulators.course.catalog import Course
-from emulators.course.device_classes import find_algorithms
-from emulators.course.roles import roles_in
 from emulators.start.course_folders import SETTINGS
 from emulators.start.file_locations import SCRIPT
 
@@ -91,18 +90,13 @@ def is_for_a_grader(readme: bytes) -> bool:
 
 def first_algorithm(course: Course, number: int) -> str:
     """Return the algorithm with which a lecture begins, or an empty text."""
-    found = algorithms_and_parts(course, number)[0]
-    return next((name for name in (*course[number].networks, *found) if name in found), "")
+    return roles.usual_algorithm(course[number], algorithms_and_parts(course, number)[0])
 
 
 def algorithms_and_parts(course: Course, number: int) -> tuple[list[str], list[str]]:
     """Return the device classes of a template that can be run, and those that are only parts."""
-    template, lecture = course.template(number), course[number]
-    if not template.is_file():
-        return [], []
-    bases = (name for name, known in lecture.algorithms.items() if known.only_extended)
-    parts = [*roles_in(lecture, template), *bases]
-    return [name for name in find_algorithms(template) if name not in parts], parts
+    template = course.template(number)
+    return roles.algorithms_and_parts(course[number], template) if template.is_file() else ([], [])
 
 
 def _commands(course: Course, numbers: Sequence[int]) -> Iterator[tuple[str, str]]:

@@ -514,24 +514,29 @@ def _apply_settings(config: RunConfig, loader: Loader) -> None:
         count_roles_anew(loader.modules())
 
 
-def usual_devices(config: RunConfig) -> int:
+def usual_type(config: RunConfig) -> str:
+    """Return the timing of a run for which none is chosen: rounds, unless clocks are needed."""
+    return "async" if config.declared.needs_clocks else "sync"
+
+
+def usual_devices(config: RunConfig, at_least: int = 0) -> int:
     """Return the default number of devices: 3, or the nearest that the algorithm is meant for.
 
     That may depend on constants of the exercise file, which is executed for it.
     """
     least, most = config.declared.devices or (USUAL_DEVICES, USUAL_DEVICES)
-    usual = min(max(USUAL_DEVICES, least), most)
+    usual = max(at_least, min(max(USUAL_DEVICES, least), most))
     try:
         path = exercise_file(config)
         if _requirement(config) is None and not role_tables(path):
             return usual
-        with capture_output(), active(config.scheduler(Seeded(0))):
+        with capture_output(), active(config.scheduler(Seeded(0))), watchdog.Watchdog(_Loading()):
             loader = Loader(path.parent)
             module = loader.load(path.stem)
             _apply_settings(config, loader)
-            sizes = (*range(usual, _MOST_USUAL), *range(2, usual))
+            sizes = (usual, *range(usual, _MOST_USUAL), *range(2, min(usual, _MOST_USUAL)))
             return next((size for size in sizes if not _misfit(config, size, module)), usual)
-    except (Exception, SystemExit):  # said when it is loaded for the run
+    except (Exception, SystemExit, Unresponsive):  # said when it is loaded for the run
         return usual
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 
 from emulators.course.declaration import NO_LECTURE
 from emulators.errors import listed
@@ -27,16 +27,22 @@ _OF_ATTACK = {
     "cut": "partition",
     "restart": "restart",
 }
+_OF_EVENT = {"lose": "loss"}
 
 
-def unpromised(config: RunConfig, statistics: Statistics, liars: Collection[int]) -> str:
-    """Return in words under which conditions of a run nothing is promised, or an empty text."""
+def unpromised(
+    config: RunConfig, statistics: Statistics, liars: Collection[int], too_late: Iterable[str] = ()
+) -> str:
+    """Return in words under which conditions of a run nothing is promised, or an empty text.
+
+    `too_late` are the kinds of events that began only after the run had gone wrong.
+    """
     if config.lecture == NO_LECTURE:
         return ""
     declared, actions = config.declared, {action.kind for action in config.actions}
     happened = {*_faults(config, actions, statistics), *(["byzantine"] if liars else [])}
     happened |= {*_faults_of_attack(config, statistics, liars)}
-    happened -= {*(declared.survives or ())}
+    happened -= {*(declared.survives or ()), *(_OF_EVENT.get(kind, kind) for kind in too_late)}
     words = [plural for fault, plural in _FAULT_WORDS.items() if fault in happened]
     parts = [f"is not meant to survive {listed(words)}"] if words else []
     in_rounds = config.type == "sync" or (config.type == "stepping" and config.synchronous)

@@ -85,7 +85,8 @@ def verdict_of(result: Result) -> Verdict:
         failed = [_failure(result).lower()[:1] + _failure(result)[1:]] if result.failures else []
         headline = f"Not implemented yet: {'; '.join(todos)}"
         return Verdict(BAD if failed else OPEN, headline, failed, judgements)
-    beyond = [*filter(None, [unpromised(config, result.statistics, result.emulator.liars)])]
+    liars, too_late = result.emulator.liars, _too_late(result, violated)
+    beyond = [*filter(None, [unpromised(config, result.statistics, liars, too_late)])]
     if result.failures and result.failures[0].problem != DEADLOCK:
         return Verdict(BAD, _failure(result), [*also, *beyond], judgements, "Ended with an error")
     if result.failures or is_stuck(result):
@@ -122,6 +123,18 @@ def _verdict_of_properties(
     is_good = ordered[-1].tone == GOOD and not (ending.startswith("Not") or _is_cut(result))
     notes = [*hit, *map(str, ordered), *exempt]
     return Verdict(GOOD if is_good else OPEN, ending, notes, judgements, short, hit)
+
+
+def _too_late(result: Result, violated: Sequence[Judgement]) -> set[str]:
+    """Return the kinds of faults that began only after a run had gone wrong."""
+    if _is_in_processes(result):
+        return set()
+    seen = Setbacks.of(result.emulator)
+    found = (judgement.violation for judgement in violated)
+    shown = (violation.events for violation in found if violation and not violation.at_end)
+    times = [max(event[1] for event in events) for events in shown if events]
+    times += [] if seen.first_failure is None else [seen.first_failure]
+    return seen.later_than(min(times)) if times else set()
 
 
 def _cut_off(result: Result) -> list[str]:

@@ -64,10 +64,10 @@ def _theme(name: str, number: int) -> ActionEntry:
 
 # fmt: off
 ACTIONS: tuple[ActionEntry, ...] = (
-    ActionEntry("step", "Next", ("Space",),
+    ActionEntry("step", "Next", ("Space", "PgDown"),
           "One step: a message is sent or received. In a run with captions: the next one",
           "session.step", "Run"),
-    ActionEntry("back", "Back", ("B",),
+    ActionEntry("back", "Back", ("B", "PgUp"),
           "Go back as far as Next goes on", "session.back", "Run"),
     ActionEntry("single", "One step", (".",),
           "Go one step on, also between two captions", "session.request", "Run",
@@ -121,7 +121,8 @@ ACTIONS: tuple[ActionEntry, ...] = (
           "session.request", "Network",
           arguments=("act", "swap", 0)),
     ActionEntry("queue", "Messages in transit", ("Tab",),
-          "Show the messages that were sent and not received", "show_queue", "Network"),
+          "Show the messages that were sent and not received; again: hide them",
+          "switch_queue", "Network"),
     ActionEntry("pick", "Deliver this message next", ("S",),
           "Let the selected message in transit be the next that is received",
           "act_on_message", "Network", arguments=("pick",)),
@@ -190,7 +191,7 @@ ACTIONS: tuple[ActionEntry, ...] = (
           checked=True, begins_on=True),
     ActionEntry("bottom", "Lists", ("F8",),
           "Show or hide events, messages in transit, history, output and more",
-          "lists.setVisible", "View", checked=True),
+          "show_lists", "View", checked=True),
     ActionEntry("controls", "All keys", ("F1",),
           "Show all actions and their keys", "show_panel", "Help", arguments=("Keys",)),
     *(_theme(name, number) for number, name in enumerate(themes.NAMES, start=1)),
@@ -220,8 +221,7 @@ class Actions(QObject):
     def _make(self, entry: ActionEntry, call: Callable[[ActionEntry, bool], None]) -> QAction:
         action = QAction(entry.text, self)
         action.setObjectName(entry.id)
-        if entry.id != "end":  # Return belongs to some panels: the window hands on the others'
-            action.setShortcuts([QKeySequence(key) for key in entry.keys])
+        action.setShortcuts([QKeySequence(key) for key in entry.keys])
         action.setShortcutContext(Qt.ShortcutContext.WindowShortcut)
         action.setToolTip(f"{entry.tip}\n{shortcut_text(entry)}")
         action.setStatusTip(entry.tip)

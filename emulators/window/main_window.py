@@ -27,6 +27,7 @@ from PyQt6.QtWidgets import (
 from emulators.files import write_whole
 from emulators.page.export_formats import FORMATS
 from emulators.picture.network.layout import LAYOUTS
+from emulators.picture.sentences import named
 from emulators.picture.story import Story
 from emulators.runs.run import RunConfig
 from emulators.window import theme as themes
@@ -40,8 +41,8 @@ from emulators.window.session import NONE, Session
 from emulators.window.snapshot import Snapshot
 from emulators.window.spacetime_view import CLOCKS, SpaceTimeView
 from emulators.window.strips import CaptionStrip, FailureStrip
-from emulators.window.theme import LEAST_TYPE, MARGIN, Theme
-from emulators.window.widgets import Banner, Card, takes_return
+from emulators.window.theme import LEAST_TYPE, MARGIN, Theme, short
+from emulators.window.widgets import Banner, Card, fit_to_screen
 
 _LOOK = 700
 """Milliseconds after which the window says what the run is busy with."""
@@ -76,6 +77,7 @@ class MainWindow(QMainWindow):
         self._said: tuple[str, ...] = ()
         self._wants_side = {False: session.story is None, True: False}
         self._hidden: list[QWidget] = []
+        self._before_queue: tuple[bool, int] | None = None  # the lists before Tab was pressed
         self._usual = self.geometry()
         self._clocks = CLOCKS[0]
         self._lay_out()
@@ -84,7 +86,7 @@ class MainWindow(QMainWindow):
         self._look.setInterval(_LOOK)
         self._look.timeout.connect(self._say_busy)
         self._connect()
-        self.resize(_WIDTH, _HEIGHT)
+        fit_to_screen(self, _WIDTH, _HEIGHT)
         self._on_opened(session.config or session.story)
         self.network.setFocus()
         self.banner.dress(session.theme)
@@ -163,18 +165,51 @@ class MainWindow(QMainWindow):
         self._wants_side[self._needs_room] = on
         self.side.setVisible(on)
 
+    def show_lists(self, on: bool) -> None:
+        """Show or hide the lists below the diagrams; the network takes the keyboard from them."""
+        if not on and self.lists.isAncestorOf(self.focusWidget()):
+            self.network.setFocus()
+        self.lists.setVisible(on)
+
+    def switch_queue(self) -> None:
+        """Show the list of messages in transit, or close it if the same key has opened it."""
+        if not self._close_queue():
+            self.show_queue()
+
+    def _close_queue(self) -> bool:
+        """Undo `show_queue`; return whether its list was still shown."""
+        before, self._before_queue = self._before_queue, None
+        if before is None or not self.panels.transit.isVisible():
+            return False
+        were_shown, panel = before
+        self.panels.setCurrentIndex(panel)
+        self.actions_table["bottom"].setChecked(were_shown)
+        self.lists.setVisible(were_shown)
+        self.network.setFocus()
+        return True
+
     def show_queue(self) -> None:
         """Show the list of messages in transit, and give it the keyboard."""
+        if not self.panels.transit.isVisible():
+            self._before_queue = self.lists.isVisible(), self.panels.currentIndex()
         self.panels.setCurrentWidget(self.panels.transit)
         self.actions_table["bottom"].setChecked(True)
+        self.lists.show()  # a presentation has hidden them without that action
         self.panels.transit.take_focus()
 
     def act_on_message(self, kind: str) -> None:
         """Pick, drop, duplicate or delay the selected message."""
-        if any(one.serial == self.session.selected_message for one in self.session.waiting):
-            self.session.request("act", kind, self.session.selected_message)
-        else:
+        session = self.session
+        selected = [
+            message for message in session.waiting if message.serial == session.selected_message
+        ]
+        if not selected:
             self.show_queue()
+            return
+        session.request("act", kind, selected[0].serial)
+        if kind == "pick":
+            receiver = named(selected[0].destination, session.names).text
+            session.noted.emit(f"Next to be received: {short(selected[0].text)}, by {receiver}")
 
     def act_on_device(self, kind: str) -> None:
         """Crash or restart the selected device."""
@@ -369,18 +404,20 @@ class MainWindow(QMainWindow):
         super().keyReleaseEvent(event)
 
     def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
-        """Finish the run with Return, and hide messages or selections with Escape."""
-        key = None if event is None else event.key()
-        if key in (Qt.Key.Key_Return, Qt.Key.Key_Enter) and not takes_return(self.focusWidget()):
-            self.actions_table["end"].trigger()
-        if key == Qt.Key.Key_Escape:
+        """Take back with Escape what was done last."""
+        if event is not None and event.key() == Qt.Key.Key_Escape:
             self._escape()
         super().keyPressEvent(event)
 
     def _escape(self) -> None:
-        """Do the first that applies: stop, hide the message, end the presentation, deselect."""
+        """Do the first that applies: close the list of Tab, stop, hide the message, end the
+        presentation, deselect.
+        """
+        has_closed = self._close_queue()
         if self.session.is_busy:
             self.session.pause()
+        elif has_closed:
+            return
         elif not self.banner.isHidden():
             self.banner.hide()
         elif self.actions_table["present"].isChecked():

@@ -83,11 +83,11 @@ class DeviceList(TableView):
 
 
 class TransitList(TableView):
-    """Panel with the messages in transit; Return makes one the next to be received."""
+    """Panel with the messages in transit; S makes one the next to be received."""
 
     def __init__(self, session: Session) -> None:
         super().__init__(
-            "Messages in transit", "Sent and not received; Return lets one be the next to arrive"
+            "Messages in transit", "Sent and not received; S lets one be the next to arrive"
         )
         self.session = session
         self.table = TransitTable(session, self)

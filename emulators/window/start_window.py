@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
-import ast
 import contextlib
 import json
 import random
 import sys
-from collections.abc import Collection
 from pathlib import Path
-from types import ModuleType
 
-from PyQt6.QtCore import QProcess, QProcessEnvironment, Qt, QTemporaryDir, QTimer
+from PyQt6.QtCore import (
+    QProcess,
+    QProcessEnvironment,
+    QSettings,
+    QSignalBlocker,
+    Qt,
+    QTemporaryDir,
+    QTimer,
+)
 from PyQt6.QtGui import QCloseEvent, QColor, QFontDatabase, QTextCharFormat, QTextCursor
 from PyQt6.QtWidgets import (
     QApplication,
@@ -34,16 +39,25 @@ from PyQt6.QtWidgets import (
 from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.cli.last_line import VERDICT_FILE
 from emulators.course.catalog import current_course
-from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture
-from emulators.course.device_classes import find_algorithms
+from emulators.course.declaration import NO_LECTURE, Lecture
+from emulators.course.roles import algorithms_and_parts, usual_algorithm
 from emulators.errors import UsageError
 from emulators.page.captioned_run import captioned_run
+from emulators.runs.config import usual_devices, usual_type
 from emulators.runs.run import RunConfig, check
 from emulators.start.file_locations import INSTALLED, ORIGINALS, SCRIPT, command
 from emulators.stdlib.loader import PROJECT
 from emulators.window import theme as themes
 from emulators.window.theme import Theme, settings
-from emulators.window.widgets import Banner, Button, OutputText, TallRows, describe_widget, signal
+from emulators.window.widgets import (
+    Banner,
+    Button,
+    OutputText,
+    TallRows,
+    describe_widget,
+    fit_to_screen,
+    signal,
+)
 
 TYPES = (
     ("sync", "Synchronous: in rounds"),
@@ -63,13 +77,17 @@ class StartWindow(QWidget):
         self.theme = themes.theme(str(settings().value("theme", themes.NAMES[0])))
         self.course = current_course()
         self.folder = self.course.exercises
+        self._chosen_type, self._chosen_devices = "", 0
         self.banner = Banner(self)
         self._make_fields()
         self._lay_out()
-        self.resize(1120, 680)
+        fit_to_screen(self, 1120, 680)
         self._remember()
         self.lectures.currentItemChanged.connect(lambda item, before: self._on_lecture())
-        self.algorithm.activated.connect(lambda index: self._enough_devices())
+        self.algorithm.activated.connect(lambda index: self._fit_to_algorithm())
+        self.type.activated.connect(lambda index: self._on_type())
+        self.type.currentIndexChanged.connect(lambda index: self._on_type())
+        self.devices.valueChanged.connect(self._on_devices)
         self.start_button.clicked.connect(self.start)
         self.watch_button.clicked.connect(self.watch)
         self.seed_button.clicked.connect(self._new_seed)
@@ -225,7 +243,7 @@ class StartWindow(QWidget):
             return
         path = self.course.exercise_file(lecture, self.folder)
         try:
-            found = find_algorithms(path)
+            found = algorithms_and_parts(lecture, path)[0]
         except SyntaxError as error:
             text = f": {error.text.strip()}" if error.text else ""
             self._say(f"{path.name}, line {error.lineno}: {error.msg}{text}")
@@ -235,23 +253,27 @@ class StartWindow(QWidget):
             return
         self.banner.hide()
         self.algorithm.addItems(found)
-        self.algorithm.setCurrentText(usual_algorithm(path, found, lecture.networks))
-        self._enough_devices()
+        self.algorithm.setCurrentText(usual_algorithm(lecture, found))
+        self._fit_to_algorithm()
         if not found:
             self._say(f"{path.name} has no class that extends Device", bad=False)
 
-    def _enough_devices(self) -> None:
-        """Raise the number of devices to the least that the algorithm can do with."""
-        lecture, name = self.lecture, self.algorithm.currentText()
-        requires = lecture.algorithms.get(name, Algorithm()).requires
-        least, _ = lecture.algorithm([name]).devices or (0, 0)
-        chosen = max(least, self.devices.value())
-        counts = range(chosen, chosen + _MOST_ADDED)
-        with contextlib.suppress(Exception):  # it needs the constants of the file; a run tells
-            enough = (
-                count for count in counts if not (requires and requires(count, ModuleType(name)))
-            )
-            self.devices.setValue(next(enough, chosen))
+    def _fit_to_algorithm(self) -> None:
+        """Set the timing and the number of devices that the algorithm needs.
+
+        A timing that the user has chosen stays, and so does a number of devices that is enough.
+        """
+        name = self.algorithm.currentText()
+        config = RunConfig(self.lecture.number, name, exercises=self.folder)
+        with QSignalBlocker(self.type), QSignalBlocker(self.devices):
+            self.type.setCurrentIndex(self.type.findData(self._chosen_type or usual_type(config)))
+            self.devices.setValue(usual_devices(config, at_least=self._chosen_devices))
+
+    def _on_type(self) -> None:
+        self._chosen_type = self.type.currentData()
+
+    def _on_devices(self, number: int) -> None:
+        self._chosen_devices = number
 
     def _say(self, text: str, bad: bool = True) -> None:
         self.banner.say(text, self.theme, bad)
@@ -350,8 +372,7 @@ class StartWindow(QWidget):
         self.lectures.setCurrentRow(rows[0] if rows else 0)
         self.set_folder(str(folder if folder.is_dir() else self.course.exercises))
         self.algorithm.setCurrentText(str(kept.value("algorithm", "")))
-        self.type.setCurrentIndex(max(0, self.type.findData(kept.value("type", "sync"))))
-        self.devices.setValue(_number(kept.value("devices"), 3))
+        self._remember_network(kept)
         self.seed.setText(str(kept.value("seed", "")))
         self.options.setText(str(kept.value("options", "")))
         self.quiet.setChecked(bool(_number(kept.value("quiet"), 0)))
@@ -361,6 +382,21 @@ class StartWindow(QWidget):
         except UsageError as error:  # that lecture is not in the list
             self._say(str(error))
 
+    def _remember_network(self, kept: QSettings) -> None:
+        """Set the timing and the devices of last time. What was a default is no choice."""
+        if not self.algorithm.count():
+            return
+        self._fit_to_algorithm()
+        is_same = kept.value("algorithm") == self.algorithm.currentText()
+        index = self.type.findData(kept.value("type"))
+        if index >= 0 and index != self.type.currentIndex() and (is_same or index > 0):
+            self.type.setCurrentIndex(index)
+            self._on_type()
+        devices = _number(kept.value("devices"), self.devices.value())
+        if is_same and devices != self.devices.value():
+            self.devices.setValue(devices)
+            self._on_devices(devices)
+
     def closeEvent(self, event: QCloseEvent | None) -> None:  # noqa: N802
         """End all runs when the window is closed."""
         self._keep()
@@ -369,20 +405,6 @@ class StartWindow(QWidget):
             if isinstance(view, RunView):
                 view.end_now()
         super().closeEvent(event)
-
-
-def usual_algorithm(path: Path, found: list[str], networks: Collection[str] = ()) -> str:
-    """Return the algorithm of an exercise file that the start window selects by default."""
-    bases = {
-        ast.unparse(base)
-        for node in ast.parse(path.read_bytes()).body
-        if isinstance(node, ast.ClassDef)
-        for base in node.bases
-    }
-    whole = [name for name in found if name in networks] or [
-        name for name in found if not (name in bases and name.endswith("Device"))
-    ]
-    return next(iter(whole or found), "")
 
 
 def _has_captioned_run(lecture: Lecture) -> bool:

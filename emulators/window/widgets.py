@@ -18,7 +18,16 @@ from PyQt6.QtCore import (
     QTimer,
     pyqtSignal,
 )
-from PyQt6.QtGui import QColor, QContextMenuEvent, QFont, QKeyEvent, QPainter, QPaintEvent, QPalette
+from PyQt6.QtGui import (
+    QColor,
+    QContextMenuEvent,
+    QFont,
+    QGuiApplication,
+    QKeyEvent,
+    QPainter,
+    QPaintEvent,
+    QPalette,
+)
 from PyQt6.QtWidgets import (
     QAbstractItemView,
     QFrame,
@@ -57,12 +66,18 @@ def changes_room(event: QEvent | None) -> bool:
     return event is not None and event.type() in kinds
 
 
-def takes_return(widget: QWidget | None) -> bool:
-    """Return whether a widget uses the key Return itself."""
-    return widget is not None and bool(widget.property(_TAKES_RETURN))
+def fit_to_screen(window: QWidget, width: int, height: int) -> None:
+    """Give a window a size, or as much of it as fits on its screen together with a frame."""
+    screen = window.screen()
+    if screen is not None and QGuiApplication.platformName() != "offscreen":
+        room = screen.availableGeometry().size() - _FRAME
+        width, height = min(width, room.width()), min(height, room.height())
+    window.resize(width, height)
 
 
-_TAKES_RETURN = "takes return"
+_FRAME = QSize(16, 48)
+"""Room for the border and the title of a window, whose size is known only once it is shown."""
+_ENTER = (Qt.Key.Key_Return, Qt.Key.Key_Enter)
 
 
 class LineEdit(QLineEdit):
@@ -70,13 +85,12 @@ class LineEdit(QLineEdit):
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
-        self.setProperty(_TAKES_RETURN, True)
         self.setClearButtonEnabled(True)
 
     def event(self, event: QEvent | None) -> bool:
-        """Handle Tab here, so that it triggers no action of the window."""
-        is_tab = isinstance(event, QKeyEvent) and event.key() == Qt.Key.Key_Tab
-        if event is not None and is_tab and event.type() == QEvent.Type.ShortcutOverride:
+        """Handle Tab and Return here, so that they trigger no action of the window."""
+        is_own = isinstance(event, QKeyEvent) and event.key() in (Qt.Key.Key_Tab, *_ENTER)
+        if event is not None and is_own and event.type() == QEvent.Type.ShortcutOverride:
             event.accept()
             return True
         return super().event(event)
@@ -87,20 +101,16 @@ class LineEdit(QLineEdit):
             self.clearFocus()
             return
         super().keyPressEvent(event)
-        if event is not None and event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
+        if event is not None and event.key() in _ENTER:
             event.accept()  # it is not the window's, too
 
 
 class Button(QPushButton):
-    """Button that Return presses, too. Space does where it is no key of the window."""
-
-    def __init__(self, text: str, parent: QWidget | None = None) -> None:
-        super().__init__(text, parent)
-        self.setProperty(_TAKES_RETURN, True)
+    """Button that Return presses, too; with Shift where Return is a key of the window."""
 
     def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
         """Press the button with Return."""
-        if event is not None and event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
+        if event is not None and event.key() in _ENTER:
             self.click()
         else:
             super().keyPressEvent(event)
@@ -230,7 +240,7 @@ _ENDS = (Qt.Key.Key_Home, Qt.Key.Key_End)
 
 
 class TableView(QTableView):
-    """Table in which rows can be selected; Return does the same as a double click.
+    """Table in which rows can be selected; Shift+Return does the same as a double click.
 
     A table and no tree, because a tree looks at all its rows whenever one is added.
     """
@@ -316,8 +326,7 @@ class TableView(QTableView):
             open_menu(self.menu_of(row), event.globalPos())
 
     def on_enter(self, call: Callable[[QModelIndex], object]) -> None:
-        """Register a function to call for Return or a double click on a row."""
-        self.setProperty(_TAKES_RETURN, True)
+        """Register a function to call for Shift+Return or a double click on a row."""
         self.activated.connect(call)
 
 

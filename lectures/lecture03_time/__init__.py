@@ -46,11 +46,15 @@ _ON_TIME = Assumptions(
 LECTURE = Lecture(
     "Time and network types",
     algorithms={
-        "WallClocks": Algorithm(assumes=_ON_TIME),
+        "WallClocks": Algorithm(assumes=_ON_TIME, needs_clocks=True),
         "VectorClocks": Algorithm(("strong_clock_condition", "comparison")),
-        "Cristian": Algorithm(("bounded_error",), assumes=_ON_TIME),
+        "Cristian": Algorithm(("bounded_error",), assumes=_ON_TIME, needs_clocks=True),
         "Ntp": Algorithm(
-            ("bounded_error",), survives=("delay", "loss"), assumes=_ON_TIME, properties=_of_ntp
+            ("bounded_error",),
+            survives=("delay", "loss"),
+            assumes=_ON_TIME,
+            properties=_of_ntp,
+            needs_clocks=True,
         ),
     },
     promises=("clock_condition",),

@@ -82,4 +82,5 @@ LECTURE = Lecture(
         "election_time": Measure(_election_time, "time until the first leader (s)"),
         "election_terms": Measure(_election_terms, "term of the first leader"),
     },
+    needs_clocks=True,
 )

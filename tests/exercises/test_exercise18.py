@@ -1,5 +1,7 @@
 """Lecture 18: the given devices, their marks, and the table of logs."""
 
+import io
+
 import pytest
 
 from emulators.course.catalog import LECTURES
@@ -8,6 +10,7 @@ from emulators.page.captioned_run import captioned_run
 from emulators.picture.sentences import plain
 from lectures.lecture18_raft.logs import ServerState, logs_of, side_by_side
 from lectures.lecture18_raft.messages import Entry
+from tests.framework.commands import command
 from tests.running import run
 
 SPLIT = {"partition": [{"groups": [[0, 3], [1, 2, 4]], "start": "1.7s", "heal": "4.7s"}]}
@@ -65,3 +68,19 @@ def test_a_server_with_a_snapshot_shows_its_entries_at_their_indices():
 def test_the_captioned_run_tells_commits_and_the_entry_that_is_overwritten():
     headlines = [plain(step.sentence) for step in captioned_run(LECTURES[18]).steps]
     assert {"Server 0 commits A", "Server 0 overwrites B"} <= {*headlines}
+
+
+NAIVE = ("--lecture", 18, "--algorithm", "Naive", "--network", "raft-split", "--seed", 1, "--quiet")
+
+
+@pytest.mark.parametrize("typed", [(), ("--type", "stepping", "--no-gui")])
+def test_raft_has_clocks_unless_rounds_are_asked_for(typed, monkeypatch):
+    monkeypatch.setattr("sys.stdin", io.StringIO("exit\n"))
+    assert " rounds, " not in command(*NAIVE, *typed).out
+    assert " rounds, " in command(*NAIVE, "--type", "sync").out
+
+
+def test_a_partition_is_blamed_only_for_what_goes_wrong_after_it_has_begun():
+    blame = "is not meant to survive partitions"
+    assert blame in command(*NAIVE).out
+    assert blame not in command(*NAIVE, "--type", "sync").out

@@ -1,10 +1,13 @@
 """Lecture 19: the accounts, the scenarios of a student, and whom the properties excuse."""
 
+import json
+
 import pytest
 
 from emulators.errors import UsageError
 from emulators.network.scenario import Network
-from tests.running import run
+from tests.framework.commands import command
+from tests.running import SOLUTIONS, run
 
 DOWN = {"crash": [{"device": 0, "at": 3}]}
 UNHEARD = {
@@ -51,3 +54,15 @@ def test_a_bank_is_not_blamed_while_it_has_had_no_time_without_faults(options):
 def test_a_scenario_that_the_file_lacks_is_refused():
     with pytest.raises(UsageError, match="BLOCKING has no scenario"):
         solved(settings={"SHOW": "comit"})
+
+
+def test_a_blocked_commit_says_who_waits_for_whom():
+    options = ("--lecture", 19, "--algorithm", "TwoPhaseCommit", "--crash", "0@3", "--json")
+    done = command("--exercises", SOLUTIONS, *options, "--check", "all")
+    result = json.loads(done.out)
+    headline = "Blocked: devices 1 and 2 wait for the coordinator, which is down;"
+    assert (done.status, result["verdict"]["tone"]) == (0, "open")
+    assert result["verdict"]["text"].startswith(headline)
+    assert [found["holds"] for found in result["properties"] if found["name"] == "all_decide"] == [
+        None
+    ]

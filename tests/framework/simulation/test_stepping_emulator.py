@@ -149,7 +149,8 @@ def test_a_crash_stops_one_device_until_it_begins_anew(synchronous, seed, steps,
     walked.act("crash", victim)
     crashed = len(walked.trace)
     walked.go_to(walked.position + pause)
-    assert [event.kind for event in list(walked.trace)[crashed:] if event.device == victim] == []
+    since = list(walked.trace)[crashed:]
+    assert {event.kind for event in since if event.device == victim} <= {"lose"}
     back = not walked.ended
     if back:
         walked.act("restart", victim)
@@ -158,6 +159,19 @@ def test_a_crash_stops_one_device_until_it_begins_anew(synchronous, seed, steps,
     assert turns == [10] * (4 if back else 3)
     assert not walked.emulator.failures
     assert (victim in [event.device for event in walked.trace.of("end")]) == back
+
+
+@either
+def test_a_device_that_was_crashed_by_hand_never_gets_what_was_sent_meanwhile(synchronous):
+    walked = stepper(Beacon, 2, 1, synchronous)
+    walked.act("crash", 1)
+    walked.go_to(3)
+    walked.act("restart", 1)
+    walked.finish()
+    fates = ("lose", "receive")
+    lost, received = ([event.envelope.serial for event in walked.trace.of(kind)] for kind in fates)
+    assert lost == [1, 2, 3]
+    assert min(received) > 3
 
 
 @either

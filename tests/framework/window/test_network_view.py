@@ -116,7 +116,8 @@ def test_a_click_delivers_a_message_and_the_menus_offer_what_can_be_done(at):
     assert (session.events[-1].kind, session.events[-1].message) == ("receive", 3)
     for text, kind in (("Crash", "crash"), ("Restart", "restart")):
         choose(shown, text, device(shown, 3))
-        assert (session.events[-1].kind, session.events[-1].device) == (kind, 3)
+        last = next(event for event in reversed(session.events) if event.kind != "lose")
+        assert (last.kind, last.device) == (kind, 3)
     choose(shown, "Select", device(shown, 3))
     assert session.selected_device == 3
 

@@ -14,7 +14,7 @@ from emulators.window.app import play_story, run_start_window, run_stepping
 from emulators.window.main_window import MainWindow
 from emulators.window.start_window import StartWindow
 from emulators.window.theme import settings
-from tests.framework.commands import course_on_paper
+from tests.framework.commands import command, course_on_paper
 from tests.framework.window.walking import TALK, config, settled, wait
 
 
@@ -230,7 +230,8 @@ def test_nothing_of_a_window_is_left_for_the_end_of_python(app, tmp_path):
         (4, "Pinger", 3),
         (8, "GfsNetwork", 6),
         (10, "BlockchainNetwork", 4),
-        (14, "BoundedBuffer", 3),
+        (14, "MonitorDevice", 3),
+        (18, "Naive", 5),
     ],
 )
 def test_a_lecture_offers_a_whole_algorithm_first_with_enough_devices(
@@ -265,3 +266,31 @@ def test_an_own_course_has_its_lectures_and_starts_them(app):
         wait(lambda: view.status is not None, view.ended)
         start.close()
     assert "north has heard" in view.output.toPlainText()
+
+
+def test_start_works_with_the_defaults_of_every_lecture(start, monkeypatch):
+    monkeypatch.setattr("emulators.window.start_window.RunView.start", lambda view: None)
+    start.seed.setText("1")
+    start.options.setText("--quiet --max-messages 100 --max-rounds 20")
+    for row in range(start.lectures.count()):
+        start.lectures.setCurrentRow(row)
+        start.start_button.click()
+        assert start.tabs.count() == row + 1, start.banner.text
+        status, _, complaints = command(*start.tabs.currentWidget().arguments)
+        assert (status, complaints) == (0, ""), start.lecture
+
+
+def test_the_timing_follows_the_algorithm_until_the_user_chooses_one(start):
+    def timing_of(lecture):
+        start.lectures.setCurrentRow(lecture)
+        return start.type.currentData()
+
+    assert [timing_of(18), timing_of(6)] == ["async", "sync"]
+    start.type.activated.emit(0)
+    assert timing_of(18) == "sync"
+
+
+def test_a_role_that_an_earlier_release_has_remembered_is_not_chosen_again(app):
+    for name, value in {"lecture": 18, "algorithm": "Server", "type": "sync", "devices": 4}.items():
+        settings().setValue(name, value)
+    assert " ".join(StartWindow().arguments()[2:]) == "--algorithm Naive --type async --devices 5"

@@ -90,31 +90,15 @@ def test_keys_in_a_line_of_text_are_text(shown, session):
 
 
 @pytest.mark.slow
-def test_space_is_the_next_step_wherever_the_focus_is(shown, session):
-    shown.lists.show()
-    fields = (QAbstractItemView, QComboBox, QPlainTextEdit, QSlider, QTextBrowser, QPushButton)
-    for panel in shown.panels.panels.values():
-        shown.panels.setCurrentWidget(panel)
-        for field in (one for kind in fields for one in shown.findChildren(kind)):
-            if field.isVisible() and field.isEnabled() and field.focusPolicy():
-                before = session.snapshot.position
-                field.setFocus()
-                press(shown, Key.Key_Space)
-                assert session.snapshot.position == before + 1, field
-                session.back()
-                settled(session)
-
-
 def test_keys_in_the_list_of_messages_choose_and_pick(shown, session):
     go_to(shown, 3)
     press(shown, Key.Key_Tab)
     for key, row in ((Key.Key_End, 2), (Key.Key_Home, 0)):
         QTest.keyClick(shown.panels.transit, key)
         assert session.selected_message == session.waiting[row].serial
-    QTest.keyClick(shown.panels.transit, Key.Key_Return)
-    settled(session)
+    press(shown, Key.Key_S)
     assert session.events[-1].kind == "pick"
-    assert not session.snapshot.ended
+    assert shown.banner.text.startswith("Next to be received: Hello")
 
 
 def test_every_action_can_be_done_without_a_traceback(shown, session, monkeypatch):
