@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from emulators.cli.suggestions import first_runs, suggestion
 from emulators.course.catalog import current_course, default_exercises
 from emulators.course.declaration import NO_LECTURE
-from emulators.errors import UsageError
+from emulators.errors import UsageError, shown_path
 from emulators.input_limits import read_text
 from emulators.network.scenario import Network, network_from_options
 from emulators.runs.config import exercise_file, usual_devices, usual_type
@@ -137,7 +137,9 @@ def _network(
 
 
 def _replayed_config(recorded: Recorded, given: dict[str, Any]) -> RunConfig:
-    config = config_of(recorded.header, given.pop("exercises", None))
+    config = config_of(recorded.header, named := given.pop("exercises", None))
+    if named is None and config.exercises != default_exercises():
+        print(f"This is a run of {shown_path(str(exercise_file(config)))}.", file=sys.stderr)
     if "network" in given and given.pop("network") != config.network:
         raise UsageError(
             f"{recorded.path} was recorded with another network: leave --network, --topology, "

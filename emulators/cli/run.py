@@ -26,6 +26,7 @@ from emulators.files import temporary_folder
 from emulators.kernel.decisions import ReplayDiverged, draw_seed
 from emulators.kernel.time_units import seconds
 from emulators.runs.config import REAL
+from emulators.runs.recording_header import with_finding
 from emulators.runs.recording_reader import check_damage, read_recording
 from emulators.runs.run import Result, Run, RunConfig, check, prepared
 from emulators.runs.unasked import with_promises
@@ -70,7 +71,7 @@ def _run_in_its_way(options: argparse.Namespace) -> int:
         config = config_from(options, recorded)
         if options.check_determinism:
             return _check_determinism(config)
-        config = with_promises(config)
+        config = with_promises(with_finding(config, recorded.header) if recorded else config)
         prepare_data(config)
         hand_over_run(options.replay or options.record, options.exercises, options.checks)
         try:

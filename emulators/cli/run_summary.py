@@ -20,7 +20,7 @@ from emulators.runs.advice import advice_on
 from emulators.runs.config import OWN_CLOCKS, REAL
 from emulators.runs.results import print_results
 from emulators.runs.run import Result, RunConfig
-from emulators.runs.verdict import Verdict, untouched_parts, verdict_of
+from emulators.runs.verdict import Verdict, is_stuck, untouched_parts, verdict_of
 from emulators.simulation.deadlock import explain_standstill
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import TextCapture
@@ -139,7 +139,7 @@ def _print_reports(result: Result) -> None:
 
 
 def status(result: Result) -> int:
-    """Return the exit status of a run: only properties that were asked for count.
+    """Return the exit status of a run: only properties that were asked for, or recorded, count.
 
     Raises `PropertyMistake`.
     """
@@ -147,7 +147,10 @@ def status(result: Result) -> int:
     if result.ended == "interrupted":
         return 130
     is_refuted = (result.violations or result.faults) and not result.config.is_unasked
-    return 1 if result.failures or result.departure or is_refuted else 0
+    is_as_found = result.config.finding is not None and result.properties[0].violation
+    has_failed = result.failures or result.departure or is_as_found
+    is_deadlock = result.emulator.stopped_by == "moves" and is_stuck(result)
+    return 1 if has_failed or is_refuted or is_deadlock else 0
 
 
 def print_json(result: Result, stdout: TextIO) -> None:

@@ -21,13 +21,11 @@ from emulators.cli.stuck_run import speaking
 from emulators.errors import UsageError
 from emulators.picture.lookahead import result_so_far
 from emulators.runs.prepared_run import open_for_writing, report_unrecorded
-from emulators.runs.recording_reader import check_damage, read_recording
-from emulators.runs.replay import Replay, ReplayDivergence
+from emulators.runs.recording_reader import read_recording
 from emulators.runs.run import (
     Result,
     Run,
     RunConfig,
-    config_of,
     in_steps,
     open_recording,
     save_recording,
@@ -35,7 +33,6 @@ from emulators.runs.run import (
 from emulators.runs.stepper import Stepper
 from emulators.runs.verdict import verdict_of
 from emulators.simulation.simulation import Simulation
-from emulators.trace.recording import Recorded
 from emulators.window.presenter_remote import PresenterRemote
 
 
@@ -125,11 +122,6 @@ def _begun(options: argparse.Namespace, config: RunConfig) -> tuple[RunConfig, S
     )
     with contextlib.closing(read_recording(options.replay, options.exercises)) as recorded:
         run_summary.announce(config, recorded)
-        departure = _departure(stepper, recorded)
-        if departure:
-            check_damage(config_of(recorded.header, config.exercises), recorded)
-    if departure:
-        print(departure, file=sys.stderr)
     return config, stepper
 
 
@@ -141,17 +133,6 @@ def _open_replay(walk: Walk) -> None:
         "the failure, " if has_failed and walk.open_at_failure() else "the end, " * stepper.ended
     )
     print(f"Standing at {where}step {stepper.position}; b or back goes back")
-
-
-def _departure(stepper: Stepper, recorded: Recorded) -> str:
-    """Return in words where a run differs from its recording, or an empty text."""
-    replay = Replay(recorded)
-    try:
-        for event in stepper.trace:
-            replay.on_event(event)
-    except ReplayDivergence as departure:
-        return str(departure)
-    return ""
 
 
 @contextlib.contextmanager

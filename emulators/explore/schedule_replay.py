@@ -26,6 +26,8 @@ from emulators.explore.schedule_notation import START, Position, Schedule, step_
 from emulators.explore.search_options import RunChecks
 from emulators.explore.transition import BoundedDecisions, Step
 from emulators.kernel.decisions import Recording, ReplayDiverged
+from emulators.runs.config import digest
+from emulators.runs.recorded_violation import finding_of
 from emulators.runs.run import RunConfig, prepared
 from emulators.runs.stepper import without_output
 from emulators.runs.unpromised import unpromised
@@ -367,8 +369,12 @@ def save_recording(example: Counterexample, checks: Iterable[str], path: Path) -
     """
     config = replace(_of_length(example.config, example.followed.length), checks=tuple(checks))
     example.config, example.recording = replace(config, decisions=example.decisions), path
+    named = (factory.kind.name for factory, _ in config.chosen_properties(config.checks))
+    is_checked = example.violation.property in (*named, "deadlock", "no_failure")
+    finding = None if is_checked else finding_of(example.violation, digest(config))
+    recorded = replace(example.config, finding=finding)
     try:
-        with without_output(), prepared(example.config, quiet=True, record=path) as run:
+        with without_output(), prepared(recorded, quiet=True, record=path) as run:
             run.save()
     except UsageError as error:
         example.recording, example.unsaved = None, f"{path}: {error}"

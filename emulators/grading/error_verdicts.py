@@ -23,7 +23,6 @@ from emulators.errors import (
     describe,
     is_engine_file,
     is_library_file,
-    listed,
     location_of_error,
     shown_path,
 )
@@ -108,14 +107,12 @@ def _unreadable(case: Case, submission: Submission, error: BaseException) -> Ver
     steps = reversed(traceback.extract_tb(error.__traceback__))
     step = next(step for step in steps if not is_library_file(step.filename))
     place = SourceLocation(Path(shown_path(step.filename)).name, step.lineno or 0, step.name)
-    names = [name for name in _reads(submission) if name.islower()]
-    kept = f"{listed(names)}, and " if names else ""
     return Verdict(
         case,
         Outcome.COULD_NOT_RUN,
         f"your program has a value that the grader cannot read ({describe(error)}, in "
-        f"`{step.line}`, {place.file}, line {place.line}): keep {kept}the fields of the given "
-        "messages of the types that the template gives them",
+        f"`{step.line}`, {place.file}, line {place.line}): the fields of given messages, and what "
+        "is marked “the grader reads this”, must keep the types that they have in the template",
     )
 
 

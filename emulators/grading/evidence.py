@@ -14,10 +14,11 @@ from emulators.check.describe_violations import SourceLocations, describe_event
 from emulators.course.catalog import default_exercises
 from emulators.errors import UsageError, shown_path
 from emulators.grading.coverage import in_words
-from emulators.grading.graded_run import GradedRun, graded_run, identity
+from emulators.grading.graded_run import FAILS, GradedRun, graded_run
 from emulators.grading.verdict import Evidence
 from emulators.page.run_data import RunRecorder
-from emulators.runs.config import exercise_file, options_for
+from emulators.runs.config import digest, exercise_file, options_for
+from emulators.runs.recorded_violation import finding_of, identity
 from emulators.runs.run import RunConfig
 from emulators.start.file_locations import command
 from emulators.trace.events import MESSAGE_KINDS, Event, RawEvent
@@ -46,7 +47,7 @@ def evidence(run: GradedRun, context: str, recording: Path | None, page: bool = 
     else:
         recording, played = _recorded(run, length if page else None, recording, witness)
     replay = replay_of(recording, run.config) if recording is not None else ""
-    if is_costly(run) or (wanted and not replay):
+    if (is_costly(run) or (wanted and not replay)) and _shows_itself(run):
         replay = _same_run(run.config)
     story = ["The story so far:", *run.story, "The last events:"] if run.story else []
     return Evidence(
@@ -58,6 +59,19 @@ def evidence(run: GradedRun, context: str, recording: Path | None, page: bool = 
         played=played,
         exempt=in_words(run.exempted.items()),
     )
+
+
+def _shows_itself(run: GradedRun) -> bool:
+    """Return whether a plain run shows what is wrong: a failure, or a property that has a name."""
+    checked = run.config.chosen_properties(run.config.checks)
+    return run.violations[0].property in (FAILS, *(factory.kind.name for factory, _ in checked))
+
+
+def _with_finding(run: GradedRun) -> RunConfig:
+    """Return the configuration of a run whose recording keeps what the case has found."""
+    if not run.violations or run.violations[0].property == FAILS:
+        return run.config
+    return replace(run.config, finding=finding_of(run.violations[0], digest(run.config)))
 
 
 def is_costly(run: GradedRun) -> bool:
@@ -88,7 +102,8 @@ def _recorded(
     try:
         if file is not None:
             file.parent.mkdir(parents=True, exist_ok=True)
-        graded_run(run.config, record=file, observers=[witness], recorder=recorder)
+        config = run.config if file is None else _with_finding(run)
+        graded_run(config, record=file, observers=[witness], recorder=recorder)
         if file is not None:
             with contextlib.closing(Recorded(file)) as recorded:
                 file = None if recorded.is_cut else file

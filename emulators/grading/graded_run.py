@@ -29,6 +29,7 @@ from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import exercise_file
+from emulators.runs.recorded_violation import identity
 from emulators.runs.run import Result, Run, RunConfig, prepared
 from emulators.simulation.adversary import Adversary
 from emulators.simulation.memory import MOST_GROWTH
@@ -36,7 +37,7 @@ from emulators.simulation.simulation import Simulation
 from emulators.simulation.watchdog import strictly
 from emulators.start.file_locations import LENIENCY
 from emulators.stdlib.loader import TextCapture, capture_output
-from emulators.trace.events import MESSAGE_KINDS, Event, Observer, RawEvent, Trace
+from emulators.trace.events import Event, Observer, RawEvent, Trace
 from emulators.trace.statistics import Statistics
 
 MOST_BYTES = 10_000_000
@@ -48,6 +49,8 @@ MOST_CPU_OF_ALL = 60.0 * LENIENCY
 CPU_OF_EACH = 3.0 * LENIENCY
 """… and so many for each of its runs."""
 REASONABLE_EFFORT = "A run gets to its end, or to its limit, with a reasonable effort."
+FAILS = "no_failure"
+"""What the failure of a device is called among the violations of its run."""
 LONG_RUN = 2_000
 """Messages after which, again and again, a run is stopped if it has failed for good."""
 _LOOK = 0.02
@@ -178,12 +181,6 @@ def result_in(text: str, device: int) -> int | None:
             found = device if found is None else found
         found = others[-1] if others else None if denies else found
     return found
-
-
-def identity(event: RawEvent) -> tuple[Any, ...]:
-    """Return a value that identifies an event in a run and in its repetition."""
-    kind, time, device, subject = event
-    return kind, time, device, subject[1] if kind in MESSAGE_KINDS else None
 
 
 @dataclass(frozen=True)

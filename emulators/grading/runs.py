@@ -22,6 +22,7 @@ from emulators.former_names import moved_names
 from emulators.grading.coverage import Coverage
 from emulators.grading.evidence import evidence
 from emulators.grading.graded_run import (
+    FAILS,
     REASONABLE_EFFORT,
     GradedRun,
     Judgement,
@@ -52,7 +53,6 @@ _SHORT_IF_TOLD = 200
 """… and of one that has a story."""
 _TOLD_IS_BETTER = 3
 """A run that has lost its story is shown only if it is so many times shorter."""
-FAILS = "no_failure"
 NO_FAILURE, _SOME_MESSAGES = "The run ends without a failure.", "The devices send messages."
 SENTENCES_OF_ANY_RUN = (NO_FAILURE, _SOME_MESSAGES, REASONABLE_EFFORT)
 """What is expected whatever the case is about; its hint does not explain these."""

@@ -14,7 +14,8 @@ from emulators.explore.explorer import explore
 from emulators.explore.search_options import SearchOptions
 from emulators.grading.coverage import Coverage
 from emulators.grading.evidence import LINES, replay_of
-from emulators.grading.runs import FAILS, NO_FAILURE
+from emulators.grading.graded_run import FAILS
+from emulators.grading.runs import NO_FAILURE
 from emulators.grading.suites import Case
 from emulators.grading.verdict import CouldNotRun, Evidence, Failed
 from emulators.runs.run import RunConfig

@@ -10,6 +10,7 @@ from typing import Any
 
 from emulators.page.run_data import MOST_EVENTS, RunRecorder
 from emulators.runs.config import RunConfig, exercise_file
+from emulators.runs.recording_header import with_finding
 from emulators.runs.recording_reader import check_damage, read_recording
 from emulators.runs.run import Result, config_of, prepared
 from emulators.runs.stepper import without_output
@@ -83,7 +84,7 @@ def replayed(
     """
     with contextlib.closing(read_recording(recording, exercises)) as recorded:
         config = config_of(recorded.header, exercises)
-        judged = with_promises(replace(config, checks=checks))
+        judged = with_promises(with_finding(replace(config, checks=checks), recorded.header))
         with _repeated(judged, recorded, for_page, most, only_exercise) as (recorder, result):
             yield recorder, result
         if result.departure:

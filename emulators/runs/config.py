@@ -52,6 +52,7 @@ if TYPE_CHECKING:
     from emulators.check.factories import ChosenProperty, PropertyFactory
     from emulators.network.attack import Attack
     from emulators.processes.separate_memory import IsolatedDevices
+    from emulators.trace.header_shape import Finding
 
 EMULATORS: dict[str, type[Simulation]] = {
     "sync": SyncEmulator,
@@ -92,7 +93,8 @@ class RunConfig:
     A class that `stands_for` a published one has the promises and properties of that one.
     `template` is what the file rests on, ``ours`` or ``original``; by default it is looked at.
     An `attack` is what an adversary has done to the run. At low `load` only one device at a time
-    has work for the critical section.
+    has work for the critical section. A `finding` is what a case or a search has found wrong with
+    exactly this run.
     """
 
     lecture: int
@@ -123,6 +125,7 @@ class RunConfig:
     attack: Attack | None = None
     load: str = "high"
     third_release: bool = False
+    finding: Finding | None = None
 
     @property
     def declaration(self) -> Lecture:

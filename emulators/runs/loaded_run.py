@@ -15,7 +15,7 @@ from emulators.kernel.decisions import draw_seed
 from emulators.kernel.scheduler import Scheduler, active
 from emulators.network.scenario import byzantine_devices
 from emulators.runs.advice import FirstTodo
-from emulators.runs.config import RunConfig, load, network_of
+from emulators.runs.config import RunConfig, digest, load, network_of
 from emulators.runs.unasked import PATIENCE, FirstSourceLocations, promised_properties
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import Loader, Program
@@ -101,6 +101,10 @@ def _judges(
         chosen = [*promised_properties(config, modules)]
     else:
         chosen = make_properties(config.chosen_properties(config.checks), modules)
+    if config.finding is not None:
+        from emulators.runs.recorded_violation import RecordedViolation
+
+        given = [RecordedViolation(config.finding, digest(config)), *given]
     judges = [*given, *chosen]
     exempt_byzantine(judges, byzantine_devices(config.network, config.devices))
     report_method_calls(loader.modules(), judges)
@@ -112,4 +116,4 @@ def _judges(
         SafeProperty(judge, known, patience=PATIENCE if is_unasked else None) for judge in judges
     ]
     witness = FirstSourceLocations if is_unasked else SourceLocations
-    return guards, [witness()] if chosen else []
+    return guards, [witness()] if chosen or config.finding else []

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -9,7 +11,7 @@ from emulators.course.catalog import current_course, default_exercises
 from emulators.course.declaration import NO_LECTURE, Lecture
 from emulators.errors import legible
 from emulators.network.scenario import Network
-from emulators.runs.config import RealRunRecord, RunConfig, digest
+from emulators.runs.config import NO_CHECKS, RealRunRecord, RunConfig, digest
 from emulators.simulation.event_timing import LATENCY
 from emulators.simulation.stepping_emulator import Action
 from emulators.simulation.untimed import ScheduleOptions
@@ -21,6 +23,14 @@ if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
 _KEPT = "kept"
 """In a recording of a stepped run with `--fifo`: messages kept their order. Where it says true, an
 earlier release has recorded the run, and they did not."""
+
+
+class UnnamedFile(UsageError):
+    """Raised for a recording of one file that nobody has named. `problem` is without advice."""
+
+    def __init__(self, problem: str) -> None:
+        super().__init__(f"{problem}: name it with --file")
+        self.problem = problem
 
 
 def header_of(config: RunConfig) -> Header:
@@ -48,6 +58,7 @@ def header_of(config: RunConfig) -> Header:
             **({"attack": config.attack.plain()} if config.attack else {}),
             **({"load": config.load} if config.load != "high" else {}),
             **({"follow": True} if config.decisions or config.real_run else {}),
+            **({"finding": config.finding} if config.finding else {}),
         },
         settings=config.settings,
         actions=[(action.step, action.kind, action.subject) for action in config.actions],
@@ -76,10 +87,10 @@ def check_origin(header: Header, exercises: Path, recording: Path) -> None:
     """Raise `UsageError` if a recording needs a file or a course that was not named."""
     course = current_course()
     file, name = (legible(header.options.get(key, "")) for key in ("file", "course"))
-    if exercises.is_file():
+    if exercises.is_file() or _has_program(header, exercises):
         return
     if header.lecture == NO_LECTURE or (file and exercises == course.exercises):
-        raise UsageError(f"{recording} is a run of the file {file}: name it with --file")
+        raise UnnamedFile(f"{recording} is a run of the file {file}")
     try:
         course.lecture(header.lecture, exercises)
     except UsageError:
@@ -91,6 +102,38 @@ def check_origin(header: Header, exercises: Path, recording: Path) -> None:
             else ", which does not exist"
         )
         raise UsageError(f"{recording} is of lecture {header.lecture}{missing}") from None
+
+
+def find_program(header: Header, usual: Path | None = None) -> Path:
+    """Return the folder or file with the program of a recording, or else the `usual` one.
+
+    The program is known by its hash, and is looked for among the exercises and the solutions of the
+    course. A recording names no path, so it cannot make anybody run a file from elsewhere.
+    """
+    course = current_course()
+    places = [usual or default_exercises(), default_exercises()]
+    with contextlib.suppress(UsageError, KeyError):  # the replay says what the course lacks
+        places.append(course.solution(header.lecture).parent)
+    return next((place for place in places if _has_program(header, place)), places[0])
+
+
+def _has_program(header: Header, exercises: Path) -> bool:
+    """Return whether a folder has the exercise file of a recording, or a file is that one."""
+    with contextlib.suppress(UsageError):
+        config = RunConfig(header.lecture, header.algorithm, exercises=exercises)
+        return digest(config) == header.program
+    return False
+
+
+def with_finding(config: RunConfig, header: Header) -> RunConfig:
+    """Return the configuration of a replay that shows what was found wrong with its run."""
+    if "finding" not in header.options or config.checks == (NO_CHECKS,):
+        return config
+    import msgspec
+
+    from emulators.trace.header_shape import Finding
+
+    return replace(config, finding=msgspec.convert(header.options["finding"], Finding))
 
 
 def config_of(header: Header, exercises: Path | None = None) -> RunConfig:
@@ -107,7 +150,7 @@ def config_of(header: Header, exercises: Path | None = None) -> RunConfig:
         type=header.type,
         devices=header.devices,
         seed=header.seed,
-        exercises=exercises or default_exercises(),
+        exercises=exercises or find_program(header),
         max_rounds=options.get("rounds"),
         max_time=options.get("time"),
         max_messages=options.get("messages"),

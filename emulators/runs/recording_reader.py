@@ -15,7 +15,7 @@ from emulators.files import temporary_folder
 from emulators.kernel.time_units import seconds
 from emulators.runs.config import RunConfig, digest
 from emulators.runs.prepared_run import prepared, replay_silently
-from emulators.runs.recording_header import check_origin, config_of
+from emulators.runs.recording_header import check_origin, config_of, find_program
 from emulators.stdlib.loader import capture_output
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
@@ -35,13 +35,13 @@ def read_recording(path: Path, exercises: Path | None = None) -> Recorded:
         restore(path)
     recorded = Recorded(path)
     try:
-        network = config_of(recorded.header).network
+        network = config_of(recorded.header, default_exercises()).network
         if network is not None:
             network.check(recorded.header.devices)
     except UsageError as error:
         recorded.close()
         raise UsageError(f"{path}, line 1 is damaged: {error}") from None
-    exercises = exercises or default_exercises()
+    exercises = exercises or find_program(recorded.header)
     try:
         check_origin(recorded.header, exercises, path)
     except UsageError:
@@ -56,6 +56,15 @@ def read_recording(path: Path, exercises: Path | None = None) -> Recorded:
             if digest(config_of(recorded.header, exercises)) == recorded.header.program:
                 events, _ = replay_silently(recorded, exercises)
         raise recorded.damaged((recorded.events if events is None else events) + 2)
+
+
+def program_of(recording: Path, usual: Path) -> Path:
+    """Return where the program of a recording is, or else the `usual` place."""
+    from emulators.trace.recording import Recorded
+
+    with contextlib.suppress(UsageError), contextlib.closing(Recorded(recording)) as recorded:
+        return find_program(recorded.header, usual)
+    return usual  # opening it says what is wrong
 
 
 def following(config: RunConfig, recorded: Recorded) -> RunConfig:

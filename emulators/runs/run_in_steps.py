@@ -2,22 +2,37 @@
 
 from __future__ import annotations
 
+import contextlib
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from emulators.errors import UsageError
+from emulators.errors import UsageError, shown_path
 from emulators.kernel.decisions import Seeded
-from emulators.runs.config import RunConfig, check
+from emulators.runs.config import RunConfig, check, exercise_file
 from emulators.runs.loaded_run import LoadedRun, with_seed
 from emulators.runs.prepared_run import prepared
-from emulators.runs.recording_header import config_of
-from emulators.runs.recording_reader import following, read_recording
+from emulators.runs.recording_header import config_of, with_finding
+from emulators.runs.recording_reader import check_damage, following, read_recording
 from emulators.simulation.stepping_emulator import Action, SteppingEmulator
 from emulators.stdlib.loader import Program, capture_output
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.runs.stepper import Stepper
+    from emulators.trace.recording import Recorded
+
+
+class OtherProgram(UsageError):
+    """Raised if a program does not make the run of a recording. `problem` is without advice."""
+
+    def __init__(self, recording: Path, file: Path, event: int) -> None:
+        self.problem = (
+            f"{recording} is not a run of {shown_path(str(file))}, which does something else from "
+            f"event {event} on"
+        )
+        super().__init__(
+            f"{self.problem}: name the recorded program with --exercises DIR or --file FILE"
+        )
 
 
 def in_steps(
@@ -47,7 +62,8 @@ def in_steps(
             raise
         emulator = loaded.emulator(observers, quiet=quiet, source_lines=source_lines)
         assert isinstance(emulator, SteppingEmulator)
-        if to_limit and (branch.seed, branch.actions) == (config.seed, config.actions):
+        emulator.is_altered = (branch.seed, branch.actions) != (config.seed, config.actions)
+        if to_limit and not emulator.is_altered:
             emulator.looks_for_deadlock = False
         return emulator
 
@@ -60,7 +76,9 @@ def config_of_branch(config: RunConfig, stepper: Stepper) -> RunConfig:
     emulator = stepper.emulator
     over = stepper.ended and emulator.stopped_by != "interrupted"
     steps = None if over else emulator.steps
-    return replace(config, seed=branch.seed, actions=tuple(branch.actions), steps=steps)
+    finding = config.finding if over and not emulator.is_altered else None
+    actions = tuple(branch.actions)
+    return replace(config, seed=branch.seed, actions=actions, steps=steps, finding=finding)
 
 
 def save_recording(config: RunConfig, stepper: Stepper, path: Path) -> None:
@@ -78,17 +96,35 @@ def open_recording(
     checks: tuple[str, ...] = (),
     source_lines: bool = True,
 ) -> tuple[RunConfig, Stepper]:
-    """Return a stepper for a recorded run, at the end of the recording."""
-    recorded = read_recording(path, exercises)
-    config = following(replace(config_of(recorded.header, exercises), checks=checks), recorded)
-    to_limit = recorded.ended == "limit"
-    recorded.close()
-    with capture_output():
-        config, stepper = in_steps(
-            config, quiet=quiet, source_lines=source_lines, to_limit=to_limit
-        )
-        if config.steps is not None:
-            stepper.go_to(config.steps)
-        else:
-            stepper.finish()
+    """Return a stepper for a recorded run, at the end of the recording.
+
+    Raises `OtherProgram` if the program does not make that run, and `UsageError`.
+    """
+    with contextlib.closing(read_recording(path, exercises)) as recorded:
+        plain = config_of(recorded.header, exercises)
+        config = with_finding(following(replace(plain, checks=checks), recorded), recorded.header)
+        to_limit = recorded.ended == "limit"
+        with capture_output():
+            config, stepper = in_steps(
+                config, quiet=quiet, source_lines=source_lines, to_limit=to_limit
+            )
+            if config.steps is not None:
+                stepper.go_to(config.steps)
+            else:
+                stepper.finish()
+        if (event := _first_difference(stepper, recorded)) is not None:
+            stepper.close()
+            check_damage(plain, recorded)
+            raise OtherProgram(recorded.path, exercise_file(plain), event)
     return config, stepper
+
+
+def _first_difference(stepper: Stepper, recorded: Recorded) -> int | None:
+    """Return the number of the first event in which a run departs from its recording, or None."""
+    from emulators.runs.replay import Replay, ReplayDivergence
+
+    replay = Replay(recorded)
+    with contextlib.suppress(ReplayDivergence):
+        for event in stepper.trace:
+            replay.on_event(event)
+    return replay.events + 1 if replay.verdict() else None

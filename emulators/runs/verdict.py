@@ -81,12 +81,14 @@ def verdict_of(result: Result) -> Verdict:
         return Verdict(BAD if violated else OPEN, headline, also, judgements)
     if result.departure:
         return Verdict(BAD, "The replay departs from its recording", also, judgements)
+    liars, too_late = result.emulator.liars, _too_late(result, violated)
+    beyond = [*filter(None, [unpromised(config, result.statistics, liars, too_late)])]
+    if _recorded(result, judgements):
+        return _verdict_of_properties(result, judgements, beyond)
     if todos:
         failed = [_failure(result).lower()[:1] + _failure(result)[1:]] if result.failures else []
         headline = f"Not implemented yet: {'; '.join(todos)}"
         return Verdict(BAD if failed else OPEN, headline, failed, judgements)
-    liars, too_late = result.emulator.liars, _too_late(result, violated)
-    beyond = [*filter(None, [unpromised(config, result.statistics, liars, too_late)])]
     if result.failures and result.failures[0].problem != DEADLOCK:
         return Verdict(BAD, _failure(result), [*also, *beyond], judgements, "Ended with an error")
     if result.failures or is_stuck(result):
@@ -104,7 +106,8 @@ def _verdict_of_properties(
     ending, exempt = _ending(result), [*filter(None, [exempt_in_words(*judgements)])]
     short = ending.partition(" (")[0]
     if violated:
-        first, *others = violated
+        first = _recorded(result, judgements) or violated[0]
+        others = [other for other in violated if other is not first]
         word = "and" if ending.startswith("Not") else "but"
         also = [f"also violated: {listed(other.name for other in others)}"] if others else []
         reason = "".join(first.detail.splitlines()[:1])
@@ -185,7 +188,18 @@ def judgements_of(result: Result, todos: Sequence[str]) -> list[Judgement]:
             why = why or ("the recording ends before the run does" if is_cut else "")
         return Judgement(judgement.name, judgement.sentence, NOT_JUDGED, why) if why else judgement
 
-    return [fair(guard.judgement()) for guard in emulator.properties]
+    found = [guard.judgement() for guard in emulator.properties]
+    if result.config.finding is None:
+        return [*map(fair, found)]
+    recorded, *others = found
+    if recorded.violation is None:
+        return [recorded, *map(fair, others)]
+    return [recorded, *(fair(other) for other in others if other.name != recorded.name)]
+
+
+def _recorded(result: Result, judgements: Sequence[Judgement]) -> Judgement | None:
+    """Return the violation that the recording of a run has kept, if it is true of the run."""
+    return judgements[0] if result.config.finding and judgements[0].violation else None
 
 
 def is_stuck(result: Result) -> bool:

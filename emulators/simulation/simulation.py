@@ -89,6 +89,8 @@ class Simulation(EmulatorStub):
     warns = True
     """Whether the code is looked through for slips when the run is over."""
     scheduler: Scheduler
+    is_altered = False
+    """Whether a person has acted in the run, beyond what its configuration says."""
     picked = 0
     """Number of the message that a person wants to be received next; 0 for none."""
 

@@ -224,6 +224,7 @@ class SteppingEmulator(Simulation):
             self._start()
             self.carry_out(kind, subject)
             self._events.person_acted(self.steps)
+        self.is_altered = True
         return Action(self.steps, kind, subject)
 
     def carry_out(self, kind: str, subject: int) -> None:

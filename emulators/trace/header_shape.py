@@ -37,6 +37,22 @@ class _Life(msgspec.Struct, array_like=True, forbid_unknown_fields=True):
     kept: Annotated[str, msgspec.Meta(pattern=r"\A(?:[0-9a-f]{2})*\Z")] = ""
 
 
+EventKey = tuple[str, int, int | None, int | None]
+"""Kind, time and device of an event, and the number of its message if it has one."""
+
+
+class Finding(msgspec.Struct, frozen=True):
+    """A violation as a recording keeps it, with the digest of the `program` that has it."""
+
+    name: str
+    sentence: str
+    reason: str
+    hint: str
+    events: tuple[EventKey, ...]
+    at_end: bool
+    program: str
+
+
 class _Options(msgspec.Struct):
     fifo: bool | Literal["kept"] = False
     latency: tuple[_Time, _Time] = (0.0, 0.0)
@@ -58,6 +74,7 @@ class _Options(msgspec.Struct):
     load: Literal["low", "high"] = "high"
     file: str = ""
     course: str = ""
+    finding: Finding | msgspec.UnsetType = msgspec.UNSET
 
 
 class _Header(msgspec.Struct):

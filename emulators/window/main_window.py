@@ -141,6 +141,7 @@ class MainWindow(QMainWindow):
         session.failed.connect(lambda text: self.banner.say(text, session.theme))
         session.noted.connect(lambda text: self.banner.say(text, session.theme, bad=False))
         session.opened.connect(self._on_opened)
+        session.program_missing.connect(self.ask_program)
         session.theme_changed.connect(self.banner.dress)
         session.theme_changed.connect(lambda theme: self._fit_type())
         session.remote_changed.connect(self._on_remote)
@@ -288,6 +289,11 @@ class MainWindow(QMainWindow):
         box.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
         box.accepted.connect(lambda: self.session.request("open", path))
         box.open()
+
+    def ask_program(self, recording: str) -> None:
+        """Ask for the exercise file with which a run was recorded, and open the run with it."""
+        title = f"Choose the program of {os.path.basename(recording)}"
+        ask_for(self, title, "Programs (*.py)", partial(self.session.request, "open", recording))
 
     def ask_picture(self) -> None:
         """Ask for a file and export the picture."""

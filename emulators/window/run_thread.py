@@ -129,7 +129,8 @@ class RunThread(QObject):
         request: Request | None = ("open", (self._path,))
         try:
             while request is not None:
-                name, arguments = request if self._walk.is_loaded else ("open", (self._path,))
+                is_possible = self._walk.is_loaded or request[0] == "open"
+                name, arguments = request if is_possible else ("open", (self._path,))
                 self._attempt(partial(self._do, name, arguments))
                 self._report_progress(name in ("advance", "open") and not self._walk.is_searching)
                 request = self._next()

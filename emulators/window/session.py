@@ -53,6 +53,7 @@ class Session(QObject):
     device_selected = signal(int)
     message_selected = signal(int)
     opened = signal(object)
+    program_missing = signal(str)
     filter_changed = signal(object)
     compared = signal(object)
     breakpoints_changed = signal(object)

@@ -18,9 +18,12 @@ from emulators.picture.lookahead import result_so_far
 from emulators.picture.sentences import names_of
 from emulators.picture.step_filter import StepFilter
 from emulators.runs.breakpoints import BreakCondition, parse_condition
+from emulators.runs.config import UnknownAlgorithm
+from emulators.runs.recording_header import UnnamedFile
+from emulators.runs.recording_reader import program_of
 from emulators.runs.results import print_results
 from emulators.runs.run import Result, RunConfig, in_steps, open_recording, save_recording
-from emulators.runs.run_in_steps import config_of_branch
+from emulators.runs.run_in_steps import OtherProgram, config_of_branch
 from emulators.runs.stepper import Branch, Stepper
 from emulators.runs.unasked import with_promises
 from emulators.runs.verdict import verdict_of
@@ -366,19 +369,28 @@ class Walk:
         data, _ = run_again(config_of_branch(self.config, self.stepper))
         self.report("noted", export_run(data, Path(path)))
 
-    def open(self, path: str | Path | None) -> None:
+    def open(self, path: str | Path | None, program: str = "") -> None:
         """Begin the run, or open a recorded one at its failure, if it has one.
 
-        If that cannot be done, the present run stays.
+        If that cannot be done, the present run stays. A recording whose `program` is not named, and
+        cannot be found, is reported as `program_missing`.
         """
-        config, folder = with_promises(self.config), self.config.exercises
-        with self.output.capture():
+        config = with_promises(replace(self.config, finding=None))
+        try:
+            with self.output.capture():
+                if path is None:
+                    config, stepper = in_steps(config, source_lines=False)
+                else:
+                    found = Path(program) if program else program_of(Path(path), config.exercises)
+                    config, stepper = open_recording(
+                        Path(path), found, checks=config.checks, source_lines=False
+                    )
+        except (OtherProgram, UnknownAlgorithm, UnnamedFile) as error:
             if path is None:
-                config, stepper = in_steps(config, source_lines=False)
-            else:
-                config, stepper = open_recording(
-                    Path(path), folder, checks=config.checks, source_lines=False
-                )
+                raise
+            self.report("failed", getattr(error, "problem", str(error)))
+            self.report("program_missing", str(path))
+            return
         self._leave()
         if self.is_loaded:
             self.stepper.close()

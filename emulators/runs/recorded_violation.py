@@ -1,0 +1,62 @@
+"""Violation that a recording keeps, because no property that a replay can check would show it.
+
+A case of a suite judges by functions and stories of its own, and a search by all its states. A
+replay has neither. It shows their finding as long as it is the same run of the same program.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from emulators.check.property import Property, Violation
+from emulators.errors import legible
+from emulators.trace.events import MESSAGE_KINDS, RawEvent
+from emulators.trace.header_shape import EventKey, Finding
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+_NAMELESS = "case"
+
+
+def identity(event: RawEvent) -> EventKey:
+    """Return a value that identifies an event in a run and in its repetition."""
+    kind, time, device, subject = event
+    return kind, time, device, subject[1] if kind in MESSAGE_KINDS else None
+
+
+def finding_of(violation: Violation, program: str) -> Finding:
+    """Return a violation as a recording keeps it. `program` is the digest of the exercise file."""
+    texts = violation.property, violation.sentence, violation.reason, violation.hint
+    name, sentence, reason, hint = map(legible, texts)
+    events = tuple(map(identity, violation.events))
+    return Finding(name or _NAMELESS, sentence, reason, hint, events, violation.at_end, program)
+
+
+class RecordedViolation(Property):
+    """Reports the finding of a recording at the end of its replay, unless that is another run."""
+
+    def __init__(self, finding: Finding, program: str) -> None:
+        super().__init__()
+        self.name, self.sentence = legible(finding.name), legible(finding.sentence)
+        self.prefix_closed = not finding.at_end
+        self._finding = finding
+        self._events: dict[EventKey, RawEvent | None] = dict.fromkeys(finding.events)
+        self._why_not = "" if program == finding.program else "the program has changed"
+
+    def on_event(self, event: RawEvent) -> None:
+        """Keep the events that show the violation."""
+        if (key := identity(event)) in self._events:
+            self._events[key] = event
+
+    def end(self, run: Simulation) -> None:
+        """Report the violation, if nobody has changed the run."""
+        if run.is_altered:
+            self._why_not = self._why_not or "you have changed the run"
+        if not self._why_not:
+            reason, hint = map(legible, (self._finding.reason, self._finding.hint))
+            self.violated(reason, *filter(None, self._events.values()), hint=hint)
+
+    def not_judged(self) -> str:
+        """Return why the finding says nothing about this run."""
+        return f"{self._why_not} since this was found; grade or search again"
