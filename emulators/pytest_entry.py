@@ -1,22 +1,43 @@
-"""Entry point for pytest: loads the plugin for suites once pytest meets one without a conftest.py.
+"""Entry point for pytest: makes it grade the exercises of a course.
 
-It is loaded in every project that has the framework installed, so it adds nothing by itself.
+The `conftest.py` of a course calls `register`. An installed framework needs no such file: pytest
+loads this module in every project, and outside of a course it adds nothing.
 """
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from pathlib import Path
 
-if TYPE_CHECKING:
-    import pytest
+import pytest
+
+from emulators.start.course_folders import SETTINGS, SUITES
+from emulators.start.file_locations import PROJECT, SCRIPT
+from emulators.start.required_packages import KNOWN, missing
+
+_OF_A_COURSE = (SCRIPT, SETTINGS, SUITES, ".given.json")
+_OLDEST_PYTEST = (8, 3)
+
+
+def register(plugins: pytest.PytestPluginManager) -> None:
+    """Let pytest grade. If a package is missing for that, say how to get it."""
+    is_old = getattr(pytest, "version_tuple", ()) < _OLDEST_PYTEST
+    if needed := [*missing("run"), *[KNOWN["pytest"][0]] * is_old]:
+        from emulators.start.virtualenv import advice_for_pytest
+
+        raise pytest.UsageError(advice_for_pytest(needed))
+    from emulators.grading import pytest_plugin
+
+    pytest_plugin.pytest_addoption(plugins)
+
+
+def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
+    """Let pytest grade if it was started in a course, or in a folder from `new`."""
+    folder = Path(PROJECT)
+    if (folder / "exercises").is_dir() and any((folder / name).exists() for name in _OF_A_COURSE):
+        register(early_config.pluginmanager)
 
 
 def pytest_collectstart(collector: pytest.Collector) -> None:
-    """Register the plugin before the suite of a lecture is collected, if nobody has done so."""
-    path, plugins = collector.path, collector.config.pluginmanager
-    if path.match("tests/lectures/test_lecture*.py"):
-        from emulators.grading import pytest_plugin
-
-        hooks = plugins.hook.pytest_pyfunc_call.get_hookimpls()
-        if all(hook.function is not pytest_plugin.pytest_pyfunc_call for hook in hooks):
-            plugins.register(pytest_plugin)
+    """Let pytest grade if it meets a suite anywhere else."""
+    if collector.path.match("tests/lectures/test_lecture*.py"):
+        register(collector.config.pluginmanager)

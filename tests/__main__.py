@@ -25,7 +25,12 @@ from tests.untouched import changed
 # One worker more than cores, because some tests wait for processes of their own.
 WORKERS = ["-n", str((os.cpu_count() or 1) + 1), "--dist", "worksteal"]
 # Settings that only this suite has, with plugins that nobody else needs.
-SETTINGS = ["testpaths=tests", "timeout=300", "qt_api=pyqt6", "qt_log_level_fail=WARNING"]
+SETTINGS = [
+    "testpaths=tests/contract tests/exercises tests/framework",
+    "timeout=300",
+    "qt_api=pyqt6",
+    "qt_log_level_fail=WARNING",
+]
 INTRODUCTION = """\
 This tests the framework, not your solutions. For your own work:
   python3 exercise_runner.py grade --lecture 1"""
@@ -38,7 +43,7 @@ def main() -> int:
     given = sys.argv[1:]
     chosen = [argument for argument in given if argument != "--all"]
     print(INTRODUCTION, *([] if given else [DURATION]), sep="\n", flush=True)
-    options = [*WORKERS, "--ignore=tests/lectures", *(f"-o{one}" for one in SETTINGS)]
+    options = [*WORKERS, *(f"-o{one}" for one in SETTINGS)]
     options += ["-m", "" if "--all" in given else "not slow"]
     status = int(pytest.main([*options, *chosen]))
     if not given:

@@ -10,8 +10,8 @@ from types import FrameType
 from emulators.browser.messages import Ended, IfStopped, Place, ProgressNews, Verdict
 from emulators.check.judgement import BAD
 from emulators.cli.folded_output import FoldedOutput
-from emulators.cli.stuck_run import ENDLESS
 from emulators.errors import SourceLocation, Unresponsive, is_library_file, location_of_frame
+from emulators.runs.stuck_code import ENDLESS
 from emulators.simulation import watchdog
 from emulators.start.progress import present_work
 

@@ -14,7 +14,6 @@ from typing import IO, Any
 from emulators.cli import case_worker
 from emulators.cli.case_worker import Channel
 from emulators.cli.signal_handlers import handling
-from emulators.cli.stuck_run import ENDLESS, does_not_end
 from emulators.errors import SourceLocation
 from emulators.grading.case_order import next_case
 from emulators.grading.grader import Judging
@@ -22,6 +21,7 @@ from emulators.grading.suites import Case
 from emulators.grading.verdict import Outcome, Verdict
 from emulators.processes.child_process import how_it_ended, start, without_ctrl_c
 from emulators.processes.fork import Fork
+from emulators.runs.stuck_code import ENDLESS, does_not_end
 
 FORKS = sys.platform == "linux"
 """Whether a worker is a copy of this process. That costs little, but is safe only on Linux."""

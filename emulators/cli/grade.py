@@ -27,7 +27,6 @@ from emulators.cli.parser import (
     warn_of_ignored,
 )
 from emulators.cli.signal_handlers import handling, suspend
-from emulators.cli.stuck_run import last_words, say
 from emulators.course.catalog import LECTURES, current_course, default_exercises, using_course
 from emulators.course.earlier_templates import ORIGINAL, OURS, TEMPLATES
 from emulators.course.template_choice import has_original
@@ -43,6 +42,7 @@ from emulators.grading.suites import Case, known_suites, names_for, suite
 from emulators.grading.verdict import CouldNotRun, Outcome, Verdict
 from emulators.input_limits import LONGEST_TIME
 from emulators.processes.child_process import cores
+from emulators.runs.stuck_code import last_words, say
 from emulators.start.course_folders import brings_lectures
 from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS, command
 from emulators.start.progress import Progress
@@ -168,13 +168,14 @@ def grade(options: argparse.Namespace) -> Report:
         raise UsageError(str(error)) from None
     confirm(options, f"Grading lecture {options.lecture}, {lecture.title}: {file}")
     prepare_data(options.lecture)
-    judging = Judging(cases, submission, full=options.full or _is_own_solution(submission))
+    judging = Judging(cases, submission, full=options.full or submission.is_own_solution())
     _say_template(options, judging.template)
     if words := judging.submission.remark:
         print(words)
     chosen = [case for case in cases if judging.is_asked_for(case)]
     _test_and_print(options, judging, chosen)
-    return Report(submission, tuple(map(judging.verdict, chosen)), judging.template)
+    verdicts = tuple(map(judging.verdict, chosen))
+    return Report(submission, verdicts, judging.template, options.require_all)
 
 
 def _test_and_print(options: argparse.Namespace, judging: Judging, cases: list[Case]) -> None:
@@ -203,13 +204,6 @@ def _jobs(options: argparse.Namespace) -> int:
         return 1
     is_debugged = sys.gettrace() is not None or not {"pdb", "debugpy"}.isdisjoint(sys.modules)
     return min(options.jobs or (1 if is_debugged else cores()), cores())
-
-
-def _is_own_solution(submission: Submission) -> bool:
-    """Return whether the author of a lecture checks its solution, and with that its template."""
-    course, lecture = current_course(), submission.lecture
-    is_solution = submission.file.resolve() == course.solution(lecture).resolve()
-    return is_solution and course.is_own(lecture)
 
 
 def _say_template(options: argparse.Namespace, template: str) -> None:
@@ -257,7 +251,7 @@ def grade_apart(options: argparse.Namespace) -> Report:
         record = judge(replace(job, watch=watch))
     if record.trouble:  # a file would be taken for a grade
         sys.exit(f"{note(record)}; no file was written: give the command again")
-    report = record.report(chosen)
+    report = replace(record.report(chosen), require_all=options.require_all)
     for verdict in report.verdicts:
         confirm(options, terminal.line(verdict, sys.stdout))
     if words := note(record):
@@ -271,7 +265,7 @@ def parser() -> Parser:
         "grade",
         "Grades the exercise files of a lecture.",
         "0 nothing failed (in a class: everybody has a grade, even if it is 0); "
-        "1 a case failed or could not run "
+        "1 a case failed or could not run, or --require-all is not met "
         "(in a class: somebody has no grade, or no row in the sheet)",
     )
     made.allow_abbrev = False
@@ -295,6 +289,8 @@ def parser() -> Parser:
     own.add_argument("--seeds", type=number_of_seeds, metavar="N", help="runs of each test")
     full = "test given classes in full, also where they are unchanged"
     own.add_argument("--full", action="store_true", help=full)
+    undone = "fail for what is not yet implemented, unless it is a bonus"
+    own.add_argument("--require-all", action="store_true", help=undone)
     jobs = "cases at a time; in a class, submissions (default, and at most: one for each core)"
     own.add_argument("--jobs", type=positive_number, metavar="N", help=jobs)
     recordings = "folder for the recordings of failed runs (default: grading)"
@@ -371,13 +367,13 @@ def _check_options(options: argparse.Namespace) -> None:
     if options.template == ORIGINAL and not has_original(options.lecture):
         current_course().lecture(options.lecture)
         raise UsageError(f"--template original: lecture {options.lecture} has only one template")
-    alone = ("algorithm", "full", *FORMS, "json_file")
+    alone = ("algorithm", "full", "require_all", *FORMS, "json_file")
     of_sheet = ("to", "grade_column", "comment_column", "scale")
     for name in () if options.fill else (name for name in of_sheet if getattr(options, name)):
         raise UsageError(f"--{name.replace('_', '-')} is for a sheet: --fill FILE is missing")
     many = ("gradebook", "results", "decisions", "again", "cluster", "fill", "feedback")
     wrong = [
-        name.removesuffix("_file")
+        name.removesuffix("_file").replace("_", "-")
         for name in (alone if options.submissions else many)
         if getattr(options, name)
     ]

@@ -23,7 +23,7 @@ from emulators.usage_error import UsageError, warn
 
 EXAMPLE = Path(PACKAGE, "course", "example")
 """The files of that lecture. They have its solution, so students get none of them."""
-_SHARED = "tests/lectures/conftest.py"
+_SHARED = "conftest.py"
 
 
 def write_lecture(options: argparse.Namespace, title: str) -> int:
@@ -91,7 +91,7 @@ def _files(number: int, title: str) -> dict[str, tuple[str, str]]:
         f"lectures/lecture{number}.py": ("what it promises", filled("declaration.py")),
         f"tests/solutions/exercise{number}.py": ("the solution", exercise("solution", "")),
         f"tests/lectures/test_lecture{number}.py": ("the suite", filled("suite.py")),
-        _SHARED: ("lets pytest run the suites", filled("conftest.py")),
+        _SHARED: ("lets pytest grade", filled("conftest.py")),
     }
 
 

@@ -20,7 +20,7 @@ from emulators.cli.options_to_config import config_from, prepare_data
 from emulators.cli.parser import warn_of_ignored
 from emulators.cli.run_summary import announce, print_all, print_json, status
 from emulators.cli.signal_handlers import interruptible
-from emulators.cli.stuck_run import last_words, say, speaking
+from emulators.cli.stuck_run import speaking
 from emulators.errors import UsageError
 from emulators.files import temporary_folder
 from emulators.kernel.decisions import ReplayDiverged, draw_seed
@@ -29,6 +29,7 @@ from emulators.runs.config import REAL
 from emulators.runs.recording_header import with_finding
 from emulators.runs.recording_reader import check_damage, read_recording
 from emulators.runs.run import Result, Run, RunConfig, check, prepared
+from emulators.runs.stuck_code import last_words, say
 from emulators.runs.unasked import with_promises
 from emulators.start.progress import Progress
 from emulators.stdlib.loader import capture_output

@@ -23,7 +23,7 @@ from emulators.cli.stress_options import (
     parser,
     usual_budget,
 )
-from emulators.cli.stuck_run import OutputOfOneThread, last_words
+from emulators.cli.stuck_run import OutputOfOneThread
 from emulators.cli.suggestions import used_up
 from emulators.course.declaration import FAULTS
 from emulators.errors import SourceLocation
@@ -31,6 +31,7 @@ from emulators.explore.answer import commands
 from emulators.processes.child_process import cores
 from emulators.runs.config import RunConfig
 from emulators.runs.recording_reader import following, read_recording
+from emulators.runs.stuck_code import last_words
 from emulators.start.file_locations import command
 from emulators.start.progress import Progress
 from emulators.stress import answer as words

@@ -1,28 +1,28 @@
 """The last words of a run whose code cannot be interrupted.
 
-Such a run is ended by the watchdog. It calls `say`, or what `speaking` prepares, from its own
-thread, and ends the process.
+Such a run is ended by the watchdog. It calls what `speaking` prepares from its own thread,
+and ends the process.
 """
 
 from __future__ import annotations
 
-import contextlib
 import io
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from contextlib import AbstractContextManager
 from threading import get_ident
 from typing import TYPE_CHECKING, Protocol, TextIO
 
 from emulators.cli.folded_output import FoldedOutput
 from emulators.errors import Failure, SourceLocation, Unresponsive
-from emulators.simulation import watchdog
+from emulators.former_names import moved_names
+from emulators.runs.stuck_code import ENDLESS, last_words
 
 if TYPE_CHECKING:
     from emulators.runs.run import Result
     from emulators.simulation.simulation import Simulation
 
-ENDLESS = "let the loop end, and do not catch every exception in it"
+__getattr__ = moved_names(__name__)
 
 
 class Made(Protocol):
@@ -65,29 +65,6 @@ def _hopeless(made: Made, place: SourceLocation) -> Failure:
         place=place,
         hint=ENDLESS,
     )
-
-
-def does_not_end(place: SourceLocation) -> str:
-    """Return in words that the code at a place cannot be interrupted."""
-    return f"the code at {place} does not end and cannot be interrupted"
-
-
-def say(place: SourceLocation) -> None:
-    """Print that a constructor or `print_result` does not end, and in which line."""
-    print(
-        f"The run cannot go on: {does_not_end(place)}\n      {place.source}\n  try: {ENDLESS}",
-        file=sys.stderr,
-    )
-
-
-@contextlib.contextmanager
-def last_words(say: Callable[[SourceLocation], object]) -> Iterator[None]:
-    """Context manager: call `say` if the watchdog cannot interrupt student code."""
-    before, watchdog.on_unresponsive = watchdog.on_unresponsive, say
-    try:
-        yield
-    finally:
-        watchdog.on_unresponsive = before
 
 
 def speaking(made: Made, finish: Callable[[Result], None]) -> AbstractContextManager[None]:

@@ -32,12 +32,14 @@ from emulators.usage_error import UsageError
 class Report:
     """Report on one submission: the verdicts of all cases, in the order of the suite.
 
-    `template` is the one that the file was taken to rest on, where the lecture has two.
+    `template` is the one that the file was taken to rest on, where the lecture has two. With
+    `require_all`, what is not yet implemented counts as a failure, unless it is a bonus.
     """
 
     submission: Submission
     verdicts: tuple[Verdict, ...]
     template: str = ""
+    require_all: bool = False
 
     @property
     def points(self) -> float:
@@ -62,8 +64,7 @@ class Report:
     @property
     def status(self) -> int:
         """The exit status: 1 when a case failed or could not run."""
-        fine = {Outcome.PASSED, Outcome.NOT_ASKED, Outcome.NOT_YET_IMPLEMENTED}
-        return 0 if set(self.counts) <= fine else 1
+        return int(any(verdict.fails(self.require_all) for verdict in self.verdicts))
 
 
 _BRIEFLY = "unchanged, so tested briefly"

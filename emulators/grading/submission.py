@@ -9,7 +9,7 @@ from itertools import cycle, islice, product
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from emulators.course.catalog import default_exercises
+from emulators.course.catalog import current_course, default_exercises
 from emulators.course.class_source import defines
 from emulators.course.device_classes import find_algorithms
 from emulators.course.earlier_templates import ORIGINAL
@@ -329,6 +329,13 @@ class Submission(FormerMethods):
     def is_as_given(self, algorithm: str) -> bool:
         """Return whether the class for this algorithm does what it did in the template."""
         return is_given(self.file, self.name_of(algorithm), self.template)
+
+    def is_own_solution(self) -> bool:
+        """Return whether the author of a lecture checks its solution, and so its template."""
+        course = current_course()
+        solution = course.solution(self.lecture).resolve()
+        is_solution = self.folder.resolve() in (solution, solution.parent)
+        return is_solution and course.is_own(self.lecture)
 
     def is_unfinished(self) -> bool:
         """Return whether the class of the case has a method that is empty, or marked `todo`."""

@@ -110,6 +110,12 @@ class Verdict:
         is_free = self.outcome is Outcome.NOT_ASKED and not self.case.bonus
         return is_free or self.outcome is Outcome.PASSED
 
+    def fails(self, require_all: bool = False) -> bool:
+        """Return whether it makes grading fail; with `require_all`, undone required work does."""
+        if self.outcome is Outcome.NOT_YET_IMPLEMENTED:
+            return require_all and not self.case.bonus
+        return self.outcome not in (Outcome.PASSED, Outcome.NOT_ASKED)
+
     @property
     def points(self) -> float:
         """The points for this case."""

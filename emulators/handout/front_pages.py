@@ -114,6 +114,7 @@ def _commands(course: Course, numbers: Sequence[int]) -> Iterator[tuple[str, str
     for number in numbers:
         if course.suite(number).is_file():
             yield f"{program} grade --lecture {number}", "would it pass?"
+            yield f"pytest --lecture {number}", "the same, if you have pytest"
             break
     yield "python3 exercise_runner_overlay.py", "the window"
 

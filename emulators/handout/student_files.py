@@ -26,7 +26,7 @@ from emulators.usage_error import UsageError
 
 _SUITES = "tests/lectures"
 _OF_THE_PROJECT = (
-    *(SCRIPT, "exercise_runner_overlay.py", "requirements.txt"),
+    *(SCRIPT, "exercise_runner_overlay.py", "requirements.txt", "conftest.py"),
     *("exercises/__init__.py", "exercises/emulators.py", "docs/examples/properties/*.py"),
     "docs/examples/ballot.py",
     *(f"docs/{page}.md" for page in MANUAL),

@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import NoReturn
 
 from emulators.start import obstacles
-from emulators.start.file_locations import INSTALLED, command_line
+from emulators.start.file_locations import INSTALLED, SCRIPT, command_line, one_after_another
 from emulators.start.progress import Progress
 from emulators.start.required_packages import (
     KNOWN,
@@ -305,6 +305,19 @@ def pip_install(*packages: str, python: str = "") -> str:
     if here == sys.executable and _is_managed():
         names.insert(0, "--break-system-packages")
     return command_line([shown(Path(here)), "-m", "pip", "install", *names])
+
+
+def advice_for_pytest(requirements: list[str]) -> str:
+    """Return the line that says what the Python that runs pytest lacks, and what to type."""
+    python = shown(Path(sys.executable))
+    if INSTALLED or (os.access(sysconfig.get_path("purelib"), os.W_OK) and not _is_managed()):
+        advice = pip_install("--upgrade", *requirements, python=sys.executable)
+    else:
+        advice = one_after_another(
+            command_line([python, shown(Path(ROOT, SCRIPT)), "setup"]),
+            command_line([shown(PYTHON), "-m", "pytest", *sys.argv[1:]]),
+        )
+    return f"grading needs {' and '.join(requirements)}, which {python} lacks; type: {advice}"
 
 
 def pip_install_into(folder: Path, package: str, *options: str) -> None:

@@ -39,7 +39,7 @@ def causes(verdicts: Iterable[Verdict]) -> list[Cause]:
             continue
         needed = (of_case[name] for name in verdict.case.needs if name in of_case)
         blocking = next(needed, None) if verdict.outcome is Outcome.COULD_NOT_RUN else None
-        key = _identity(verdict)
+        key = identity(verdict)
         if cause := blocking or found.get(key):
             cause.consequences.append(verdict)
         else:
@@ -48,7 +48,7 @@ def causes(verdicts: Iterable[Verdict]) -> list[Cause]:
     return sorted(found.values(), key=lambda cause: cause.is_about_bonus)
 
 
-def _identity(verdict: Verdict) -> tuple[object, ...]:
+def identity(verdict: Verdict) -> tuple[object, ...]:
     """Return a value that is equal for the verdicts on one submission that show one mistake."""
     if verdict.outcome is not Outcome.FAILED:
         return verdict.outcome, verdict.happened

@@ -130,25 +130,30 @@ def junit_text(report: Report) -> str:
     properties = ET.SubElement(suite, "properties")
     ET.SubElement(properties, "property", name="points", value=total(report))
     for verdict in report.verdicts:
-        _add(suite, verdict, report.submission.lecture)
+        _add(suite, verdict, report)
     ET.indent(root)
     return '<?xml version="1.0" encoding="UTF-8"?>\n' + ET.tostring(root, "unicode") + "\n"
 
 
 def _count(report: Report, tag: str) -> int:
-    return sum(_JUNIT_TAGS.get(verdict.outcome) == tag for verdict in report.verdicts)
+    return sum(_junit_tag(verdict, report) == tag for verdict in report.verdicts)
 
 
-def _add(suite: ET.Element, verdict: Verdict, lecture: int) -> None:
+def _junit_tag(verdict: Verdict, report: Report) -> str | None:
+    tag = _JUNIT_TAGS.get(verdict.outcome)
+    return "failure" if tag == "skipped" and verdict.fails(report.require_all) else tag
+
+
+def _add(suite: ET.Element, verdict: Verdict, report: Report) -> None:
     case = verdict.case
     element = ET.SubElement(
         suite,
         "testcase",
-        classname=f"lecture{lecture}.{case.algorithm}",
+        classname=f"lecture{report.submission.lecture}.{case.algorithm}",
         name=case.sentence,
         time=f"{verdict.seconds:.3f}",
     )
-    tag = _JUNIT_TAGS.get(verdict.outcome)
+    tag = _junit_tag(verdict, report)
     if tag is None:
         return
     told = ET.SubElement(element, tag, message=f"{verdict.outcome}: {verdict.happened}")

@@ -142,9 +142,12 @@ def rest(report: Report, stream: TextIO) -> Iterator[str]:
             yield ""
             yield colored(f"{str(outcome).capitalize()}{heading}", "bold", stream)
             in_full = outcome in (Outcome.FAILED, Outcome.FRAMEWORK_ERROR)
-            yield from _one_by_one(verdicts) if in_full else _by_cause(verdicts)
+            yield from _one_by_one(verdicts) if in_full else by_cause(verdicts)
     yield ""
     yield colored(summary(report), "bold", stream)
+    if undone := sum(v.fails(report.require_all) > v.fails() for v in report.verdicts):
+        cases = "1 required case is" if undone == 1 else f"{undone} required cases are"
+        yield f"Failed, because of --require-all: {cases} not yet implemented"
     if words := not_judged(report):
         yield words
 
@@ -155,7 +158,7 @@ def _one_by_one(verdicts: Iterable[Verdict]) -> Iterator[str]:
         yield from details(verdict)
 
 
-def _by_cause(verdicts: Iterable[Verdict]) -> Iterator[str]:
+def by_cause(verdicts: Iterable[Verdict]) -> Iterator[str]:
     """Return each reason only once, with the number of cases that it explains."""
     causes: dict[str, int] = {}
     for verdict in verdicts:

@@ -1,0 +1,8 @@
+"""Makes `pytest` grade the exercises: see docs/grading.md."""
+
+from emulators.pytest_entry import register
+
+
+def pytest_addoption(pluginmanager):
+    """Add the options for grading, such as --lecture."""
+    register(pluginmanager)

@@ -1,0 +1,127 @@
+"""Collection for pytest: the suites of a course, and a test for each algorithm of a case."""
+
+from __future__ import annotations
+
+from collections.abc import Generator, Iterator
+from contextlib import AbstractContextManager, nullcontext
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from emulators.course.catalog import current_course, using_course
+from emulators.errors import UsageError
+from emulators.grading.pytest_hooks.options import option
+from emulators.grading.suites import Case, cases_of, known_suites, lecture_of, lectures, suite
+from emulators.start.course_folders import brings_lectures
+
+
+def in_course_of(file: Path) -> AbstractContextManager[object]:
+    """Return a context manager for the course in which a suite lies."""
+    folder = file.resolve().parent.parent.parent
+    is_known = any(folder.samefile(home) for home in current_course().homes)
+    return (
+        using_course(folder) if not is_known and (folder / "exercises").is_dir() else nullcontext()
+    )
+
+
+def case_of(item: pytest.Item) -> Case | None:
+    """Return the case that a test stands for; None for any other test."""
+    case = item.callspec.params.get("submission") if hasattr(item, "callspec") else None
+    return case if isinstance(case, Case) else None
+
+
+def _named_folders(config: pytest.Config) -> set[Path]:
+    return {Path(config.invocation_params.dir, name).resolve() for name in config.args}
+
+
+def _is_whole_course(config: pytest.Config) -> bool:
+    """Return whether pytest was started in or for the course's folder, or that of its exercises."""
+    course = current_course()
+    return not _named_folders(config).isdisjoint([Path(course.folder).resolve(), course.exercises])
+
+
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """Ignore the suites that are not asked for, and other courses inside this one."""
+    wanted, lecture = option(config, "--lecture"), lecture_of(collection_path)
+    if lecture is not None:
+        is_left_out = _is_whole_course(config) and lecture not in current_course()
+        return is_left_out or wanted not in (None, lecture) or None
+    parts = [collection_path / "tests" / "lectures", collection_path / "exercises"]
+    is_other = all(map(Path.is_dir, parts)) and collection_path != Path(current_course().folder)
+    return (is_other and _is_whole_course(config)) or None
+
+
+def _suites_elsewhere(session: pytest.Session) -> Iterator[pytest.Module]:
+    """Return the suites that pytest does not find by itself, such as the installed package's.
+
+    A course of one's own is graded by one of ours only if it has the exercise file.
+    """
+    config, course = session.config, current_course()
+    wanted, folder = option(config, "--lecture"), option(config, "--exercises") or course.exercises
+    for lecture in course.usable():
+        number, file = lecture.number, course.suite(lecture.number)
+        if wanted not in (None, number) or not file.is_file():
+            continue
+        is_taught = course.is_own(number) or not brings_lectures(course.folder)
+        is_asked = is_taught or wanted == number or Path(folder, f"{lecture.file}.py").is_file()
+        if is_asked and file.resolve().parents[2] not in _named_folders(config):
+            yield pytest.Module.from_parent(
+                session, path=file, nodeid=f"tests/lectures/{file.name}"
+            )
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_make_collect_report(
+    collector: pytest.Collector,
+) -> Generator[None, pytest.CollectReport, pytest.CollectReport]:
+    """Add the suites that lie elsewhere; import a suite within its course."""
+    lecture = lecture_of(collector.path)
+    if lecture is None:
+        report = yield
+        if isinstance(collector, pytest.Session) and _is_whole_course(collector.config):
+            report.result += _suites_elsewhere(collector)
+        return report
+    with in_course_of(collector.path):
+        report = yield
+        try:
+            if report.failed:
+                suite(lecture)
+        except UsageError as error:  # a mistake in the suite, in one line
+            report.longrepr = str(error)
+    return report
+
+
+def pytest_sessionstart() -> None:
+    """End with one line if the settings of the course have a mistake."""
+    try:
+        lectures()
+    except UsageError as error:
+        raise pytest.UsageError(str(error)) from None
+
+
+def pytest_terminal_summary(terminalreporter: Any, config: pytest.Config) -> None:
+    """Say so if the course has no suite for ``--lecture``."""
+    wanted, known = option(config, "--lecture"), lectures()
+    if _is_whole_course(config) and wanted not in (None, *known):
+        others = f"; there are suites for {known_suites()}" if known else ""
+        terminalreporter.line(f"there is no suite for lecture {wanted}{others}", red=True)
+
+
+@pytest.fixture
+def submission(request: pytest.FixtureRequest) -> Any:
+    """Fixture: the case to test."""
+    return request.param
+
+
+def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
+    """Create one test for each algorithm of a case. As for `grade`, a warning is no failure."""
+    mark = pytest.mark.filterwarnings("default")
+    if cases := cases_of(metafunc.function):
+        tests = [pytest.param(case, id=case.algorithm, marks=mark) for case in cases]
+        metafunc.parametrize("submission", tests, indirect=True)
+
+
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """Put the lectures in the order of their numbers, after all other tests."""
+    items.sort(key=lambda item: -1 if (number := lecture_of(item.path)) is None else number)

@@ -1,0 +1,139 @@
+"""Outcomes for pytest: tests a case as `grade` does, and passes, fails or skips its test."""
+
+from __future__ import annotations
+
+from collections.abc import Generator
+from functools import partial
+from pathlib import Path
+from typing import TypedDict
+
+import pytest
+
+from emulators.course.catalog import current_course
+from emulators.errors import SourceLocation, UsageError
+from emulators.grading.grader import Judging, prepare_data
+from emulators.grading.pytest_hooks.collection import case_of, in_course_of
+from emulators.grading.pytest_hooks.options import option
+from emulators.grading.reports.causes import identity
+from emulators.grading.reports.text_and_json import text_of
+from emulators.grading.submission import Submission
+from emulators.grading.suites import lecture_of, names_for, suite
+from emulators.grading.verdict import CouldNotRun, Outcome, Verdict
+from emulators.runs.stuck_code import last_words, say
+
+
+class Grade(TypedDict):
+    """What the report of a test says about its case, in a form that xdist can send.
+
+    `outcome` is empty for a case that is not graded. Failures with the same `cause` show one
+    mistake; a case that `follows` from another one's failure is skipped.
+    """
+
+    suite: str
+    case: str
+    outcome: str
+    happened: str
+    cause: str
+    follows: bool
+
+
+GRADE = "grade"
+"""The attribute of a report that has its `Grade`."""
+_judgings = pytest.StashKey[dict[Path, Judging]]()
+_grade = pytest.StashKey[Grade]()
+
+
+def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
+    """Test a case with the grader, instead of calling its function."""
+    collected, config = case_of(pyfuncitem), pyfuncitem.config
+    if collected is None:
+        return None
+    grade = pyfuncitem.stash[_grade] = Grade(
+        suite=str(pyfuncitem.path),
+        case=collected.name,
+        outcome="",
+        happened="",
+        cause="",
+        follows=False,
+    )
+    with in_course_of(pyfuncitem.path), last_words(partial(_say_past_capture, config)):
+        try:
+            judging = _judging(config, pyfuncitem.path)
+        except (UsageError, CouldNotRun) as error:
+            grade["cause"] = grade["happened"] = str(error)
+            raise pytest.fail.Exception(str(error), pytrace=False) from None
+        case = judging.cases.get(collected.name, collected)
+        if not judging.is_asked_for(case):
+            is_named = bool(judging.submission.names)
+            pytest.skip("--algorithm asks for another one" if is_named else "given, and unchanged")
+        verdict = judging.verdict(case)
+        grade["outcome"], grade["happened"] = str(verdict.outcome), verdict.happened
+        if verdict.outcome is Outcome.PASSED:
+            return True
+        if not verdict.fails(option(config, "--require-all")):
+            pytest.skip(f"{verdict.outcome}: {verdict.happened}")
+        cause = judging.known[verdict.blocker] if verdict.blocker else verdict
+        grade["cause"] = repr(identity(cause))
+        grade["follows"] = cause is not verdict and _is_reported(cause, judging, pyfuncitem)
+    if grade["follows"]:
+        pytest.skip(f"{verdict.outcome}: {verdict.happened}")
+    pytest.fail(f"{_reason(cause)}\n\n{text_of(cause)}", pytrace=False)
+
+
+def _is_reported(cause: Verdict, judging: Judging, item: pytest.Item) -> bool:
+    """Return whether a verdict makes its own test fail in this session."""
+    chosen = (case_of(other) for other in item.session.items if other.path == item.path)
+    is_chosen = any(case and case.name == cause.case.name for case in chosen)
+    fails = cause.fails(option(item.config, "--require-all"))
+    return is_chosen and fails and judging.is_asked_for(cause.case)
+
+
+def _reason(verdict: Verdict) -> str:
+    """Return in one line why a case did not pass."""
+    happened = verdict.happened.partition("\n")[0]
+    return happened if verdict.outcome is Outcome.FAILED else f"{verdict.outcome}: {happened}"
+
+
+def _say_past_capture(config: pytest.Config, place: SourceLocation) -> None:
+    if capture := config.pluginmanager.getplugin("capturemanager"):
+        capture.suspend_global_capture()
+    say(place)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(
+    item: pytest.Item, call: pytest.CallInfo[None]
+) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+    """Add its grade to the report of a case, and let the report point at the case."""
+    report = yield
+    if call.when == "call" and _grade in item.stash:
+        setattr(report, GRADE, item.stash[_grade])
+        if isinstance(report.longrepr, tuple):
+            report.longrepr = (str(item.path), (item.location[1] or 0) + 1, report.longrepr[2])
+        elif item.stash[_grade]["cause"] and (crash := getattr(report.longrepr, "reprcrash", None)):
+            crash.message = crash.message.removeprefix("Failed: ").partition("\n")[0]
+    return report
+
+
+def _judging(config: pytest.Config, file: Path) -> Judging:
+    made = config.stash.setdefault(_judgings, {})
+    if file not in made:
+        made[file] = _new_judging(config, lecture_of(file) or 0)
+    return made[file]
+
+
+def _new_judging(config: pytest.Config, lecture: int) -> Judging:
+    submission = Submission(
+        lecture,
+        Path(option(config, "--exercises") or current_course().exercises),
+        seeds=option(config, "--grading-seeds"),
+        out=Path(option(config, "--grading-out") or "grading"),
+        rests_on=option(config, "--template") or "",
+        pages=False,
+    )
+    cases = suite(lecture)
+    names: dict[str, str] = {}
+    for asked in option(config, "--algorithm") or ():
+        names |= names_for(asked, cases, submission.algorithms())
+    prepare_data(lecture)
+    return Judging(cases, submission.named(names), full=submission.is_own_solution())
