@@ -36,7 +36,7 @@ def choose_release(recorded: Recorded, repeat: Callable[[], tuple[int | None, st
         or recorded.has_bare_message,
         "second_release": recorded.has_key_error,
         "third_release": (recorded.ended in ("done", "failed") and recorded.in_transit > 0)
-        or any(kind in ("crash", "restart") for _, kind, _ in header.actions),
+        or any(kind == "crash" for _, kind, _ in header.actions),
         "must_end": recorded.has_deadlock,
     }
     candidates = [name for name in RULES if may_matter[name] and not is_chosen]

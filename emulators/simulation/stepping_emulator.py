@@ -382,13 +382,8 @@ class SteppingEmulator(Simulation):
         super().leave_round(port)
 
     def _do_restart(self, index: int) -> None:
-        """Restart a device from its beginning; a running one crashes first."""
+        """Restart a device from its beginning. A running one crashes first, and loses no message."""
         port = self._port(index)
-        if not port.ended and not self.third_release:
-            network = self._network()  # what has not arrived yet is not lost
-            network.crash(port, lambda: self.scheduler.now + 1)
-            network.recover(port)
-            return
         if not port.ended:
             self.stop_device(port)
         if self.scheduler.stopped == "ended":

@@ -57,7 +57,7 @@ pick 1 0 | Pick PingMessage 0 -> 1: ping""",
     "a person can do everything to messages and devices": """
 goto 2 | Send PingMessage 0 -> 2: ping
 crash 1 | Device 1 crashes
-queue 1 | 1  PingMessage 0 -> 1: ping  (its device has ended)
+queue 1 | No message is in transit to device 1
 pick | Pick PingMessage 0 -> 2: ping
 duplicate 2 | Duplicate PingMessage 0 -> 2: ping
 delay 3 | Delay PingMessage 0 -> 2: ping

@@ -6,7 +6,7 @@ import pytest
 
 from emulators.grading.verdict import Failed
 from emulators.MessageStub import MessageStub
-from tests.framework.commands import process
+from tests.framework.commands import command
 from tests.framework.grading.submitting import CASES, GREETER, handed_in, verdicts
 
 
@@ -92,7 +92,8 @@ def test_the_command_replays_the_recording(tmp_path):
     assert evidence.recording == tmp_path / "out" / "lecture0-all-say-the-same.jsonl"
     _, program, *arguments = shlex.split(evidence.replay)
     assert program == "exercise_runner.py"
-    done = process(program, *arguments)
-    assert done.returncode == 0, done.stderr
-    assert "Device 0 says 0" in done.stdout
+    status, out, _ = command(*arguments)
+    assert status == 1
+    assert "Device 0 says 0" in out
+    assert "the devices say 0 and 1" in out.splitlines()[-1]
     assert evidence.window == f"{evidence.replay} --gui"

@@ -131,7 +131,8 @@ def test_a_changed_text_departs_where_it_is_said(tmp_path):
     assert json.loads(out)["departure"].startswith("your program does something else from event 6")
     replay = ("--exercises", tmp_path, "--replay", tmp_path / "run")
     stepped = command(*replay, "--type", "stepping", "--no-gui")
-    assert "your program does something else from event 6" in stepped.err
+    assert stepped.status == 2
+    assert "which does something else from event 6 on: name the recorded program" in stepped.err
 
 
 CHANGES = {
