@@ -47,6 +47,7 @@ FORMER = {
     "course.bank_snapshot_properties": "lectures.lecture13_bank.properties",
     "course.blockchain_properties": "lectures.lecture10_blockchain.properties",
     "course.chord_properties": "lectures.lecture11_chord.properties",
+    "course.finished_bank.exercise13": "lectures.lecture13_bank.finished.exercise13",
     "course.gfs_and_mapreduce_properties": (
         "lectures.lecture09_mapreduce.properties lectures.lecture08_gfs.properties"
     ),
@@ -145,6 +146,7 @@ class FormerNames:
         for successor in _NAMES.get(module.__name__, ()):
             now = vars(_module(successor))
             vars(module).update({name: now[name] for name in now if name[:2] != "__"})
+            vars(module).update({name: now[name] for name in ["__all__"] if name in now})
             vars(module).update({old: now[new] for new, old in _RENAMED.items() if new in now})
 
 

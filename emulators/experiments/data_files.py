@@ -10,7 +10,7 @@ from typing import Any
 
 from emulators.course.declaration import NO_LECTURE
 from emulators.experiments.findings import Finding
-from emulators.experiments.measures import ROUNDS
+from emulators.experiments.measures import ROUNDS, TIME
 from emulators.experiments.plan import Point, is_number, text_of
 from emulators.experiments.report import options_of
 from emulators.experiments.results import BadRun, Results, Row
@@ -80,7 +80,8 @@ def as_tree(results: Results, findings: Sequence[Finding]) -> Record:
 def _row(results: Results, row: Row) -> Record:
     config, tallies = row.point.config, row.tallies
     summaries = {name: row.summary(name) for name in results.measures}
-    if ROUNDS in results.plan.measures and config.type == "async":
+    is_expected = ROUNDS in results.plan.measures or TIME in results.plan.measures
+    if is_expected and config.type == "async":  # the key of a synchronous row, which scripts read
         summaries[ROUNDS] = _NO_ROUNDS
     verdicts = [asdict(tallies[name]) | {"share": _tree(row.summary(name))} for name in tallies]
     return {

@@ -19,10 +19,10 @@ def choose_release(recorded: Recorded, repeat: Callable[[], tuple[int | None, st
     """Say in a recording's header by the rules of which release it replays furthest.
 
     Those of the first matter only in a run with steps, a long round, a liar, or a message written
-    as text; those of the second only where a device fails with a KeyError; those of the third where
-    a person crashes a device, or servers are stopped with messages in transit. A deadlock may rest
-    on a promise that the second took from a class's name. `repeat` replays the recording as its
-    header says now, and returns how many events agree and where the next one differs.
+    as text; those of the second only where a device fails with a KeyError; those of the third in a
+    run with steps, or where servers are stopped with messages in transit. A deadlock may rest on a
+    promise that the second took from a class's name. `repeat` replays the recording as its header
+    says now, and returns how many events agree and where the next one differs.
     """
     header, options = recorded.header, recorded.header.options
     is_chosen = not options.keys().isdisjoint(RULES)
@@ -36,7 +36,7 @@ def choose_release(recorded: Recorded, repeat: Callable[[], tuple[int | None, st
         or recorded.has_bare_message,
         "second_release": recorded.has_key_error,
         "third_release": (recorded.ended in ("done", "failed") and recorded.in_transit > 0)
-        or any(kind == "crash" for _, kind, _ in header.actions),
+        or header.type == "stepping",
         "must_end": recorded.has_deadlock,
     }
     candidates = [name for name in RULES if may_matter[name] and not is_chosen]

@@ -382,7 +382,7 @@ class SteppingEmulator(Simulation):
         super().leave_round(port)
 
     def _do_restart(self, index: int) -> None:
-        """Restart a device from its beginning. A running one crashes first, and loses no message."""
+        """Restart a device from its beginning. A running one crashes, and loses no message."""
         port = self._port(index)
         if not port.ended:
             self.stop_device(port)
@@ -435,6 +435,13 @@ class SteppingEmulator(Simulation):
             if message is not None or (left is not None and timing.clock() - began >= left):
                 return message
             if timing is self.timing:  # it was held back; or else the timing was exchanged
+                if left is not None and self._has_timed_out_early(port):
+                    return None
                 port.wait_for_next_round()
             if left is not None:
                 left = max(0, left - (timing.clock() - began))
+
+    def _has_timed_out_early(self, port: Port) -> bool:
+        """Return whether a wait has ended without a message, as a fast clock lets it."""
+        has_message = bool(port.inbox) and port.inbox[0][0] <= self.scheduler.now
+        return not (has_message or self.in_rounds or self.third_release)

@@ -48,3 +48,13 @@ def answer(printed: str, folder: Path) -> Any:
         file.unlink()
     printed = printed.replace(folder.as_posix(), "HERE")
     return json.loads(printed) if printed.startswith(("{", "[")) else None
+
+
+def keys_in(value: Any, path: str = "") -> set[str]:
+    """Return the paths of all keys in a value of JSON, such as ``.rows[].rounds.mean``."""
+    if isinstance(value, list):
+        return {key for item in value for key in keys_in(item, f"{path}[]")}
+    paths = (
+        {f"{path}.{key}": item for key, item in value.items()} if isinstance(value, dict) else {}
+    )
+    return {key for inner, item in paths.items() for key in (inner, *keys_in(item, inner))}

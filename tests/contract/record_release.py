@@ -1,5 +1,6 @@
 """Makes releases/COMMIT.tar.xz: runs that a released commit has recorded, and its own programs.
 
+Also makes releases/COMMIT.json, with the keys of its answers in JSON. An archive is made only once.
 Usage: `python -m tests.contract.record_release COMMIT`.
 """
 
@@ -18,13 +19,15 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from tests.contract.published import FOLDER, RELEASES, words_of
+from tests.contract.published import COMMANDS, FOLDER, RELEASES, answer, keys_in, words_of
 
 PROGRAMS = [
     *("1 Gossip 5", "2 RipCommunication 5", "4 SuzukiKasami 5", "4 RicartAgrawala 4"),
     *("4 TokenRing 4", "5 TOSEQMulticast 3", "6 PAXOS 4", "7 Bully 5", "8 GfsNetwork 7"),
     *("10 BlockchainNetwork 4", "11 ChordNetwork 6", "12 AodvNode 6", "13 Bank 5"),
     *("15 ReplicationNetwork 7", "16 Sanders 4"),
+    *("3 LamportClocks 3", "17 ExactlyOnce 3", "18 Replication 4", "19 TwoPhaseCommit 4"),
+    "20 AntiEntropy 4",
 ]
 """Lecture, algorithm and number of devices."""
 NETWORKS = {
@@ -33,6 +36,7 @@ NETWORKS = {
     "hostile": "--type async --loss 0.05 --duplicate 0.05 --crash 2@0.5s:0.5s",
 }
 STEPS = "--type stepping --no-gui"
+ENVIRONMENT = {**os.environ, "PYTHONHASHSEED": "0", "PYTHONDONTWRITEBYTECODE": ""}
 KEPT = ("docs/examples", "tests/lectures", "tests/solutions")
 SCHEDULED = """
 import sys
@@ -80,36 +84,59 @@ def command_lines() -> Iterator[tuple[str, str]]:
             yield f"{algorithm}-swap-{seed}", f"{run} --seed {seed} {STEPS} < ;swap;exit"
 
 
+def call(release: Path, folder: Path, line: str) -> subprocess.CompletedProcess[bytes]:
+    """Run a command line with a release, in a folder."""
+    words, lines = words_of(line, folder)
+    command = [sys.executable, release / "exercise_runner.py", *words]
+    return subprocess.run(
+        command, cwd=folder, env=ENVIRONMENT, input=lines.encode(), capture_output=True
+    )
+
+
+def record_runs(release: Path, folder: Path) -> None:
+    """Fill a folder with the programs of a release, and with runs that it records."""
+    for part in KEPT:
+        shutil.copytree(release / part, folder / part)
+    (folder / "restless").mkdir()
+    shutil.copy(FOLDER / "restless_exercise.py", folder / "restless" / "demo.py")
+
+    def record(run: tuple[str, str]) -> tuple[str, dict[str, object]]:
+        name, line = run
+        status = call(release, folder, f"--record {name}.jsonl {line}").returncode
+        return name, {"line": line, "status": status}
+
+    with ThreadPoolExecutor(os.cpu_count()) as pool:
+        runs = dict(pool.map(record, command_lines()))
+    script = [sys.executable, "-c", SCHEDULED, folder]
+    printed = subprocess.check_output(script, cwd=release, env=ENVIRONMENT, text=True)
+    for name, status in map(str.split, printed.splitlines()):
+        runs[name] = {"line": "--exercises restless", "status": int(status)}
+    (folder / "runs.json").write_text(json.dumps(runs, indent=1), encoding="utf-8")
+
+
+def answered_keys(release: Path, folder: Path) -> dict[str, list[str]]:
+    """Return the keys of the JSON that a release gives for each command line that it knows."""
+    answers = {
+        name: answer(call(release, folder, line).stdout.decode(), folder)
+        for name, line in COMMANDS["keys"].items()
+    }
+    return {name: sorted(keys_in(value)) for name, value in answers.items() if value}
+
+
 def main(commit: str) -> None:
-    """Write the archive of a release."""
+    """Write the archive and the keys of a release."""
     with tempfile.TemporaryDirectory() as temporary:
         release, folder = Path(temporary, "release"), Path(temporary, "files")
         source = subprocess.check_output(["git", "archive", commit], cwd=FOLDER.parents[1])
         with tarfile.open(fileobj=io.BytesIO(source)) as archive:
             archive.extractall(release, filter="data")
-        for part in KEPT:
-            shutil.copytree(release / part, folder / part)
-        (folder / "restless").mkdir()
-        shutil.copy(FOLDER / "restless_exercise.py", folder / "restless" / "demo.py")
-        environment = {**os.environ, "PYTHONHASHSEED": "0", "PYTHONDONTWRITEBYTECODE": "1"}
-
-        def record(run: tuple[str, str]) -> tuple[str, dict[str, object]]:
-            name, line = run
-            words, lines = words_of(line, folder)
-            command = [sys.executable, release / "exercise_runner.py", "--record", f"{name}.jsonl"]
-            done = subprocess.run(
-                [*command, *words], cwd=folder, env=environment, input=lines.encode(), stdout=-1
-            )
-            return name, {"line": line, "status": done.returncode}
-
-        with ThreadPoolExecutor(os.cpu_count()) as pool:
-            runs = dict(pool.map(record, command_lines()))
-        script = [sys.executable, "-c", SCHEDULED, folder]
-        printed = subprocess.check_output(script, cwd=release, env=environment, text=True)
-        for name, status in map(str.split, printed.splitlines()):
-            runs[name] = {"line": "--exercises restless", "status": int(status)}
-        (folder / "runs.json").write_text(json.dumps(runs, indent=1), encoding="utf-8")
-        pack(folder, RELEASES / f"{commit}.tar.xz")
+        if (target := RELEASES / f"{commit}.tar.xz").exists():
+            shutil.unpack_archive(target, folder, filter="data")
+        else:
+            record_runs(release, folder)
+            pack(folder, target)
+        keys = json.dumps(answered_keys(release, folder), indent=0)
+        (RELEASES / f"{commit}.json").write_text(f"{keys}\n", encoding="utf-8")
 
 
 def pack(folder: Path, target: Path) -> None:

@@ -92,3 +92,9 @@ def test_a_file_is_where_commands_look_for_it(name: str) -> None:
 def test_a_name_that_has_moved_is_found_where_it_was(name):
     module, _, inner = name.rpartition(".")
     assert hasattr(importlib.import_module(f"emulators.{module}"), inner)
+
+
+def test_the_finished_bank_has_the_names_that_it_had():
+    bank = importlib.import_module("emulators.course.finished_bank.exercise13")
+    assert bank.__all__ == ["Bank", "BankNode", "Command", "Reply", "SnapshotToken", "Transfer"]
+    assert all(isinstance(getattr(bank, name), type) for name in bank.__all__)

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.contract.published import RELEASES, published, words_of
+from tests.contract.published import COMMANDS, RELEASES, answer, keys_in, published, words_of
 from tests.framework.commands import ROOT, command
 
 COMMITS = sorted(file.name.partition(".")[0] for file in RELEASES.glob("*.tar.xz"))
@@ -27,6 +27,7 @@ def members(commit: str) -> dict[str, bytes]:
 
 FILES = {commit: members(commit) for commit in COMMITS}
 RUNS = {commit: json.loads(FILES[commit]["runs.json"]) for commit in COMMITS}
+KEYS = {commit: json.loads((RELEASES / f"{commit}.json").read_bytes()) for commit in COMMITS}
 GROUPS = sorted({(commit, name.partition("-")[0]) for commit in COMMITS for name in RUNS[commit]})
 
 
@@ -62,8 +63,19 @@ def replay(commit: str, name: str) -> str:
     return f"--replay {name}.jsonl --exercises {exercises} --quiet"
 
 
-def test_both_releases_so_far_have_their_archives():
-    assert {"1392694", "791e26b"} <= set(COMMITS)
+def test_all_releases_so_far_have_their_archives():
+    assert {"1392694", "791e26b", "c191c3ae"} <= set(COMMITS)
+
+
+@pytest.mark.parametrize("commit", ["c191c3ae"], ids=["among its files"])
+@pytest.mark.parametrize("name", COMMANDS["keys"])
+def test_an_answer_in_json_has_the_keys_of_every_release(name, run):
+    line = COMMANDS["keys"][name]
+    keys = keys_in(answer(run(line).out, Path.cwd()))
+    assert name in KEYS["c191c3ae"]
+    for release, then in KEYS.items():
+        with published(f"the keys of {release} in the answer to {line}"):
+            assert sorted(set(then.get(name, ())) - keys) == []
 
 
 @pytest.mark.slow
@@ -90,9 +102,9 @@ def test_a_recorded_run_replays_opens_in_steps_and_is_made_again(commit, program
 )
 def test_a_recording_that_holds_a_fault_of_its_release_replays_whole(commit, failure, said, run):
     holding = [name for name in RUNS[commit] if failure.encode() in FILES[commit][f"{name}.jsonl"]]
-    answer = run(replay(commit, holding[0]))
-    assert said in answer.err
-    assert "something else" not in answer.err
+    replayed = run(replay(commit, holding[0]))
+    assert said in replayed.err
+    assert "something else" not in replayed.err
 
 
 @pytest.mark.slow

@@ -1,7 +1,10 @@
 """What holds for every test: the same examples on every machine, and none that a slow one fails."""
 
+import itertools
 import signal
+from types import SimpleNamespace
 
+import pytest
 from hypothesis import settings
 
 from tests.untouched import skip_changed
@@ -13,3 +16,12 @@ skip_changed()
 if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
     # Started with `&` in a script: the programs that tests start would ignore Ctrl-C, too.
     signal.signal(signal.SIGINT, signal.default_int_handler)
+
+
+@pytest.fixture
+def counted_time(monkeypatch):
+    """Let the budget of a search pass with its work: 0.2 ms whenever it looks at the clock."""
+    looks = itertools.count()
+    clock = SimpleNamespace(monotonic=lambda: next(looks) / 5000)
+    for name in ("budget", "default_search", "explorer", "process_automaton", "search_strategies"):
+        monkeypatch.setattr(f"emulators.explore.{name}.time", clock)

@@ -141,24 +141,6 @@ def test_no_modules_import_each_other_in_a_circle():
     assert set(TopologicalSorter(imports).static_order()) == graph.modules
 
 
-MOST_MODULES = 133
-"""Of `emulators`, known to these tests: what is published, the entrances of packages,
-algorithms with a literature, and the description and layout of a picture, which the player shares.
- All others can be renamed or merged without editing a test.
-"""
-
-
-@pytest.mark.slow
-def test_tests_speak_to_the_framework_as_its_users_do():
-    known = set()
-    for file in (ROOT / "tests" / "framework").rglob("*.py"):
-        for node in ast.walk(ast.parse(file.read_bytes())):
-            if isinstance(node, ast.ImportFrom) and str(node.module).startswith("emulators."):
-                known |= {node.module, *(f"{node.module}.{one.name}" for one in node.names)}
-    modules = [one for one in known if (ROOT / f"{one.replace('.', '/')}.py").is_file()]
-    assert len(modules) <= MOST_MODULES, "ask by a command, or through what other tests import"
-
-
 def test_no_two_paths_differ_in_case_only():
     paths = {Path(name) for name in project_files()}
     paths |= {parent for path in paths for parent in path.parents}

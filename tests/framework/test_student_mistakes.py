@@ -167,6 +167,7 @@ def test_a_constant_keeps_its_type(tmp_path, constant, setting, shown):
         (HIDDEN, "line 24: it hides every mistake after its try"),
     ],
 )
+@pytest.mark.usefixtures("counted_time")
 def test_a_search_finds_a_mistake(tmp_path, wrong, words):
     answer = run(tmp_path, SEND, wrong, "explore", "--budget", 10)
     assert (answer.status, words in answer.out) == (1, True)
@@ -184,6 +185,7 @@ SOLUTIONS = "--exercises tests/solutions --lecture 6 --algorithm"
     ],
 )
 @pytest.mark.slow
+@pytest.mark.usefixtures("counted_time")
 def test_a_search_without_an_end_asks_a_run(tmp_path, checks, status: int, words: str) -> None:
     answers = "self.medium.send(GossipMessage(self.index, message.source, {self.index}))"
     bounds = ("--states", 2000, "--budget", 20)  # so that time is left for the run
@@ -342,6 +344,7 @@ NEVER_ENDS = "--lecture 5 --algorithm COMulticast --devices 3 --budget 2 --check
     ],
 )
 @pytest.mark.slow
+@pytest.mark.usefixtures("counted_time")
 def test_a_search_claims_no_more_than_it_knows(typed, status, words):
     answer = command("explore", *typed.split())
     assert (answer.status, words in answer.out) == (status, True)

@@ -469,6 +469,7 @@ def test_a_device_that_draws_numbers_in_a_constructor_can_be_looked_into(tmp_pat
     ],
     ids=["in a constructor", "in run", "of many devices"],
 )
+@pytest.mark.usefixtures("counted_time")
 def test_the_budget_ends_a_search_with_more_draws_than_it_can_try(tmp_path, old, new, devices):
     source = DRAWS_IN_A_CONSTRUCTOR.replace(old, new)
     answer = ask_about(tmp_path, source, devices=devices, strategy="bfs", seconds=0.2)

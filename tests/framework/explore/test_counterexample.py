@@ -138,6 +138,7 @@ def test_an_answer_is_printed_in_sentences(row):
     assert [words for words in said if words not in done.out] == []
 
 
+@pytest.mark.usefixtures("counted_time")
 def test_a_run_in_rounds_shows_them_and_who_lies_and_is_followed_again():
     king = (
         "explore --exercises tests/solutions --lecture 6 --algorithm King --devices 4 --byzantine 0"

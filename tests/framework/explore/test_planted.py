@@ -1,7 +1,5 @@
 """Planted mistakes come to light: the table is in planted.py, all of it measured in benchmarks."""
 
-import time
-
 import pytest
 
 from emulators.explore.answer import VIOLATED
@@ -13,8 +11,8 @@ ASKED = [pytest.param(one, id=str(one)) for one in PLANTED if one.takes != "minu
 
 @pytest.mark.slow
 @pytest.mark.parametrize("one", ASKED)
-def test_a_mistake_is_found_within_a_minute_of_processor_time(one, tmp_path, monkeypatch):
-    monkeypatch.setattr(time, "monotonic", time.process_time)  # other tests are at work, too
+@pytest.mark.usefixtures("counted_time")
+def test_a_mistake_is_found_within_the_budget(one, tmp_path):
     answer = one.answer(one.write(tmp_path))
     assert answer.verdict == VIOLATED
     if one.best is not None:

@@ -1,4 +1,4 @@
-"""The command `grade`, and the same in pytest."""
+"""The command `grade`."""
 
 import json
 
@@ -82,17 +82,3 @@ def test_the_table_of_mutants_says_who_survives():
     assert status == 0
     assert out.splitlines()[-1].endswith("mutants, 0 survive")
     assert "[X]" in out
-
-
-# -- pytest
-
-
-@pytest.mark.slow
-def test_pytest_tells_a_failure_as_grade_does(wrong):
-    done = process(
-        *("-m", "pytest", "tests/lectures", "--lecture", "4", "--exercises", str(wrong)),
-        *("--grading-seeds", "8", "--algorithm", "RicartAgrawala"),
-    )
-    assert done.returncode == 1
-    assert "happened:  device" in done.stdout
-    assert "Traceback" not in done.stdout

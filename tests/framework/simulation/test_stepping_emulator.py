@@ -11,11 +11,13 @@ from emulators.Device import Device, WorkerDevice
 from emulators.errors import UsageError
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.time_units import Limits
+from emulators.runs.run import RunConfig, prepared
 from emulators.simulation.untimed import ScheduleOptions, UntimedScheduler, scheduled_emulator
 from emulators.SyncEmulator import SyncEmulator
 from emulators.trace.events import Trace
 from tests.framework.making import Note, device, run
 from tests.framework.walking import LIMITS, Talker, accounts, stepper
+from tests.running import SOLUTIONS
 
 few = settings(max_examples=20)
 either = pytest.mark.parametrize("synchronous", [True, False], ids=["sync", "async"])
@@ -302,3 +304,13 @@ def test_a_picked_message_comes_next_in_a_schedule_too_and_a_swap_is_refused(see
     emulator.act("pick", 2)
     emulator.run()
     assert next(trace.of("receive")).envelope.serial == 2
+
+
+def test_a_timeout_on_a_fast_clock_ends_in_steps_as_in_the_plain_run():
+    config = RunConfig(3, "LamportClocks", "async", 3, 2, SOLUTIONS)
+    times = []
+    for way in (config, config.in_steps()):
+        with prepared(way, quiet=True, trace=True) as made:
+            made.go()
+            times.append([event.time for event in made.trace])
+    assert times[0] == times[1]

@@ -123,3 +123,11 @@ def test_the_package_hands_out_an_outside_course(student, tmp_path):
     student.run("exercise-runner", "handout", "../students", at=course)
     typed = "exercise_runner.py grade --lecture 42"
     assert "4 points is hidden" in student.run("python", *typed.split(), at=tmp_path / "students")
+
+
+def test_pytest_grades_in_a_folder_from_new(student):
+    pytest_ = ("python", "-m", "pytest", "--grading-seeds", 1)
+    undone = student.run(*pytest_, "--lecture", 2, "--require-all", status=1)
+    assert "Lecture 2: 0 of 8 points" in undone
+    listed = student.run(*pytest_, "--collect-only", "-q", at="exercises")
+    assert len({*re.findall(r"tests/lectures/test_lecture(\d+).py::", listed)}) == 20

@@ -10,6 +10,7 @@ from emulators.picture.block_tree import Block, rows_of
 from emulators.runs.run import EXERCISES, RunConfig
 from tests.framework.commands import command
 from tests.framework.window.walking import TALK, Heard, config, settled, started
+from tests.running import SOLUTIONS
 
 
 def state(device):
@@ -351,3 +352,29 @@ class Shy(Device):
         encoding="utf-8",
     )
     assert "sends nothing: it is tired" in told("Shy", 8, exercises=tmp_path).values()
+
+
+def test_a_recording_opens_with_its_own_program_or_asks_for_it(walk, tmp_path):
+    shown = walk(RunConfig(1, "Gossip", "stepping", 3, seed=1))
+    missing, opened = Heard(shown.session.program_missing), Heard(shown.session.opened)
+    mine = tmp_path / "exercise1.py"
+    mine.write_text(f"{(SOLUTIONS / mine.name).read_text('utf-8')}# mine", encoding="utf-8")
+    for name, place in (("solution", SOLUTIONS), ("mine", tmp_path)):
+        command(
+            "--lecture",
+            1,
+            "--algorithm",
+            "Gossip",
+            "--exercises",
+            place,
+            "--record",
+            tmp_path / name,
+        )
+    shown.do("open", str(tmp_path / "solution"))
+    assert (missing.values, opened.values[-1].exercises) == ([], SOLUTIONS)
+    shown = walk(RunConfig(1, "Gossip", "stepping", 3, seed=1))
+    missing, opened = Heard(shown.session.program_missing), Heard(shown.session.opened)
+    shown.do("open", str(tmp_path / "mine"))
+    assert (missing.values, opened.values) == ([str(tmp_path / "mine")], [])
+    shown.do("open", str(tmp_path / "mine"), str(mine))
+    assert opened.values[-1].exercises == mine

@@ -1,0 +1,81 @@
+"""A command that a report prints shows the failure that the report is about."""
+
+import io
+import json
+import shlex
+import sys
+
+import pytest
+
+from emulators.grading import Submission
+from emulators.grading.grader import judged
+from emulators.grading.mutants import mutants
+from emulators.grading.suites import lectures, suite
+from tests.framework.commands import command
+from tests.running import SOLUTIONS
+
+STEPS = ("--type", "stepping", "--no-gui")
+QUICK = (1, 17)
+
+
+@pytest.fixture(autouse=True)
+def _exit_is_typed(monkeypatch):
+    monkeypatch.setattr(sys, "stdin", io.StringIO("exit\n"))
+
+
+def failed_with_a_command(lecture, folder):
+    """Return the verdict on the first mutant of a lecture that has a run to show."""
+    cases = {case.name: case for case in suite(lecture)}
+    for mutant in mutants(lecture):
+        runs = {"seeds": 1, "first": mutant.seed, "in_turns": True, "pages": False}
+        submission = Submission(lecture, mutant.write(folder), out=folder / "out", **runs)
+        verdict = judged(cases[mutant.caught_by[0]], submission)
+        if verdict.evidence and verdict.evidence.replay:
+            return verdict
+    raise AssertionError("no report has a command")
+
+
+@pytest.mark.parametrize(
+    "lecture", [pytest.param(n, marks=() if n in QUICK else pytest.mark.slow) for n in lectures()]
+)
+def test_the_command_of_a_failed_case_shows_its_failure(lecture, tmp_path):
+    verdict = failed_with_a_command(lecture, tmp_path)
+    reason = verdict.happened.splitlines()[0]
+    for more in ((), STEPS):
+        status, out, err = command(*shlex.split(verdict.evidence.replay)[2:], "--quiet", *more)
+        assert status == 1
+        assert (reason.rpartition(", at ")[0] if verdict.place else reason) in out + err
+
+
+def test_what_a_case_has_found_is_not_said_of_a_changed_program(tmp_path):
+    verdict = failed_with_a_command(1, tmp_path)
+    with (tmp_path / "exercise1.py").open("a") as file:
+        file.write("\n# mended, perhaps\n")
+    answer = json.loads(command(*shlex.split(verdict.evidence.replay)[2:], "--json").out)
+    assert "the program has changed" in json.dumps(answer)
+
+
+@pytest.mark.parametrize("more", [(), STEPS], ids=["at once", "in steps"])
+def test_the_replay_of_a_deadlock_that_a_search_has_found_fails(tmp_path, more):
+    search = "explore --lecture 4 --algorithm Maekawa --devices 2 --entries 1 --record"
+    command(*search.split(), tmp_path / "run.jsonl")
+    status, out, _ = command("--replay", tmp_path / "run.jsonl", *more)
+    assert (status, "eadlock" in out.splitlines()[-1]) == (1, True)
+
+
+@pytest.mark.parametrize("more", [(), STEPS], ids=["at once", "in steps"])
+def test_the_run_of_a_solution_is_replayed_with_that_solution(tmp_path, more):
+    run = ("--lecture", 1, "--algorithm", "Gossip", "--seed", 1, "--exercises", SOLUTIONS)
+    recorded = command(*run, "--record", tmp_path / "run.jsonl")
+    replayed = command("--replay", tmp_path / "run.jsonl", *more)
+    assert (replayed.status, replayed.out.splitlines()[-1]) == (0, recorded.out.splitlines()[-1])
+
+
+def test_no_other_run_is_shown_for_a_program_that_is_not_in_the_course(tmp_path):
+    folder = next(mutants(1)).write(tmp_path / "mine")
+    command(
+        "--lecture", 1, "--algorithm", "Gossip", "--exercises", folder, "--record", folder / "run"
+    )
+    status, out, err = command("--replay", folder / "run", *STEPS)
+    assert (status, out) == (2, "")
+    assert "name the recorded program with --exercises DIR" in err

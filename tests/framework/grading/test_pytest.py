@@ -1,0 +1,220 @@
+"""Grading with plain pytest, in a checkout, a handout and a course of one's own."""
+
+import json
+import os
+import shlex
+import shutil
+import subprocess
+import sys
+import venv
+from xml.etree import ElementTree as ET
+
+import pytest
+
+from emulators.grading.mutants import mutants
+from tests.exercises.pasting import pasted
+from tests.framework.commands import ROOT, command
+from tests.framework.handout.courses import append, hand_out, own_course
+
+slow = pytest.mark.slow
+SEEDS = "--grading-seeds=2"
+
+
+def typed(folder, *options, python=sys.executable, **variables):
+    """Run pytest in a folder, without the plugins of other tests; return status and lines."""
+    environment = {**os.environ, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "COLUMNS": "80"}
+    for name in ("PYTHONPATH", "PYTHONHASHSEED", "CI"):
+        environment.pop(name, None)
+    done = subprocess.run(
+        [python, "-m", "pytest", *map(str, options)],
+        cwd=folder,
+        env=environment | {"PYTHONIOENCODING": "utf-8"} | variables,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        encoding="utf-8",
+    )
+    assert "Traceback" not in done.stdout
+    return done.returncode, done.stdout.strip().splitlines()
+
+
+def failures(lines):
+    return [line for line in lines if line.startswith("FAILED ")]
+
+
+def solve(handout, lecture, more="", replaced=()):
+    text = pasted(f"exercise{lecture}")
+    for old, new in replaced:
+        text = text.replace(old, new)
+    (handout / "exercises" / f"exercise{lecture}.py").write_text(f"{text}\n{more}", "utf-8")
+
+
+@pytest.fixture(scope="module")
+def untouched(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("handout")
+    hand_out(folder, "--lectures", "1,2")
+    typed(folder, "--lecture", 2)  # its copies need not compile the framework again
+    return folder
+
+
+@pytest.fixture
+def handout(untouched, tmp_path):
+    return shutil.copytree(untouched, tmp_path / "handout")
+
+
+@pytest.fixture
+def wrong(handout):
+    """A handout in which lecture 2 has one mistake, that several cases depend on."""
+    mutant = next(found for found in mutants(2) if "the_tables_are_right" in found.caught_by)
+    solve(handout, 2, replaced=mutant.replaced)
+    return handout
+
+
+def test_a_checkout_grades_a_lecture_and_nothing_of_the_framework():
+    options = ("--lecture", 7, "--exercises", "tests/solutions", "-p", "no:cacheprovider")
+    status, lines = typed(ROOT, *options, "--grading-seeds=1")
+    graded = command("grade", *options[:4], "--seeds", 1).out.splitlines()[-1]
+    assert (status, f"Lecture 7: {graded}" in lines) == (0, True)
+    assert f" {graded.partition(': ')[2]}, {graded.partition(':')[0]} in " in lines[-1]
+
+
+def test_undone_work_fails_grade_only_if_all_is_required(tmp_path):
+    grade = ("grade", "--lecture", 2, "--seeds", 1, "--junit", tmp_path / "j.xml")
+    assert command(*grade).status == 0
+    status, out, _ = command(*grade, "--require-all")
+    assert (status, "--require-all" in out.splitlines()[-1]) == (1, True)
+    assert ET.parse(tmp_path / "j.xml").find(".//failure") is not None
+
+
+def test_an_undone_bonus_is_never_required():
+    assert (
+        command("grade", "--lecture", 4, "--algorithm", "AsyncTokenRing", "--require-all").status
+        == 0
+    )
+
+
+@slow
+def test_an_untouched_handout_has_no_points_and_says_so(handout):
+    status, lines = typed(handout, "--junitxml=j.xml")
+    assert status == 0
+    assert "= 18 not yet implemented, 0 of 19 points, 0 of 8 bonus points in " in f"={lines[-1]}"
+    report = ET.parse(handout / "j.xml")
+    assert report.find(".//property[@name='points']").get("value").startswith("0 of 19 points")
+    assert "not yet implemented: Gossip.run" in report.find(".//skipped").get("message")
+
+
+@slow
+def test_undone_work_fails_if_all_is_required(handout):
+    status, lines = typed(handout, "--lecture", 1, "--require-all")
+    assert status == 1
+    assert " - not yet implemented: Gossip.run: go on until" in failures(lines)[0]
+
+
+@slow
+@pytest.mark.parametrize("more", [(), ("-p", "xdist", "-n", "2")], ids=["alone", "xdist"])
+def test_one_mistake_is_one_failure_with_its_reason_and_the_points_of_grade(wrong, more):
+    status, lines = typed(wrong, "--lecture", 2, SEEDS, *more)
+    grade = ("grade", "--lecture", 2, "--seeds", 2, "--exercises", wrong / "exercises", "--json")
+    graded = json.loads(command(*grade, "--record", wrong / "by grade").out)
+    first = next(case for case in graded["cases"] if case["outcome"] == "failed")
+    (failure,) = failures(lines)
+    assert (status, failure.partition(" - ")[2]) == (1, first["happened"])
+    required = sum(case["points"] for case in graded["cases"] if not case["bonus"])
+    points = f"{required:g} of 8 points, {graded['points'] - required:g} of 6 bonus points"
+    assert f" with the same cause, {points} in " in lines[-1]
+
+
+@slow
+def test_an_exception_that_all_cases_meet_is_one_failure(handout):
+    solve(handout, 1, "GossipMessage.__init__ = lambda *_: {}[0]")
+    status, lines = typed(handout, "--lecture", 1, SEEDS)
+    (failure,) = failures(lines)
+    assert (status, "KeyError: 0" in failure) == (1, True)
+
+
+@slow
+def test_a_case_that_is_chosen_alone_fails_with_the_reason_of_the_one_it_needs(wrong):
+    _, whole = typed(wrong, "--lecture", 2, SEEDS, "-x")
+    status, alone = typed(wrong, "-k", "no_table_is_sent", SEEDS)
+    assert status == 1
+    assert failures(alone)[0].partition(" - ")[2] == failures(whole)[0].partition(" - ")[2]
+    assert any(line.endswith("; 7 more did not run") for line in alone)
+
+
+@slow
+def test_the_last_failure_is_tried_again_alone(wrong):
+    typed(wrong, "--lecture", 2, SEEDS)
+    solve(wrong, 2)
+    status, lines = typed(wrong, "--lf", SEEDS)
+    assert (status, " 1 passed" in lines[-1]) == (0, True)
+
+
+@slow
+def test_hashes_are_fixed_and_a_warning_is_no_failure_as_for_grade(
+    handout,
+):
+    check = "import sys, warnings\nassert not sys.flags.hash_randomization\nwarnings.warn('old')\n"
+    solve(handout, 1, check)
+    status, lines = typed(handout, "-k", "ring_is_respected", SEEDS, "-W", "error")
+    assert (status, " 1 passed" in lines[-1]) == (0, True)
+
+
+@slow
+def test_tests_of_ones_own_run_too_but_no_other_course_in_the_folder(handout, untouched):
+    append(handout / "test_mine.py", "def test_mine():\n    assert True\n")
+    shutil.copytree(untouched, handout / "last year")
+    assert " 1 passed, 18 not yet implemented" in f" {typed(handout)[1][-1]}"
+
+
+@slow
+@pytest.mark.parametrize(
+    ("options", "status", "words"),
+    [
+        ("--lecture 7", 5, "there is no suite for lecture 7; there are suites for 1, 2"),
+        ("--lecture 1 --algorithm Foo", 1, "the suite judges no algorithm 'Foo'"),
+        ("--course nowhere", 4, "nowhere is no course: there is no such folder"),
+        ("--grading-seeds 0", 4, "0 is not a positive number"),
+    ],
+)
+def test_a_wrong_option_is_named(untouched, options, status, words):
+    answer = typed(untouched, *options.split())
+    assert (answer[0], words in "\n".join(answer[1])) == (status, True)
+
+
+@slow
+def test_a_course_of_ones_own_is_graded_in_its_folder_and_from_a_checkout(tmp_path):
+    course = tmp_path / "course"
+    course.mkdir()
+    command("new", "--lecture", 42, "Largest", "--course", course)
+    solved = f"--exercises={course / 'tests' / 'solutions'}"
+    for status, lines in (
+        typed(course, "--exercises", "tests/solutions", "--require-all", PYTHONPATH=str(ROOT)),
+        typed(ROOT, f"--course={course}", solved, "-p", "no:cacheprovider"),
+    ):
+        assert (status, [line[:11] for line in lines if "Lecture" in line]) == (0, ["Lecture 42:"])
+    (line,) = typed(course)[1]
+    assert f'type: pytest "--course={course}"' in line
+
+
+@slow
+def test_a_course_with_the_settings_of_an_earlier_release_is_graded(tmp_path):
+    course = own_course(tmp_path / "course")
+    shutil.copy(course / "tests/solutions/exercise43.py", course / "exercises")
+    status, lines = typed(course, "tests/lectures", "--lecture", 43, PYTHONPATH=str(ROOT))
+    assert (status, "1 passed, 1 of 1 points" in lines[-1]) == (0, True)
+
+
+@slow
+def test_a_missing_package_is_one_line_with_the_command_that_installs_it(untouched, tmp_path):
+    venv.create(tmp_path / "bare")
+    python = next((tmp_path / "bare").glob("*/python" + ".exe" * (os.name == "nt")))
+    site = os.path.dirname(os.path.dirname(pytest.__file__))
+    (packages := tmp_path / "packages").mkdir()
+    for name in ("pytest", "_pytest", "pluggy", "iniconfig", "packaging", "pygments", "py.py"):
+        (shutil.copy if name == "py.py" else shutil.copytree)(f"{site}/{name}", packages / name)
+    for name in {"exceptiongroup", "tomli", "colorama", "typing_extensions.py"} & {
+        *os.listdir(site)
+    }:
+        (shutil.copy if ".py" in name else shutil.copytree)(f"{site}/{name}", packages / name)
+    status, (line,) = typed(untouched, "--lecture", 1, python=python, PYTHONPATH=str(packages))
+    assert status == 4
+    assert shlex.split(line)[-6:] == ["-m", "pip", "install", "--upgrade", "greenlet", "msgspec"]
