@@ -51,7 +51,8 @@ class EmulatorStub:
     KeyError when a device asks for the critical section, enters it and sends at one time."""
     third_release = False
     """Whether a recording is repeated that needs the rules of the first three releases: a device
-    that a person crashes loses no message, and servers linger equally long on every network."""
+    that a person crashes loses no message, servers linger equally long on every network, and in
+    steps a timeout on a fast clock lasts until the next round."""
     scheduler: Scheduler | None = None
     """The scheduler that runs the tasks of the devices."""
 
