@@ -371,7 +371,8 @@ def save_recording(example: Counterexample, checks: Iterable[str], path: Path) -
     example.config, example.recording = replace(config, decisions=example.decisions), path
     named = (factory.kind.name for factory, _ in config.chosen_properties(config.checks))
     is_checked = example.violation.property in (*named, "deadlock", "no_failure")
-    finding = None if is_checked else finding_of(example.violation, digest(config))
+    is_goal = example.violation.property.startswith("goal ")  # to reach it is no failure
+    finding = None if is_checked or is_goal else finding_of(example.violation, digest(config))
     recorded = replace(example.config, finding=finding)
     try:
         with without_output(), prepared(recorded, quiet=True, record=path) as run:

@@ -67,6 +67,7 @@ def test_all_releases_so_far_have_their_archives():
     assert {"1392694", "791e26b", "c191c3ae"} <= set(COMMITS)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("commit", ["c191c3ae"], ids=["among its files"])
 @pytest.mark.parametrize("name", COMMANDS["keys"])
 def test_an_answer_in_json_has_the_keys_of_every_release(name, run):

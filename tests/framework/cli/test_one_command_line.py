@@ -58,8 +58,8 @@ def test_quiet_prints_less_and_still_the_result(name):
 @pytest.mark.parametrize("spelling", ["--record", "--save", "--out"])
 @pytest.mark.parametrize("arguments", [PING, GOAL], ids=["run", "explore"])
 def test_every_spelling_records(arguments, spelling, tmp_path):
-    recorded = command(*arguments, spelling, tmp_path / "run.jsonl")
-    assert command("--replay", tmp_path / "run.jsonl").status == recorded.status < 2
+    command(*arguments, spelling, tmp_path / "run.jsonl")
+    assert command("--replay", tmp_path / "run.jsonl").status == 0
 
 
 @pytest.mark.parametrize("spelling", ["--budget", "--time"])

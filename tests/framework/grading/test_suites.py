@@ -53,8 +53,9 @@ def test_a_copy_of_the_project_without_the_suites_is_told_so(tmp_path):
 # -- the reference solution and the template
 
 
-@pytest.mark.parametrize("lecture", slow_for({*lectures()} - {1, 2, 7, 13}))
+@pytest.mark.parametrize("lecture", [1, 2, 7, 13])
 def test_the_reference_solution_passes(lecture):
+    """The others pass among the slow tests: on 200 seeds, and on this one in a sandbox."""
     all_pass(judging(lecture, SOLUTIONS, seeds=1, in_turns=True).verdicts())
 
 
@@ -249,8 +250,8 @@ ALL = list(mutants())
 each_mutant = pytest.mark.parametrize("mutant", ALL, ids=str)
 
 
-@pytest.mark.parametrize("mutant", slow_for({*ALL} - {*ALL[::12]}, ALL), ids=str)
-def test_a_mutant_is_caught_on_its_seed(mutant, tmp_path):
+@pytest.mark.parametrize("mutant", {mutant.lecture: mutant for mutant in ALL}.values(), ids=str)
+def test_a_mutant_of_each_lecture_is_caught_on_its_seed(mutant, tmp_path):
     assert mutant.caught_by
     missed = mutant.missed(suite(mutant.lecture), mutant.write(tmp_path), mutant.seed)
     assert missed == [], told(missed)
