@@ -125,7 +125,7 @@ class Simulation(EmulatorStub):
         self.limits = limits or Limits()
         self.fifo = fifo_channels(fifo, network)
         self.first_release, self.second_release = first_release, second_release
-        self.third_release = third_release
+        self.third_release = third_release or first_release or second_release
         self.closed = False
         self.before_close: list[Callable[[], None]] = []
         self._ids = list(range(number_of_devices))
