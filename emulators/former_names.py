@@ -95,8 +95,6 @@ MOVED = {
     "course.property_registry": "check.factories",
     "grading.batch.submitted_files": "grading.downloads.paths",
     "grading.grader": "grading.error_verdicts",
-    "grading.pytest_plugin": "grading.pytest_hooks.collection grading.pytest_hooks.options "
-    "grading.pytest_hooks.outcomes grading.pytest_hooks.score",
     "grading.runs": "grading.schedules",
     "page.export_formats": "page.html_page page.notebook_cell page.repeated_run page.text_formats",
     "page.run_data": "picture.sentences check.describe_violations page.event_table runs.verdict",

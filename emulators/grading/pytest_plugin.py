@@ -6,11 +6,8 @@ A case needs no pytest, and `exercise_runner.py grade` works without it. Any num
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 import pytest
 
-from emulators.former_names import moved_names
 from emulators.grading.pytest_hooks import collection, options, outcomes, score
 
 __all__ = ["pytest_addoption"]
@@ -23,5 +20,10 @@ def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:
             pluginmanager.register(hooks)
 
 
-if not TYPE_CHECKING:  # new code imports them from where they are
-    __getattr__ = moved_names(__name__)
+def _is_registered() -> None:
+    """Do nothing: `pytest_addoption` has registered the hook that a `conftest.py` imports here."""
+
+
+pytest_generate_tests = pytest_ignore_collect = pytest_make_collect_report = _is_registered
+pytest_pyfunc_call = pytest_report_header = pytest_report_teststatus = _is_registered
+submission = collection.submission
