@@ -22,8 +22,7 @@ import pytest
 
 from tests.untouched import changed
 
-# One worker more than cores, because some tests wait for processes of their own.
-WORKERS = ["-n", str((os.cpu_count() or 1) + 1), "--dist", "worksteal"]
+WORKERS = ["-n", str(os.cpu_count() or 1), "--dist", "worksteal"]
 # Settings that only this suite has, with plugins that nobody else needs.
 SETTINGS = [
     "testpaths=tests/contract tests/exercises tests/framework",

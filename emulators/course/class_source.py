@@ -11,7 +11,7 @@ from typing import Any
 Function = ast.FunctionDef | ast.AsyncFunctionDef
 
 
-@lru_cache(maxsize=16)
+@lru_cache(maxsize=64)
 def syntax_tree(source: bytes) -> ast.Module:
     """Return the syntax tree of a file's content, which nobody may change. Raises SyntaxError."""
     return ast.parse(source)
@@ -23,30 +23,46 @@ def classes_in(file: Path) -> dict[str, ast.ClassDef]:
     return {node.name: node for node in body if isinstance(node, ast.ClassDef)}
 
 
-@lru_cache(maxsize=16)
 def classes_without_unused(source: bytes, known: frozenset[str]) -> dict[str, ast.ClassDef]:
     """Return the classes of a file without the methods and attributes that nothing reads.
 
     The `known` names may be read from outside.
     """
-    tree = ast.parse(source)
-    attributes = (node for node in ast.walk(tree) if isinstance(node, ast.Attribute))
-    read = known | {node.attr for node in attributes if isinstance(node.ctx, ast.Load)}
-    read |= {node.id for node in ast.walk(tree) if isinstance(node, ast.Name)}
+    return _classes_without(source, _unread_names(source) - known)
 
-    def is_unused(statement: ast.stmt) -> bool:
+
+@lru_cache(maxsize=64)
+def _unread_names(source: bytes) -> frozenset[str]:
+    """Return the names of the functions and attributes that a file has, and never reads."""
+    defined, read = set(), set()
+    for node in ast.walk(syntax_tree(source)):
+        match node:
+            case ast.Name(id=name) | ast.Attribute(attr=name, ctx=ast.Load()):
+                read.add(name)
+            case ast.Attribute(attr=name):
+                defined.add(name)
+            case ast.FunctionDef(name=name) if not name.startswith("__"):
+                defined.add(name)
+    return frozenset(defined - read)
+
+
+@lru_cache(maxsize=64)
+def _classes_without(source: bytes, names: frozenset[str]) -> dict[str, ast.ClassDef]:
+    """Return the classes of a file without some methods, and constants given to some attributes."""
+
+    def is_left_out(statement: ast.stmt) -> bool:
         match statement:
             case ast.FunctionDef(name=name):
-                return name not in read and not name.startswith("__")
+                return name in names and not name.startswith("__")
             case ast.Assign(targets=targets, value=ast.Constant()):
-                return all(isinstance(to, ast.Attribute) and to.attr not in read for to in targets)
+                return all(isinstance(to, ast.Attribute) and to.attr in names for to in targets)
         return False
 
+    tree = ast.parse(source) if names else syntax_tree(source)
     classes = {node.name: node for node in tree.body if isinstance(node, ast.ClassDef)}
-    parts = [part for made in classes.values() for part in ast.walk(made)]
-    for part in parts:
+    for part in [part for made in classes.values() for part in ast.walk(made)] if names else ():
         if isinstance(part, (ast.ClassDef, ast.FunctionDef, ast.If, ast.For, ast.While)):
-            part.body = [statement for statement in part.body if not is_unused(statement)]
+            part.body = [statement for statement in part.body if not is_left_out(statement)]
     return classes
 
 
@@ -75,10 +91,14 @@ def used_parts(classes: dict[str, ast.ClassDef], algorithm: str) -> Iterator[tup
         yield name, made
         own = {part.name: part for part in methods_of(made) if part.name not in replaced}
         yield from ((f"{name}.{part}", function) for part, function in own.items())
-        named = (node for part in own.values() for node in ast.walk(part))
-        waiting += [(node.id, frozenset()) for node in named if isinstance(node, ast.Name)]
+        waiting += [(used, frozenset()) for part in own.values() for used in _names_in(part)]
         inherited = replaced | own.keys()  # a base class comes first, also if it is named
         waiting += [(base.id, inherited) for base in made.bases if isinstance(base, ast.Name)]
+
+
+@lru_cache(maxsize=1024)  # a grader asks again and again
+def _names_in(function: Function) -> tuple[str, ...]:
+    return tuple(node.id for node in ast.walk(function) if isinstance(node, ast.Name))
 
 
 def defines(file: Path, name: str) -> bool:

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable
 from functools import lru_cache
 
 
+@lru_cache(maxsize=256)  # a grader asks again and again
 def fingerprint(made: ast.AST) -> str:
     """Return a value that is equal for functions or classes that do the same.
 
@@ -16,12 +17,24 @@ def fingerprint(made: ast.AST) -> str:
     return _digest(_words(made, does_nothing))
 
 
-@lru_cache(maxsize=256)  # a grader asks again and again
-def shape(part: ast.AST, made: ast.AST) -> str:
+@lru_cache(maxsize=256)
+def shape(part: ast.AST, made: ast.AST, name: str = "") -> str:
     """Return a `fingerprint` of a class, or of a part of it, that stays when somebody studies it.
 
     Variables and attributes may have other names; it may sleep, and count what is only printed.
+    With a `name`, it is the shape that the part would have under that name.
     """
+    (kind, *words), own = _essential_words(part, made)
+    numbers: dict[str, int] = {}
+    return _digest(
+        f"#{numbers.setdefault(word, len(numbers))}" if word in own else word
+        for word in (kind, *([repr(name), *words[1:]] if name else words))
+    )
+
+
+@lru_cache(maxsize=256)
+def _essential_words(part: ast.AST, made: ast.AST) -> tuple[list[str], set[str]]:
+    """Return the words that make up a `shape`, and those that are names of the author's choice."""
 
     def counter(statement: ast.AST) -> str:
         match statement:
@@ -38,11 +51,7 @@ def shape(part: ast.AST, made: ast.AST) -> str:
         for node in ast.walk(made)
         if isinstance(node, (ast.Name, ast.Attribute)) and isinstance(node.ctx, ast.Store)
     }
-    numbers: dict[str, int] = {}
-    words = _words(part, lambda one: _only_shows(one) or counter(one) not in used)
-    return _digest(
-        f"#{numbers.setdefault(word, len(numbers))}" if word in own else word for word in words
-    )
+    return _words(part, lambda one: _only_shows(one) or counter(one) not in used), own
 
 
 def _only_shows(statement: ast.AST) -> bool:
@@ -61,20 +70,21 @@ def _digest(words: Iterable[str]) -> str:
     return hashlib.sha256(" ".join(words).encode()).hexdigest()[:8]
 
 
-def _words(node: ast.AST, is_left_out: Callable[[ast.AST], bool]) -> Iterator[str]:
-    if not (isinstance(node, ast.Call) and not node.args and not node.keywords):
-        yield type(node).__name__
+def _words(node: ast.AST, is_left_out: Callable[[ast.AST], bool]) -> list[str]:
+    is_bare_call = isinstance(node, ast.Call) and not node.args and not node.keywords
+    words = [] if is_bare_call else [type(node).__name__]
     for name in ("id", "attr", "arg", "name", "value"):
         value = getattr(node, name, None)
         if value is not None and not isinstance(value, ast.AST):
-            yield repr(value)
+            words.append(repr(value))
     hints = (getattr(node, "annotation", None), getattr(node, "returns", None))
     for part in ast.iter_child_nodes(node):
         is_statement = isinstance(part, ast.stmt) and not isinstance(part, ast.Return)
         if part in hints or (is_statement and is_left_out(part)):
             continue
         if not isinstance(part, ast.expr_context):
-            yield from _words(part, is_left_out)
+            words += _words(part, is_left_out)
+    return words
 
 
 def does_nothing(statement: ast.AST) -> bool:

@@ -116,9 +116,13 @@ def has_given_mistake(file: Path, name: str) -> bool:
     )
 
 
-def _is_as_given(made: ast.ClassDef, ours: ast.ClassDef | None, earlier: EarlierTemplates) -> bool:
-    known = earlier.given.get(made.name, "").split() + ([] if ours is None else [shape(ours, ours)])
-    return bool(known) and shape(made, made) in known
+def _is_as_given(
+    made: ast.ClassDef, ours: ast.ClassDef | None, earlier: EarlierTemplates, name: str = ""
+) -> bool:
+    """Return whether a class is a given one: that of its own name, or a copy of that of `name`."""
+    known = earlier.given.get(name or made.name, "").split()
+    known += [] if ours is None else [shape(ours, ours)]
+    return bool(known) and shape(made, made, name) in known
 
 
 def adds_nothing_to(file: Path, name: str, template: Path) -> str:
@@ -148,9 +152,8 @@ def _repeated(file: Path, name: str, template: Path, *contents: bytes) -> str:
     if untouched and all(map(does_nothing, made.body)):
         return of
     earlier = _earlier(template)
-    fields = dict(ast.iter_fields(made))
-    copies = ((of, ast.ClassDef(**{**fields, "name": of})) for of in {**earlier.given, **given})
-    return next((of for of, copy in copies if _is_as_given(copy, given.get(of), earlier)), "")
+    names = {**earlier.given, **given}
+    return next((of for of in names if _is_as_given(made, given.get(of), earlier, of)), "")
 
 
 def _state(name: str, made: ast.AST, marked: set[str], earlier: EarlierTemplates) -> str:
@@ -162,6 +165,7 @@ def _state(name: str, made: ast.AST, marked: set[str], earlier: EarlierTemplates
     return "empty" if is_open and _is_empty(made) else ""
 
 
+@lru_cache(maxsize=1024)
 def _calls_todo(function: ast.AST) -> bool:
     return any(
         isinstance(node, ast.Call) and isinstance(node.func, ast.Name) and node.func.id == "todo"

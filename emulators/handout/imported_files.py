@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import ast
+import os
 from collections.abc import Iterator, Sequence
+from functools import lru_cache
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
@@ -11,6 +13,8 @@ from emulators.errors import shown_path
 from emulators.former_names import FORMER
 from emulators.start.file_locations import PACKAGE
 from emulators.usage_error import UsageError
+
+_ABOVE_PACKAGE = Path(PACKAGE).parent
 
 
 class Import(NamedTuple):
@@ -31,17 +35,22 @@ def imports_of(name: str, source: bytes, file: Path, homes: Sequence[Path]) -> I
     Raises `UsageError` for a syntax error.
     """
     try:
-        tree = ast.parse(source)
+        statements = _import_statements(source)
     except (SyntaxError, ValueError) as error:
         line, what = getattr(error, "lineno", 1), getattr(error, "msg", error)
         raise UsageError(f"{shown_path(str(file))}, line {line}: {what}") from None
     folder = PurePosixPath(name).parent.parts
-    for node in ast.walk(tree):
-        if isinstance(node, (ast.Import, ast.ImportFrom)):
-            for module, wanted in _modules(node, folder, homes):
-                for length in range(1, len(module) + 1):
-                    if found := _find(module[:length], homes):
-                        yield Import(*found, wanted, length < len(module))
+    for node in statements:
+        for module, wanted in _modules(node, folder, homes):
+            for length in range(1, len(module) + 1):
+                if found := _find(module[:length], homes):
+                    yield Import(*found, wanted, length < len(module))
+
+
+@lru_cache(maxsize=512)
+def _import_statements(source: bytes) -> list[ast.Import | ast.ImportFrom]:
+    nodes = ast.walk(ast.parse(source))
+    return [node for node in nodes if isinstance(node, (ast.Import, ast.ImportFrom))]
 
 
 def _modules(
@@ -74,8 +83,8 @@ def _of_today(module: tuple[str, ...]) -> Iterator[tuple[str, ...]]:
 
 def _find(module: tuple[str, ...], homes: Sequence[Path]) -> tuple[str, Path] | None:
     path = "/".join(module)
-    for home in [Path(PACKAGE).parent] if module[:1] == ("emulators",) else homes:
+    for home in [_ABOVE_PACKAGE] if module[:1] == ("emulators",) else homes:
         for name in (f"{path}/__init__.py", f"{path}.py"):
-            if module and (home / name).is_file():
+            if module and os.path.isfile(f"{home}/{name}"):
                 return name, home / name
     return None

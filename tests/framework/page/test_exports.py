@@ -4,7 +4,8 @@ import csv
 
 import pytest
 
-from tests.framework.commands import PING, command, process, write_exercise
+from emulators.input_limits import PICTURE_PIXELS
+from tests.framework.commands import PING, command, write_exercise
 
 TALKER = """
 from emulators.Device import Device
@@ -57,10 +58,14 @@ def test_a_run_that_is_too_long_for_a_format_gets_a_warning(export, ending, said
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("qapp")
 @pytest.mark.parametrize(
-    ("devices", "status", "said"), [(200, 0, "% of its size"), (700, 2, "export to .svg")]
+    ("devices", "status", "said"), [(5, 0, "% of its size"), (35, 2, "export to .svg")]
 )
-def test_a_picture_of_many_devices_is_made_smaller_or_refused(tmp_path, devices, status, said):
+def test_a_picture_of_many_devices_is_made_smaller_or_refused(
+    tmp_path, monkeypatch, devices, status, said
+):
+    monkeypatch.setattr("emulators.window.app.PICTURE_PIXELS", PICTURE_PIXELS // 100)
     command(*PING, "--devices", devices, "--quiet", "--record", tmp_path / "run")
-    done = process("exercise_runner.py", "export", tmp_path / "run", "--to", tmp_path / "run.png")
-    assert (done.returncode, said in done.stderr) == (status, True), done.stderr
+    done = command("export", tmp_path / "run", "--to", tmp_path / "run.png")
+    assert (done.status, said in done.err) == (status, True), done.err
