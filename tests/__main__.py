@@ -1,8 +1,8 @@
 """`python3 tests`: test the framework in a few minutes; `python3 tests --all`: all of it.
 
-The quick suite leaves out what is marked `slow`: the same questions asked of more seeds, sizes and
-searches. `tests/lectures`, which judges submissions, is no part of either. Other arguments go to
-pytest: `python3 tests -k gossip`. Missing tools are installed first.
+The quick suite leaves out what is marked `slow`, and most cases of what is marked `sampled`.
+`tests/lectures`, which judges submissions, is no part of either. Other arguments go to pytest:
+`python3 tests -k gossip`. Missing tools are installed first.
 """
 
 import os
@@ -42,11 +42,11 @@ def main() -> int:
     given = sys.argv[1:]
     chosen = [argument for argument in given if argument != "--all"]
     print(INTRODUCTION, *([] if given else [DURATION]), sep="\n", flush=True)
-    options = [*WORKERS, *(f"-o{one}" for one in SETTINGS)]
+    options = [*WORKERS, "-p", "tests.sampling", *(f"-o{one}" for one in SETTINGS)]
     options += ["-m", "" if "--all" in given else "not slow"]
     status = int(pytest.main([*options, *chosen]))
     if not given:
-        print("Left out: the tests marked slow (more seeds, sizes and searches); --all runs them.")
+        print("Left out: the tests marked slow (more cases, seeds and sizes); --all runs them.")
     solved = changed()
     if solved:
         print(f"Left out, because you have changed them: {', '.join(solved)}")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Mapping
 from importlib import import_module
 from types import MappingProxyType
@@ -43,7 +44,7 @@ def earlier_templates(number: int) -> EarlierTemplates:
     """Return what is known about the earlier templates of a lecture of the course."""
     course = current_course()
     folder = course.declaration(number) if number in course else None
-    if folder is None or not (folder / "original.py").is_file():
+    if folder is None or not os.path.isfile(os.path.join(folder, "original.py")):
         return EarlierTemplates()
     course.lecture(number)  # the package of that file
     known: EarlierTemplates = import_module(f"{course.package(number)}.original").EARLIER

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ast
 import re
-from collections import ChainMap
 from collections.abc import Container
 from functools import lru_cache
 from pathlib import Path
@@ -53,10 +52,12 @@ def open_lines(
     try:
         wanted = {} if template is None else functions_in(classes_in(template))
         marked = {name for name, made in wanted.items() if _calls_todo(made)}
+        parts = list(used_parts(classes_in(file), algorithm))
+        earlier = _earlier(template or file)
         return [
             (f"{name} is {state}", made.lineno)
-            for name, made in used_parts(classes_in(file), algorithm)
-            if (state := _state(name, made, marked, _earlier(template or file)))
+            for name, made in parts
+            if (state := _state(name, made, marked, earlier))
             and (reached is None or "." not in name or _first_line(made) in reached)
         ]
     except (OSError, SyntaxError, ValueError):
@@ -183,8 +184,9 @@ def _earlier(file: Path) -> EarlierTemplates:
     course, number = current_course(), number_of_template(file.name)
     if number is not None or file.parent == course.exercises:
         return EarlierTemplates() if number is None else earlier_templates(number)
-    kinds = zip(
-        *(earlier_templates(lecture.number)[:3] for lecture in course.usable()), strict=True
+    of_all = [earlier_templates(lecture.number) for lecture in course.usable()][::-1]
+    return EarlierTemplates(
+        {name: known for earlier in of_all for name, known in earlier.left_open.items()},
+        {name: known for earlier in of_all for name, known in earlier.given.items()},
+        {name: known for earlier in of_all for name, known in earlier.mistaken.items()},
     )
-    left_open, given, mistaken = (dict(ChainMap(*map(dict, tables))) for tables in kinds)
-    return EarlierTemplates(left_open, given, mistaken)

@@ -60,6 +60,7 @@ def run(folder: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
     return run
 
 
+@pytest.mark.sampled(every=10)
 @pytest.mark.parametrize("name", COMMANDS["recordings"])
 def test_the_same_command_records_the_same_bytes(name: str, run: Any) -> None:
     line = COMMANDS["recordings"][name]
@@ -77,6 +78,7 @@ def exercises_of(line: str) -> str:
     return line.partition("--exercises ")[2].split()[0]
 
 
+@pytest.mark.sampled(every=12)
 @pytest.mark.parametrize("name", RECORDINGS)
 def test_a_recording_replays_without_departure(name: str, run: Any) -> None:
     with published(f"recordings open on; this one is of {name}"):
@@ -84,6 +86,7 @@ def test_a_recording_replays_without_departure(name: str, run: Any) -> None:
         assert json.loads(ended.out)["departure"] == "", ended.err
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize("name", ["lecture 4, sync", "lecture 4, async", *COMMANDS["files"]])
 def test_a_recording_opens_in_steps(name: str, run: Any) -> None:
     exercises = exercises_of(RECORDINGS[name])
@@ -142,6 +145,7 @@ with zipfile.ZipFile(FIXTURES) as _archive:
     ]
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("name", EXAMPLES)
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")  # files left open
 def test_a_program_of_the_documents_prints_what_they_show(
@@ -182,6 +186,7 @@ def test_the_kept_results_of_a_class_open_with_all_verdicts(folder: Path) -> Non
             assert record.report(suite(1)).points == float(line["points"]) + float(line["bonus"])
 
 
+@pytest.mark.slow
 def test_a_class_goes_on_with_the_same_grades(tmp_path: Path, run: Any) -> None:
     then = points("grades.csv")
     for name in ("handed-in", "grades.results"):
@@ -197,6 +202,7 @@ def test_a_class_goes_on_with_the_same_grades(tmp_path: Path, run: Any) -> None:
             assert [*now[name].items()][: len(row)] == [*row.items()]
 
 
+@pytest.mark.slow
 def test_a_suite_of_ones_own_judges_as_it_did(folder: Path) -> None:
     shutil.copy(FOLDER / "own_suite.py", folder / "test_lecture6.py")
     with published("suites as docs/writing-suites.md tells to write them"):
@@ -219,6 +225,7 @@ OPTIONS = [
 ]
 
 
+@pytest.mark.sampled(every=8)
 @pytest.mark.parametrize(("line", "but"), OPTIONS, ids=[line for line, _ in OPTIONS])
 def test_every_option_is_taken(line: str, but: str, run: Any) -> None:
     with published(line):

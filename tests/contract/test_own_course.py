@@ -156,6 +156,7 @@ def test_a_search_names_the_faults_and_timeouts_that_it_has_not_tried(course):
     assert ("--timeouts" in solved, "--timeouts" in waiting) == (False, True)
 
 
+@pytest.mark.slow
 def test_a_sweep_counts_its_messages():
     done = in_course("sweep", *LARGEST, *SOLVED, "--devices", 5, "--seeds", 2, "--json")
     assert json.loads(done.out)["rows"][0]["messages"]["mean"] == 8

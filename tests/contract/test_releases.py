@@ -28,7 +28,13 @@ def members(commit: str) -> dict[str, bytes]:
 FILES = {commit: members(commit) for commit in COMMITS}
 RUNS = {commit: json.loads(FILES[commit]["runs.json"]) for commit in COMMITS}
 KEYS = {commit: json.loads((RELEASES / f"{commit}.json").read_bytes()) for commit in COMMITS}
-GROUPS = sorted({(commit, name.partition("-")[0]) for commit in COMMITS for name in RUNS[commit]})
+# A recording has the hash of its program. One that several releases made alike is tried once.
+DISTINCT = {
+    (FILES[commit][f"{name}.jsonl"], str(then)): (commit, name)
+    for commit in COMMITS
+    for name, then in RUNS[commit].items()
+}.values()
+GROUPS = sorted({(commit, name.partition("-")[0]) for commit, name in DISTINCT})
 
 
 def named(start: str) -> list[tuple[str, str]]:
@@ -82,9 +88,10 @@ def test_an_answer_in_json_has_the_keys_of_every_release(name, run):
 @pytest.mark.slow
 @pytest.mark.parametrize(("commit", "program"), GROUPS)
 def test_a_recorded_run_replays_opens_in_steps_and_is_made_again(commit, program, run):
-    for name, then in RUNS[commit].items():
-        if not name.startswith(f"{program}-"):
+    for release, name in DISTINCT:
+        if release != commit or not name.startswith(f"{program}-"):
             continue
+        then = RUNS[commit][name]
         with published(f"{name}.jsonl of {commit}: {then['line']}"):
             for more in ("", "--type stepping --no-gui < exit"):
                 status, _, said = run(f"{replay(commit, name)} {more}")
@@ -93,6 +100,7 @@ def test_a_recorded_run_replays_opens_in_steps_and_is_made_again(commit, program
                 assert run(then["line"]).status == then["status"]
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("commit", "failure", "said"),
     [

@@ -127,6 +127,7 @@ def test_an_answer_that_is_no_message_is_a_failure_that_names_the_method(servers
     assert "process returned 5, which is no ServerMessage" in result.failures[0].text
 
 
+@pytest.mark.slow
 def test_a_request_that_comes_twice_is_handled_once():
     result = played(level=6, seed=3)
     doubled = [event for event in result.trace if event.kind == "duplicate"]

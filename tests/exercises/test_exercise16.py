@@ -105,6 +105,7 @@ def test_what_is_asked_for_is_put_over_the_network_of_the_lecture():
 # -- lost messages
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("kind", KINDS)
 def test_one_lost_message_stops_everybody(kind):
     stopped = 0

@@ -47,6 +47,7 @@ def test_clocks_are_set_in_rounds_too(algorithm):
     assert "bounded_error holds" in command(*asked, "--exercises", SOLUTIONS, "--check", "all").out
 
 
+@pytest.mark.slow
 def test_a_client_that_holds_up_the_rounds_is_not_blamed_for_its_clock(tmp_path):
     said = report(tmp_path, "Cristian", "self.pause(", "__import__('time').sleep(", "sync")
     assert "cannot tell" in said

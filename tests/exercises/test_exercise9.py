@@ -70,6 +70,7 @@ def solve(network, devices, partitions, settings, seed=1, **options):
 # -- the promise: every word of every book is counted once
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("network", NETWORKS)
 def test_the_count_over_all_books_equals_an_independent_count(network, tmp_path):
     settings = {"RESULTS_FOLDER": str(tmp_path)}

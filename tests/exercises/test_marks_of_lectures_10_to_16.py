@@ -16,6 +16,7 @@ from emulators.runs.run import in_steps
 SOLUTIONS = Path(__file__).parents[1] / "solutions"
 
 
+@pytest.mark.sampled(every=9)
 @pytest.mark.parametrize(
     ("lecture", "step", "device", "marks"),
     [

@@ -139,11 +139,13 @@ def test_the_functions_of_a_module_take_the_published_parameters(module, file):
 # -- classes
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize(("file", "name"), CLASSES, ids=map(".".join, CLASSES))
 def test_a_published_class_extends_the_published_ones(cls, published):
     assert set(published.get("bases", [])) <= {base.__name__ for base in cls.__mro__[1:]}
 
 
+@pytest.mark.sampled(every=3)
 @those_with("methods")
 def test_the_methods_of_a_class_take_the_published_parameters(cls, published):
     for signature in published["methods"]:
@@ -180,6 +182,7 @@ WAYS = [
 ]
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize(("file", "name", "how"), WAYS)
 def test_a_constructor_takes_its_parameters_and_makes_the_attributes(cls, published, how):
     for instance, _ in built(cls, constructor(published), how):
@@ -187,6 +190,7 @@ def test_a_constructor_takes_its_parameters_and_makes_the_attributes(cls, publis
         assert missing == []
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(("file", "name"), MESSAGES, ids=map(".".join, MESSAGES))
 def test_a_message_keeps_what_it_is_given(cls, published):
     instance, given = built(cls, constructor(published), "by position")[0]

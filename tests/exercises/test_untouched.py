@@ -21,6 +21,7 @@ def test_it():
 """
 
 
+@pytest.mark.slow
 def test_what_uses_a_changed_exercise_is_left_out(tmp_path: Path) -> None:
     shutil.copytree(untouched.EXERCISES, tmp_path / "exercises")
     (tmp_path / "exercises" / "exercise1.py").write_text("solved = True")

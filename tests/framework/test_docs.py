@@ -171,6 +171,7 @@ LONG = (
 )
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize(
     "document",
     [

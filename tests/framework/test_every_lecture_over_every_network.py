@@ -58,6 +58,7 @@ def test_a_lecture_stays_sound_over_a_network(name, case, tmp_path):
     check(case, name, tmp_path)
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize("case", main_cases(), ids=str)
 def test_a_lecture_stays_sound_in_chaos(case, tmp_path):
     check(case, "chaos", tmp_path)

@@ -58,6 +58,7 @@ def run_by_pytest(file):
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")  # files left open
 @pytest.mark.parametrize("example", examples(), ids=lambda one: f"{one.document}:{one.line}")
 def test_an_example_runs_and_prints_what_is_shown(example, tmp_path, monkeypatch, capsys):

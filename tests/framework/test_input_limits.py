@@ -119,6 +119,7 @@ def replay(lines, file, *more):
     return command("--replay", file, "--quiet", *more)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("which", "old", "new"),
     [

@@ -22,6 +22,7 @@ def full_disk():
     resource.setrlimit(resource.RLIMIT_FSIZE, (200, 200))
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("name", "arguments"),
     [
@@ -68,6 +69,7 @@ def into_closed_pipe(*arguments):
         return subprocess.run(typed, cwd=ROOT, stdout=output, stderr=subprocess.PIPE)
 
 
+@pytest.mark.slow
 def test_a_closed_pipe_costs_no_recording(tmp_path):
     done = into_closed_pipe(*LONG, "--show-all", "--record", tmp_path / "cut")
     command(*LONG, "--record", tmp_path / "whole")
@@ -75,18 +77,21 @@ def test_a_closed_pipe_costs_no_recording(tmp_path):
     assert (tmp_path / "cut").read_bytes() == (tmp_path / "whole").read_bytes()
 
 
+@pytest.mark.slow
 def test_a_closed_pipe_costs_no_report(tmp_path):
     done = into_closed_pipe(*GRADE, "--json", tmp_path / "report.json")
     assert done.stderr == b""
     assert json.loads((tmp_path / "report.json").read_text("utf-8"))["cases"]
 
 
+@pytest.mark.slow
 def test_a_folder_for_recordings_that_cannot_be_made_changes_no_verdict(tmp_path):
     (tmp_path / "file").touch()
     one = ("--seeds", 1, "--algorithm", "TokenRing", "--record", tmp_path / "file" / "grading")
     assert command("grade", "--lecture", 4, *one).status == 0
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("ending", [signal.SIGTERM, getattr(signal, "SIGKILL", 9)])
 def test_a_killed_run_leaves_no_temporary_folder(tmp_path, ending):
     (temporary := tmp_path / "temporary").mkdir()
@@ -115,6 +120,7 @@ class Printer(Device):
 """
 
 
+@pytest.mark.slow
 def test_a_device_in_a_real_process_may_treat_its_output_as_a_terminals(tmp_path):
     options = (*write_exercise(tmp_path, PRINTER), "--algorithm", "Printer", "--devices", "2")
     done = process("exercise_runner.py", *options, "--type", "process")

@@ -78,6 +78,7 @@ Recurses | [self.go_wrong()] | RecursionError: maximum recursion depth
 """What device 1 does when it is greeted."""
 
 
+@pytest.mark.sampled(every=10)
 @pytest.mark.parametrize("network", NETWORKS)
 @pytest.mark.parametrize("row", GOES_WRONG.splitlines()[1:])
 def test_a_failure_is_said_at_once_and_explained_at_the_end_and_the_others_go_on(row, network):
@@ -115,6 +116,7 @@ LoopsAndSendsInPrintResult | [self.medium.send] | more than 500 messages were se
 """
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("row", ELSEWHERE.splitlines()[1:])
 def test_a_failure_elsewhere_is_explained_too(row):
     failing(row, "--max-messages", 500)
@@ -133,6 +135,7 @@ def test_devices_that_wait_for_ever_are_found_with_their_lines(network):
 # -- what is no failure
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("typed", "words"),
     [

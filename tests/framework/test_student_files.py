@@ -49,6 +49,7 @@ def printed(ran):
     return output.getvalue().strip().split("\n")
 
 
+@pytest.mark.sampled(every=4)
 @both
 @pytest.mark.parametrize("name", ALL)
 def test_a_students_file_runs_to_its_end_and_gives_the_same_trace_for_the_same_seed(emulator, name):

@@ -155,6 +155,7 @@ self.medium.broadcast({1}) | put it into an object of a class that extends Messa
 MORE = [*NAMES.splitlines()[1:], *CALLS.splitlines()[1:]]
 
 
+@pytest.mark.sampled(every=8)
 @pytest.mark.parametrize(
     "row",
     [
@@ -212,6 +213,7 @@ WARNINGS = [
 ]
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(("body", "words"), WARNINGS)
 def test_a_slip_is_warned_of_once_and_fails_no_run(tmp_path, body, words):
     answer = told(tmp_path, body)

@@ -107,6 +107,7 @@ MISTAKES = [
 """A part of the right program, what is written in its place, and words of the answer."""
 
 
+@pytest.mark.sampled(every=12)
 @pytest.mark.parametrize(("right", "wrong", "words"), MISTAKES)
 @pytest.mark.parametrize("network", ["sync", "async"])
 def test_a_mistake_is_named(tmp_path, network, right, wrong, words):
@@ -209,6 +210,7 @@ def test_a_file_that_would_end_the_whole_process_is_told_so(tmp_path):
     assert "os._exit() would end all devices at once" in answer.err
 
 
+@pytest.mark.slow
 def test_lines_about_the_terminal_cost_no_points(tmp_path):
     solution = (ROOT / "tests/solutions/exercise1.py").read_text(encoding="utf-8")
     harmless = """

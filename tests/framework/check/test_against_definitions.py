@@ -151,6 +151,7 @@ class Chatty(Device):
             self.medium.wait_for_next_round()
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("doubled", [0.0, 0.5])
 def test_the_first_arrival_of_a_message_counts_in_fifo_and_causal_order(doubled):
     network = Network.parse({"duplicate": doubled, "latency": "0s:0.3s", "loss": 0.1})

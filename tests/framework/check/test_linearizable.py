@@ -118,6 +118,7 @@ def histories(draw, kind, most=6, swaps=False):
     return made.operations
 
 
+@pytest.mark.sampled(every=7)
 @pytest.mark.parametrize("kind", [*ASKED, None], ids=lambda kind: kind and kind.__name__)
 @settings(max_examples=60)
 @given(data=st.data())
@@ -297,6 +298,7 @@ def test_a_long_history_has_its_verdict_though_there_is_no_time_to_shorten_the_c
     assert len(explain(verdict.conflict)) < 10_000
 
 
+@pytest.mark.sampled(every=7)
 @pytest.mark.parametrize("kind", [*ASKED, None], ids=lambda kind: kind and kind.__name__)
 @settings(max_examples=40)
 @given(data=st.data())

@@ -170,6 +170,7 @@ WAYS = [
 ]
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("way", WAYS)
 def test_every_command_tells_a_right_program_from_a_wrong_one(ask, way):
     right = ask(way, "Right", "safety.py:one_leader,safety.py:led,safety.py:OneVote,deadlock")
@@ -289,6 +290,7 @@ MISTAKES = {
 }
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize("way", ["run", "explore"])
 @pytest.mark.parametrize(("source", "words"), MISTAKES.items(), ids=range(len(MISTAKES)))
 def test_a_mistake_is_one_line_with_its_place(ask, tmp_path, way, source, words):
@@ -309,6 +311,7 @@ def test_an_endless_loop_is_a_mistake(ask, tmp_path, way):
     assert "your property, mine.py, line 2: endless loop" in ask(way, "Right", "mine.py:P").err
 
 
+@pytest.mark.slow
 def test_a_search_refuses_what_remembers_in_a_global(ask, tmp_path):
     source = "seen = []\ndef P(devices):\n  seen.append(1)\n  return len(seen) < 50"
     (tmp_path / "mine.py").write_text(source, encoding="utf-8")

@@ -125,6 +125,7 @@ WORKING = {
 }
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize("row", REFUSED.splitlines()[1:])
 def test_what_is_wrong_is_one_line(row):
     typed, words = row.split(" -> ")
@@ -277,6 +278,7 @@ def test_a_counterexample_that_cannot_be_saved_is_shown_and_said(tmp_path):
     assert err.startswith("Not saved: /dev/full: ")
 
 
+@pytest.mark.sampled(every=5)
 @needs_full_device
 @pytest.mark.parametrize(
     "options",
@@ -300,6 +302,7 @@ def test_a_recording_that_is_deleted_during_the_run_is_missed(tmp_path):
     assert (status, "the file was deleted meanwhile" in err) == (1, True)
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("kind", ["async", "process"])
 def test_log_files_on_a_full_disk_blame_no_device(tmp_path, kind):
     logs = f"{MINE[:-5]}\n    def run(self): self.medium.log('here')\n"

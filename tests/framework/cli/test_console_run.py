@@ -251,6 +251,7 @@ def interrupted(*options):
     return out, err
 
 
+@pytest.mark.sampled(every=2)
 @needs_signals
 @pytest.mark.parametrize("algorithm", ["Ring", "Chatter"])
 def test_ctrl_c_prints_what_there_is_so_far_and_the_run_replays_to_there(

@@ -39,6 +39,7 @@ def test_the_help_of_a_command_begins_with_what_a_student_needs(name):
     assert {"--json", "--exercises"} <= {*options}
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("name", WITH_RESULTS)
 def test_json_is_printed_alone_or_written_beside_the_usual_output(name, tmp_path):
     printed = json.loads(command(*WITH_RESULTS[name], "--json").out)

@@ -20,6 +20,7 @@ def program(tmp_path, monkeypatch):
     (tmp_path / "my-ping.py").write_text(f'"""Table tennis."""\nimport beside\n{demo}', "utf-8")
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     "words",
     [

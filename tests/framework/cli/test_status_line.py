@@ -133,6 +133,7 @@ def test_a_long_command_says_how_far_it_is(tmp_path, options, line):
         terminal.until(line)
 
 
+@pytest.mark.slow
 def test_stepping_shows_the_line_while_it_runs_and_not_while_it_waits_for_a_key(tmp_path):
     ring = (*write_exercise(tmp_path, EXERCISE), "--algorithm", "Ring", "--max-rounds", "9000000")
     with in_terminal(MAIN, *ring, "--type", "stepping", "--no-gui") as terminal:

@@ -153,6 +153,7 @@ def test_json_has_the_steps_of_a_find():
     assert answer["find"]["steps"][-1]["state"] == "leader"
 
 
+@pytest.mark.slow
 def test_a_long_story_is_folded():
     folded, whole = (stress("Late --runs 1", *more).out for more in ([], ["--show-all"]))
     assert re.search(r"\n +20 .*\n +\.\.\. \d+ more steps", folded)

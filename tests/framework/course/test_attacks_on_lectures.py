@@ -1,5 +1,7 @@
 """What the adversary may do in the lectures on consensus, elections and snapshots."""
 
+import pytest
+
 from emulators.grading.mutants import SOLUTIONS, mutants
 from emulators.runs.config import RunConfig
 from emulators.stress.model import models_of
@@ -16,6 +18,7 @@ def test_a_liar_speaks_out_of_turn(tmp_path):
     assert attack(6, "King", mutant.write(tmp_path), 60).found
 
 
+@pytest.mark.slow
 def test_who_follows_a_winner_that_crashed_while_it_told_them_is_left_out():
     assert not attack(7, "Bully", SOLUTIONS, 60).found
 

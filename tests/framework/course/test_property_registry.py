@@ -30,6 +30,7 @@ KEPT = [
 ]
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("network", ["sync", "async"])
 @pytest.mark.parametrize(("lecture", "algorithm", "devices"), KEPT)
 def test_the_reference_solutions_keep_what_they_promise(lecture, algorithm, devices, network):

@@ -55,6 +55,7 @@ def test_exact_values_get_their_formula(cost, growth, formula):
     assert clean(cost) == (growth, formula, "", (growth,))
 
 
+@pytest.mark.sampled(every=8)
 @pytest.mark.parametrize("sizes", [SIZES, DOUBLING])
 @pytest.mark.parametrize("growth", LAWS)
 def test_each_law_is_mostly_named_through_noise_and_never_another(growth, sizes):
@@ -172,6 +173,7 @@ def test_a_noisy_constant_says_how_much_growth_it_may_hide():
     assert (found.growth, found.doubt) == ("constant", "the noise may hide growth by up to 10 %")
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("factor", [3, 5, 10])
 def test_a_line_plus_a_logarithm_is_not_called_a_square_root_without_a_doubt(factor):
     for seed in range(5):
@@ -179,6 +181,7 @@ def test_a_line_plus_a_logarithm_is_not_called_a_square_root_without_a_doubt(fac
         assert found.growth in ("", "linear") or "logarithm" in found.doubt
 
 
+@pytest.mark.slow
 def test_a_doubt_names_every_law_that_is_left():
     fits = (noisy(lambda n: n, noise=0.2, seeds=10, seed=seed) for seed in range(12))
     three = ("linear", "n log n", "quadratic")

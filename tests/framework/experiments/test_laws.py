@@ -39,6 +39,7 @@ def law(*words, count="n", noise=0, devices="3:48:x2", seeds=2):
     return found
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("noise", [0, pytest.param(0.05, marks=pytest.mark.slow)])
 @pytest.mark.parametrize(
     ("count", "growth"),
@@ -56,6 +57,7 @@ def test_a_program_with_a_known_law_is_named_rightly(count, growth, noise, progr
     assert law(*program("Counted"), count=count, noise=noise, **sizes)["growth"] == growth
 
 
+@pytest.mark.slow
 def test_the_mutex_algorithms_follow_their_lecture():
     words = ("--lecture", 4, "--algorithm", "Centralised,RicartAgrawala,Maekawa", "--seeds", 2)
     sizes = ("--devices", "4,9,16,25,36", "--max-rounds", 40)
@@ -67,6 +69,7 @@ def test_the_mutex_algorithms_follow_their_lecture():
     ]
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize(
     ("declared", "count", "agrees"),
     [

@@ -158,6 +158,7 @@ def test_failing_runs_do_not_count_for_a_mean(program):
     assert row["failure_rate"]["mean"] == row["failed"] / 10 > 0
 
 
+@pytest.mark.slow
 def test_of_many_failing_runs_each_row_names_one(program):
     out = sweep(*program("FailsSometimes"), "--devices", "3,4", "--seeds", 30).out
     assert "devices 3, seed" in out

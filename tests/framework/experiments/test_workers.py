@@ -12,6 +12,7 @@ NOISY = ("--devices", "3:5", "--seeds", 4, "--measures", "messages,last,hops", "
 with_signals = pytest.mark.skipif(os.name == "nt", reason="Windows has no such signals")
 
 
+@pytest.mark.slow
 def test_any_number_of_workers_gives_the_same_numbers(program):
     one, three = (command("sweep", *program("Noisy"), *NOISY, "--jobs", jobs) for jobs in (1, 3))
     assert json.loads(one.out)["rows"][0]["messages"]["sd"] > 0

@@ -330,6 +330,7 @@ def told(answer):
     return "\n".join([*lines, example["sentence"], example["reason"]])
 
 
+@pytest.mark.sampled(every=10)
 @pytest.mark.parametrize("row", re.split(r"\n(?! )", ROWS))
 def test_the_answer_is_right_and_says_why(row, tmp_path):
     question, _, words = row.partition("\n    ")
@@ -339,6 +340,7 @@ def test_the_answer_is_right_and_says_why(row, tmp_path):
     assert re.search(words or ("^$" if verdict == "HOLDS" else ""), told(answer))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "strategy"),
     [
@@ -460,6 +462,7 @@ def test_a_device_that_draws_numbers_in_a_constructor_can_be_looked_into(tmp_pat
     assert (answer.verdict, answer.because) == (HOLDS, [])
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("old", "new", "devices"),
     [

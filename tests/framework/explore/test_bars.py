@@ -11,6 +11,7 @@ ENDS = ("termination",)
 TWO_VALUES = {"NUMBER_OF_VALUES": 2}
 
 
+@pytest.mark.sampled(every=7)
 @pytest.mark.parametrize(
     ("algorithm", "devices", "asked"),
     [

@@ -129,6 +129,7 @@ ChangRoberts --goal 'device[0].leader == 2' -> 0
 """
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("row", re.split(r"\n(?! )", PRINTED.strip()))
 def test_an_answer_is_printed_in_sentences(row):
     line, *said = row.split("\n    ")
@@ -138,6 +139,7 @@ def test_an_answer_is_printed_in_sentences(row):
     assert [words for words in said if words not in done.out] == []
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("counted_time")
 def test_a_run_in_rounds_shows_them_and_who_lies_and_is_followed_again():
     king = (
@@ -160,6 +162,7 @@ SAVED = {
 }
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("asked", SAVED)
 def test_a_saved_run_is_replayed_event_for_event(tmp_path, asked):
     file = tmp_path / "run.jsonl"
@@ -196,6 +199,7 @@ ChangRoberts --check 'device[1].leader == device[2].leader'
 """
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("asked", FOLLOWED.strip().splitlines())
 def test_the_command_that_is_printed_shows_the_same_run(asked):
     found = command(*EXPLORE, *shlex.split(asked)).out

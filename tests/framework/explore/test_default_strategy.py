@@ -24,6 +24,7 @@ def test_a_walk_finds_what_is_deep_and_the_same_seed_the_same_short_run(early, t
     assert one.counterexample.schedule == again.counterexample.schedule
 
 
+@pytest.mark.slow
 def test_after_the_walks_the_search_goes_on_to_the_end_or_the_bound(early, monkeypatch):
     monkeypatch.setattr(turns, "MOVES", 500)
     answer = ask("SuzukiKasami", bounds=ONCE)

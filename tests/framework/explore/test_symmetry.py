@@ -19,6 +19,7 @@ ONE = 'self.medium.send(Note(self.index, note.source, "here"))'
 ALL = 'note.text == "well?" and self.medium.broadcast(Note(self.index, 0, "here"))'
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("receives", ["self.medium.wait_for_message()", "self.medium.receive()"])
 @pytest.mark.parametrize("answers", [ONE, ALL], ids=["one", "all"])
 @pytest.mark.parametrize("fifo", [True, False])

@@ -93,6 +93,7 @@ def compared(folder, source, name, devices=2, faults=NONE, kind="async", most=20
     assert noted(search) == in_runs, (source, name, faults)
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize("name", KINDS)
 @pytest.mark.parametrize(
     ("faults", "seed"),

@@ -113,6 +113,7 @@ def test_a_program_that_writes_a_file_is_tested_by_the_command_itself(tmp_path, 
     assert set(log.read_text().split()) == {done.stdout.split()[0]}
 
 
+@pytest.mark.slow
 @on_linux
 def test_what_a_suite_prints_is_shown_once(tmp_path):
     assert process(*grade(tmp_path, last="print('a note')")).stdout.count("a note") == 1
@@ -201,6 +202,7 @@ def test_ctrl_z_holds_all_processes_until_the_command_goes_on(tmp_path):
         assert "3 passed" in child.stdout.read()
 
 
+@pytest.mark.slow
 @on_linux
 def test_a_case_finds_what_an_earlier_one_has_left_in_a_variable_of_the_suite(tmp_path):
     last = 'if "LEFT" not in globals(): raise Failed("nothing is left")'

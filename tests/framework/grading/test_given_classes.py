@@ -56,6 +56,7 @@ def is_unchanged(submission):
     return Judging(cases_of(runs_well), submission, full=False).unchanged == ["Given"]
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(
     "text",
     [
@@ -70,6 +71,7 @@ def test_what_a_class_cannot_reach_does_not_change_it(handed_in, text):
     assert is_unchanged(handed_in(text))
 
 
+@pytest.mark.sampled(every=14)
 @pytest.mark.parametrize(
     "end",
     [
@@ -140,6 +142,7 @@ def test_the_verdict_on_an_unchanged_class_says_how_few_runs_it_had(handed_in):
     assert verdict(runs_well, handed_in(TEMPLATE)).looked_at.startswith("8 runs")
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("judge", [runs_another, fails])
 def test_a_case_that_fails_or_runs_another_class_is_tested_in_full(handed_in, judge):
     submission = handed_in(TEMPLATE)

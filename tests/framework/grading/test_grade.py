@@ -55,6 +55,7 @@ def test_a_class_of_another_name_is_graded_in_its_place(tmp_path):
     assert "  passed" in out
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("form", FOR_OTHERS)
 def test_who_gives_points_by_a_report_is_not_deceived(form, tmp_path):
     path = tmp_path / "result.json"

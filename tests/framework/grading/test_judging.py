@@ -30,6 +30,7 @@ def test_a_wrong_one_fails_in_the_words_of_the_judgement_and_what_needs_it_is_no
     assert (first.points, second.points) == (0, 0)
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("then", "outcome", "words"),
     [
@@ -143,6 +144,7 @@ def test_messages_that_double_are_stopped(tmp_path):
     assert "1 of " in first.evidence.run
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("limits", "words"),
     [

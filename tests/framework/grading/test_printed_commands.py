@@ -35,6 +35,7 @@ def failed_with_a_command(lecture, folder):
     raise AssertionError("no report has a command")
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     "lecture", [pytest.param(n, marks=() if n in QUICK else pytest.mark.slow) for n in lectures()]
 )
@@ -55,6 +56,7 @@ def test_what_a_case_has_found_is_not_said_of_a_changed_program(tmp_path):
     assert "the program has changed" in json.dumps(answer)
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("more", [(), STEPS], ids=["at once", "in steps"])
 def test_the_replay_of_a_deadlock_that_a_search_has_found_fails(tmp_path, more):
     search = "explore --lecture 4 --algorithm Maekawa --devices 2 --entries 1 --record"

@@ -63,6 +63,7 @@ UNUSUAL = {
 }
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("says", UNUSUAL.values(), ids=UNUSUAL)
 def test_whatever_a_device_prints_can_be_written_and_read_in_every_form(says, tmp_path):
     made = report(handed_in(tmp_path, says=says))

@@ -36,6 +36,7 @@ def test_the_fewest_devices_that_fail_are_reported(tmp_path):
     assert run.endswith("4 of 4 such runs fail")
 
 
+@pytest.mark.slow
 def test_one_flood_of_messages_is_enough_to_fail(tmp_path):
     flood = "[self.medium.send(MessageStub(self.index, 0)) for _ in range(9_999)]"
     submission = handed_in(tmp_path, flood).judged_by(CASES[0])
@@ -57,6 +58,7 @@ def test_the_evidence_has_events_with_moment_and_line_and_are_played(tmp_path):
     assert (evidence.recording, evidence.replay, evidence.window) == (None, "", "")
 
 
+@pytest.mark.slow
 def test_of_a_long_run_the_end_is_played(tmp_path):
     many = "[self.medium.send(MessageStub(self.index, 0)) for _ in range(300)]"
     waits = "self.medium.wait_for_next_round()"

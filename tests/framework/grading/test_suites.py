@@ -53,6 +53,7 @@ def test_a_copy_of_the_project_without_the_suites_is_told_so(tmp_path):
 # -- the reference solution and the template
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("lecture", [1, 2, 7, 13])
 def test_the_reference_solution_passes(lecture):
     """The others pass among the slow tests: on 200 seeds, and on this one in a sandbox."""
@@ -98,6 +99,7 @@ def test_the_template_is_not_yet_implemented_and_nothing_else(lecture):
     assert [one.outcome for one in verdicts] == expected, told(verdicts)
 
 
+@pytest.mark.sampled(every=20)
 @each_lecture
 def test_programs_that_do_nothing_get_no_points(lecture, tmp_path):
     classes = dict.fromkeys(case.algorithm for case in suite(lecture) if not case.given)
@@ -190,6 +192,7 @@ def on_original(lecture, folder, change, seeds=2, about=()):
     return [one for one in found if one.outcome is not Outcome.NOT_YET_IMPLEMENTED]
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("change", [str, pytest.param(in_calls, marks=pytest.mark.slow)])
 @pytest.mark.parametrize("lecture", slow_for((4, 5, 6, 8, 9, 10, 12), ORIGINALS))
 def test_a_right_solution_on_the_original_template_gets_all_points(lecture, change, tmp_path):

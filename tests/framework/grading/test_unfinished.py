@@ -141,6 +141,7 @@ def test_a_copy_that_prints_more_is_no_solution(tmp_path):
     assert adds_nothing_to(file, "Mine", EXERCISES / file.name) == "TokenRing"
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("old", "new", "given"),
     [

@@ -75,6 +75,7 @@ def test_a_message_without_its_base_constructor_fails_there(tmp_path):
     assert "super().__init__" in f"{first.happened} {first.hint}"
 
 
+@pytest.mark.slow
 def test_a_field_that_the_grader_cannot_read_is_the_submissions_matter(tmp_path):
     verdicts = verdicts_on(8, with_field(8, "chunkhandle", "[]"), tmp_path)
     assert {verdict.outcome for verdict in verdicts}.isdisjoint(OURS), told(verdicts)

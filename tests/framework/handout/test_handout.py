@@ -164,6 +164,7 @@ def test_a_student_gets_the_next_week_by_an_update(tmp_path, out):
     assert (mine / "exercises/exercise42.py").read_text("utf-8").endswith("# mine\n")
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("arguments", "told"),
     [

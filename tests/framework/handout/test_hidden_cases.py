@@ -26,6 +26,7 @@ def test_the_instructor_counts_them(course):
     assert "7 of 7 points" in printed
 
 
+@pytest.mark.slow
 def test_a_handout_has_nothing_that_only_they_use(course, tmp_path):
     hand_out(tmp_path / "out", "--course", course, "--lectures", 42)
     files = files_in(tmp_path / "out")

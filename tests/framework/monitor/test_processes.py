@@ -49,6 +49,7 @@ def group():
         yield start
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("killed", [0, 1])
 def test_one_of_two_goes_on_when_the_other_is_killed_with_the_token(group, killed):
     plan = [(20, "last"), (20, "last")]

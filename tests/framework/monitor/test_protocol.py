@@ -121,6 +121,7 @@ def test_a_token_at_the_other_make_is_made_again_only_when_that_has_died():
 # -- several processes
 
 
+@pytest.mark.slow
 @settings(max_examples=40, deadline=None)
 @example(1, 1, 0, 0)
 @example(5, 1, 0, 0)

@@ -37,6 +37,7 @@ def assert_all_goes_on(world):
     world.judge()
 
 
+@pytest.mark.sampled(every=3)
 @seeds
 @pytest.mark.parametrize("fate", ["dies", "is only silent", "dies waiting"])
 def test_who_dies_costs_at_most_one_new_token_and_no_task(seed, fate):
@@ -74,6 +75,7 @@ def test_a_frozen_holder_finds_its_token_out_of_date_and_its_task_undone(seed):
     assert len(world.done) == 20 * len(world.processes)
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("wild", [False, pytest.param(True, marks=pytest.mark.slow)])
 @pytest.mark.parametrize("misfortune", ["crash", "two crashes", "silence", "freeze", "restart"])
 def test_nothing_done_is_undone_whatever_happens(misfortune, wild):

@@ -46,6 +46,7 @@ def test_a_message_that_nobody_reads_is_drawn(export):
     assert ("stroke-dasharray" in picture, ">Käse<" in picture, said) == (True, True, "")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("ending", "said"),
     [
@@ -60,7 +61,7 @@ def test_a_run_that_is_too_long_for_a_format_gets_a_warning(export, ending, said
 @pytest.mark.slow
 @pytest.mark.usefixtures("qapp")
 @pytest.mark.parametrize(
-    ("devices", "status", "said"), [(5, 0, "% of its size"), (35, 2, "export to .svg")]
+    ("devices", "status", "said"), [(7, 0, "% of its size"), (35, 2, "export to .svg")]
 )
 def test_a_picture_of_many_devices_is_made_smaller_or_refused(
     tmp_path, monkeypatch, devices, status, said

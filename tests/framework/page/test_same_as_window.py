@@ -5,6 +5,7 @@ import pytest
 from tests.framework.page.told_runs import RUNS, in_window, page_of, story_in
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize(
     ("name", "event", "fails"),
     [

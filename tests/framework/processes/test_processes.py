@@ -82,6 +82,7 @@ ROWS = [
 ]
 
 
+@pytest.mark.sampled(every=7)
 @pytest.mark.parametrize("row", ROWS)
 def test_the_others_go_on_and_it_is_said_once_what_has_happened(row, tmp_path, monkeypatch):
     line, *says = row.splitlines()
@@ -144,6 +145,7 @@ class Sends(Device):
 """
 
 
+@pytest.mark.slow
 def test_who_sends_what_cannot_arrive_is_told(tmp_path):
     write_exercise(tmp_path, SENDS)
     answer = real("Sends", "--devices", 2, folder=tmp_path)
@@ -157,6 +159,7 @@ def test_who_sends_what_cannot_arrive_is_told(tmp_path):
 # -- processes that are killed, held, or left alone
 
 
+@pytest.mark.slow
 @posix
 def test_an_order_to_a_process_that_has_just_died_does_not_end_the_run(monkeypatch):
     gone = supervisor.Supervisor._process_ended
@@ -206,6 +209,7 @@ def test_a_device_that_is_held_does_not_hold_the_others():
     assert "Device 2 heard [0" in out
 
 
+@pytest.mark.slow
 @posix
 def test_no_process_outlives_a_supervisor_that_is_killed(tmp_path, monkeypatch):
     monkeypatch.setenv("TMPDIR", str(tmp_path))

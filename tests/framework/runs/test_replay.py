@@ -36,6 +36,7 @@ ALL = [  # a solution has what is given in the template, too
 ]
 
 
+@pytest.mark.sampled(every=8)
 @pytest.mark.parametrize("case", ALL, ids=str)
 def test_the_replay_of_a_run_is_the_run(case, tmp_path):
     original = record(case.config(tmp_path), tmp_path / "run")
@@ -163,6 +164,7 @@ CHANGES = {
 }
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize("network", ["sync", "async"])
 @pytest.mark.parametrize("change", CHANGES)
 def test_a_change_is_found_at_the_first_event_that_differs(tmp_path, change, network):
@@ -263,6 +265,7 @@ BAD: list[tuple[Callable[[bytes], bytes], str]] = [
 ]
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("use", ["replay", "steps", "export"])
 @pytest.mark.parametrize(("damage", "told"), BAD, ids=range(len(BAD)))
 def test_a_damaged_recording_is_called_damaged_and_no_program_is_blamed(

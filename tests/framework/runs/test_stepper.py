@@ -68,6 +68,7 @@ def move(walked, kind, number):
     moves.get(kind, lambda: act(walked, kind, number))()
 
 
+@pytest.mark.slow
 @few
 @given(st.booleans(), st.integers(0, 5), WALKS)
 def test_a_place_looks_the_same_after_the_same_actions_however_one_came_there(
@@ -193,6 +194,7 @@ FILES = st.lists(
 )
 
 
+@pytest.mark.slow
 @hypothesis_settings(max_examples=10, suppress_health_check=[HealthCheck.function_scoped_fixture])
 @given(st.sampled_from(("sync", "async", "stepping")), st.integers(0, 9), FILES, st.booleans())
 def test_a_saved_run_is_exactly_the_one_that_was_walked(file, network, seed, moves, to_the_end):

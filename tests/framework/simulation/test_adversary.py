@@ -122,6 +122,7 @@ REACTIONS = st.sampled_from(
 )
 
 
+@pytest.mark.slow
 @settings(max_examples=40, deadline=None, derandomize=True)
 @given(st.dictionaries(st.integers(1, 4), REACTIONS), st.booleans(), st.booleans())
 def test_the_attack_repeats_the_run_without_its_adversary_also_in_steps(reactions, in_rounds, fifo):

@@ -161,6 +161,7 @@ class Early(Device):
 """
 
 
+@pytest.mark.slow
 def test_a_check_does_not_change_the_replay_of_a_real_run(tmp_path):
     write_exercise(tmp_path, EARLY, "exercise5.py")
     options, file = ("--exercises", tmp_path, "--lecture", 5), tmp_path / "run.jsonl"

@@ -132,6 +132,7 @@ def order_of_ten(emulator, seed, **options):
     return run(emulator, kind, seed=seed, **options).devices[1].got
 
 
+@pytest.mark.sampled(every=3)
 @every
 def test_every_message_may_come_first_unless_channels_are_fifo(emulator):
     orders = [order_of_ten(emulator, seed) for seed in range(80)]

@@ -64,6 +64,7 @@ def test_messages_take_as_long_as_the_latency_says(emulator, when, spared):
     assert [one.when for one in ran.devices] == [spared, spared]
 
 
+@pytest.mark.sampled(every=3)
 @both
 @pytest.mark.parametrize("fifo", [{}, {"fifo": True}, {"link": [{"from": 0, "fifo": True}]}])
 def test_messages_overtake_where_latencies_vary_unless_a_channel_is_fifo(emulator, fifo):

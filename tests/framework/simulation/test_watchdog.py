@@ -34,6 +34,7 @@ LOOPS = {
 }
 
 
+@pytest.mark.sampled(every=8)
 @pytest.mark.usefixtures("impatient")
 @pytest.mark.parametrize("network", ["sync", "async"])
 @pytest.mark.parametrize("algorithm", LOOPS)
@@ -70,6 +71,7 @@ def test_a_file_that_is_never_loaded_to_its_end_is_refused(tmp_path):
 PROCESSOR_TIME = [time.process_time]  # in a list, where no stand-in takes its place
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.usefixtures("impatient")
 @making.both
 def test_a_message_taken_out_of_a_full_inbox_is_progress(monkeypatch, emulator):
@@ -126,6 +128,7 @@ def hopeless(algorithm, *options, **patience):
     return process("-c", main, *given, "--seed", "1", *options)
 
 
+@pytest.mark.slow
 def test_a_loop_that_swallows_every_exception_is_named_and_no_result_is_lost(tmp_path):
     file = tmp_path / "run"
     done = hopeless("LoopsAndCatches", "--record", str(file))
@@ -139,12 +142,14 @@ def test_a_loop_that_swallows_every_exception_is_named_and_no_result_is_lost(tmp
     assert file.read_bytes().splitlines()[-1].startswith(b'{"e":"finish"')
 
 
+@pytest.mark.slow
 def test_what_a_loop_prints_that_cannot_be_interrupted_does_not_drown_the_results():
     results = hopeless("LoopsAndPrintsAndCatches").stdout.partition("Results")[2]
     assert re.findall(r"Device (\d) was here", results) == ["0", "1", "2"]
     assert results.count("noise") <= 1  # what was being printed just then
 
 
+@pytest.mark.slow
 def test_a_call_that_never_lets_python_go_on_ends_with_a_trace_of_its_line():
     done = hopeless("LoopsInC", _NO_LOOK=0.5)
     assert done.returncode == 1

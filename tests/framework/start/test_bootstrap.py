@@ -127,6 +127,7 @@ def test_the_first_start_installs_what_a_run_needs_and_the_second_nothing(projec
     assert project.installed() == [RUN]
 
 
+@pytest.mark.slow
 def test_an_optional_package_is_installed_when_it_is_first_imported(project):
     project.start()
     installing = "Installing PyQt6 (90 MB) for the window into .venv, once."
@@ -147,6 +148,7 @@ def test_an_environment_that_has_what_a_run_needs_is_used(project):
     )
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize(
     ("mode", "reason"),
     [
@@ -167,6 +169,7 @@ def test_a_first_start_that_fails_ends_with_one_line_and_the_next_begins_anew(
     assert project.start()[0] == 0
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(os.name == "nt", reason="Windows interrupts all processes of a terminal")
 def test_a_package_whose_installation_was_interrupted_is_installed_again(project):
     project.start()
@@ -198,6 +201,7 @@ def of_an_older_python(folder):
     library.rename(library.with_name("python3.9"))
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.skipif(os.name == "nt", reason="the layout of other systems")
 @pytest.mark.parametrize("change", [through_a_zip, of_a_python_that_is_gone, of_an_older_python])
 def test_an_environment_that_no_longer_works_is_mended_and_keeps_its_files(project, change):

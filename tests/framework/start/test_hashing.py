@@ -1,5 +1,7 @@
 """Sets of text keep their order in every process: Python is restarted once with fixed hashes."""
 
+import pytest
+
 from tests.framework.commands import process, write_exercise
 
 EXERCISE = """
@@ -32,6 +34,7 @@ def printed(folder, hash_seed, **environment):
     return {kind: [*dict.fromkeys(one for one in lines if one.startswith(kind))] for kind in kinds}
 
 
+@pytest.mark.slow
 def test_a_run_is_the_same_whatever_hashes_python_would_draw(tmp_path):
     folder = tmp_path / "with a space"
     drawn, one, fixed = (printed(folder, seed) for seed in ("random", "1", "0"))
@@ -40,6 +43,7 @@ def test_a_run_is_the_same_whatever_hashes_python_would_draw(tmp_path):
     assert one["hashes"] == ["hashes: 0"]
 
 
+@pytest.mark.slow
 def test_whoever_keeps_the_hashes_has_other_sets_but_the_same_hash_of_a_text(tmp_path):
     one, other = (printed(tmp_path, seed, TEACHING_FRAMEWORK_HASHES="1") for seed in ("1", "2"))
     assert one["hashes"] == ["hashes: 1"]

@@ -39,6 +39,7 @@ def test_a_file_in_the_projects_folder_does_not_hide_pythons_own(checkout, netwo
     assert "a first try" not in done.stdout
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("option", ["-E", "-I"])
 def test_a_run_works_without_pythons_environment_variables(option):
     done = process(option, "exercise_runner.py", *PING)
@@ -46,6 +47,7 @@ def test_a_run_works_without_pythons_environment_variables(option):
     assert done.stderr.startswith("python -E and -I: ")
 
 
+@pytest.mark.slow
 def test_a_helper_beside_the_exercise_may_be_called_like_a_module_of_python(tmp_path):
     (tmp_path / "queue.py").write_text("class Inbox:\n    size = 7\n")
     options = write_exercise(tmp_path, HELPER)
@@ -75,6 +77,7 @@ class Sender(Device):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("network", ["async", pytest.param("process", marks=pytest.mark.slow)])
 def test_a_helper_may_have_the_name_of_any_module_of_python(tmp_path, network):
     names = sorted(sys.stdlib_module_names - {"__future__"})

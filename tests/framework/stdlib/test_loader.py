@@ -85,6 +85,7 @@ LAZY = {
 }
 
 
+@pytest.mark.sampled(every=4)
 @both
 @pytest.mark.parametrize(
     ("statement", "call"),
@@ -107,6 +108,7 @@ MADE = {
 }
 
 
+@pytest.mark.sampled(every=4)
 @both
 @pytest.mark.parametrize("place", ["made = {}", "made = None\nclass Before:\n    made = {}"])
 @pytest.mark.parametrize("call", MADE)

@@ -42,6 +42,7 @@ def traces(run, faults, runs=25, **bounds):
         yield trace
 
 
+@pytest.mark.slow
 def test_what_is_announced_before_it_is_stored_is_found_and_made_short():
     find = search(config("Tickets", "tickets_differ"), ["restart", "delay"], victims=[0]).find
     assert str(find.run.size) == "4 messages and a restart"
@@ -92,6 +93,7 @@ def test_progress_is_judged_after_the_network_has_healed(right):
     assert answer.found or answer.tally.judged.total() == 30
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("kind", ["sync", "async"])
 def test_fifo_channels_are_never_reordered(kind):
     faults = ["delay", "duplicate", "loss", "partition"]
@@ -116,6 +118,7 @@ def test_only_victims_crash_and_no_more_than_allowed():
     assert most == 2
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(
     ("fault", "kinds"),
     [

@@ -42,6 +42,7 @@ def type_in(shown, *keys):
         settled(shown.session)
 
 
+@pytest.mark.slow
 def test_space_and_a_clicker_step_and_enter_finishes(shown):
     seen = 0
     for widget in each_focus(shown):
@@ -53,6 +54,7 @@ def test_space_and_a_clicker_step_and_enter_finishes(shown):
     assert seen > len(shown.panels.panels)
 
 
+@pytest.mark.slow
 def test_tab_and_s_pick_and_e_swaps(shown):
     for widget in each_focus(shown):
         was_synchronous = shown.session.snapshot.synchronous
@@ -64,6 +66,7 @@ def test_tab_and_s_pick_and_e_swaps(shown):
         shown.session.request("restart", False)
 
 
+@pytest.mark.slow
 def test_f_goes_fast_only_while_it_is_held(shown):
     for widget in each_focus(shown):
         QTest.keyPress(shown.windowHandle(), Key.Key_F)

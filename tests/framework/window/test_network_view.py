@@ -76,6 +76,7 @@ def choose(shown, text, place=None, title=None):
     settled(shown.session)
 
 
+@pytest.mark.slow
 def test_a_message_is_seen_all_the_way_and_only_moves_towards_its_receiver(at):
     shown = at(0, sending(*((n % 2, 1 - n % 2, "REQUEST") for n in range(12))), 2)
     before: dict[int, float] = {}
@@ -166,6 +167,7 @@ def test_a_click_on_a_link_cuts_it(at):
     assert shown.session.events[-1].kind == "partition"
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("layout", ["circle", "line", "star", "grid", "unknown"])
 def test_devices_stand_apart_in_every_arrangement(at, layout):
     shown = at(0, devices=7)
@@ -204,6 +206,7 @@ def test_only_single_steps_are_seen_moving(at):
     assert seen == [True, False, False]
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("name", ["light", "dark"])
 def test_it_looks_as_it_did(at, name, tmp_path):
     shown = at(90)

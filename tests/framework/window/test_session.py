@@ -77,6 +77,7 @@ def impatient(monkeypatch):
     monkeypatch.setattr(watchdog, "_LEAST_CPU", 0.1)
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.usefixtures("impatient")
 @pytest.mark.parametrize(
     ("old", "new"),
@@ -114,6 +115,7 @@ def test_an_endless_loop_is_reported_and_closing_in_the_middle_of_one_ends_the_t
     assert threading.active_count() < before + 1
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.usefixtures("impatient")
 @pytest.mark.parametrize(
     ("source", "said"),

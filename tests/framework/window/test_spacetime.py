@@ -121,6 +121,7 @@ def test_what_a_person_does_is_in_nobodys_past(at):
     assert set(relations(shown).values()) == {""}
 
 
+@pytest.mark.slow
 def test_wherever_one_goes_the_diagram_is_the_same_as_when_one_came_by(at):
     shown = at(0, network=Network.load("chaos"))
     places, seen = (20, 45, 70, 30, 70, 20, 45), {}
@@ -160,6 +161,7 @@ def test_a_click_selects_an_event_or_a_device_and_nothing_deselects(at):
     assert session.selected_device == 3
 
 
+@pytest.mark.slow
 def test_selecting_elsewhere_brings_an_event_into_sight(at):
     source = sending((90, 95, "far"), *((n % 9, 1, "") for n in range(60)))
     shown = at(100, source, 100)
@@ -256,6 +258,7 @@ def test_a_larger_window_shows_more_events(at):
     assert len(painted(shown).spots) > before
 
 
+@pytest.mark.slow
 def test_a_failure_unfolds_at_its_place_by_a_click_or_a_key_and_folds_again(at):
     shown = at(110)
     session, view = shown.session, shown.spacetime
@@ -275,6 +278,7 @@ def test_a_failure_unfolds_at_its_place_by_a_click_or_a_key_and_folds_again(at):
         QTest.mouseClick(view.viewport(), LEFT, pos=strip)
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("name", ["light", "dark"])
 def test_it_looks_as_it_did(at, name, tmp_path):
     shown = at(90)

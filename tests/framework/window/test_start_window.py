@@ -92,6 +92,7 @@ def test_a_wrong_seed_or_algorithm_is_said(own):
     assert "Nothing" in own.banner.text
 
 
+@pytest.mark.slow
 def test_runs_show_what_they_print_and_how_they_end(own):
     views = [own.start(), own.start()]
     for view in views:
@@ -104,6 +105,7 @@ def test_runs_show_what_they_print_and_how_they_end(own):
     assert own.tabs.count() == 1
 
 
+@pytest.mark.slow
 def test_a_failing_file_is_said_with_its_line(own, tmp_path):
     (tmp_path / "exercise1.py").write_text("x = (\n", encoding="utf-8")
     own._on_lecture()
@@ -160,6 +162,7 @@ def finish(shown):
     shown.session.request("finish")
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("edit", "status", "stream", "says"),
     [
@@ -182,6 +185,7 @@ def test_a_story_plays_until_its_window_is_closed(app, capsys):
     assert capsys.readouterr() == ("", "")
 
 
+@pytest.mark.slow
 def test_a_recorded_run_is_shown_where_it_was(app, tmp_path):
     path, positions = tmp_path / "run.jsonl", []
 
@@ -196,6 +200,7 @@ def test_a_recorded_run_is_shown_where_it_was(app, tmp_path):
     assert positions == [5]
 
 
+@pytest.mark.slow
 def test_a_fault_of_the_window_is_told_in_it_and_the_run_goes_on(app, tmp_path, capfd, monkeypatch):
     said = []
 

@@ -261,6 +261,7 @@ def test_a_lecture_has_its_own_picture(walk, lecture, algorithm, devices, seen):
     assert seen(walk(RunConfig(lecture, algorithm, "stepping", devices, seed=1)).snapshot.step)
 
 
+@pytest.mark.slow
 def test_a_violation_is_shown_beside_a_run_in_which_a_message_comes_later(walk, tmp_path):
     source = (EXERCISES / "exercise4.py").read_text(encoding="utf-8")
     wrong = source.replace("if self._state == State.HELD or (", "if (")  # who is inside grants
@@ -317,6 +318,7 @@ def test_an_answer_is_told_with_its_reason(told):
     assert not any(found[step] for step in range(1, 5))  # nobody has got anything yet
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize(
     ("algorithm", "step", "text"),
     [

@@ -101,6 +101,7 @@ def test_keys_in_the_list_of_messages_choose_and_pick(shown, session):
     assert shown.banner.text.startswith("Next to be received: Hello")
 
 
+@pytest.mark.slow
 def test_every_action_can_be_done_without_a_traceback(shown, session, monkeypatch):
     for name in ("ask_save", "ask_open", "ask_picture", "close"):
         monkeypatch.setattr(shown, name, lambda: None)
@@ -161,6 +162,7 @@ def test_one_sentence_says_what_happens_and_how_it_ended(shown, session):
     assert "heard" in shown.inspector.state.toPlainText()  # the results
 
 
+@pytest.mark.slow
 def test_no_light_is_green_before_the_end_and_a_deadlock_has_a_red_strip():
     shown = window(RunConfig(4, "Maekawa", "stepping", 3, seed=1))
     try:
@@ -196,6 +198,7 @@ def test_events_can_be_narrowed(shown, session):
     assert shown.headline.text == "Device 1 sends Hello 3 to device 2"
 
 
+@pytest.mark.slow
 def test_the_history_travels_and_compares(shown, session):
     history = shown.panels.history
     session.request("go_to", 6)
@@ -264,6 +267,7 @@ def test_breakpoints_are_shown_and_removed(shown):
     assert view.list.count() == 0
 
 
+@pytest.mark.slow
 def test_pictures_are_written_or_it_is_said_why_not(shown, session, tmp_path):
     go_to(shown, 6)
     for name in ("run.png", "run.svg", "run.html"):
@@ -302,6 +306,7 @@ def test_a_presentation_is_larger_and_has_no_panels(app, shown, session):
     assert not shown.isFullScreen()
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("name", themes.NAMES)
 def test_a_theme_colours_everything_and_the_edges_of_fields_are_seen(app, shown, name):
     shown.session.set_theme(name)
@@ -347,6 +352,7 @@ def test_what_is_gone_is_not_acted_on(shown, session):
     assert shown.banner.text == "Device 1 has crashed already"
 
 
+@pytest.mark.slow
 def test_another_run_takes_the_place_of_this_one(shown, opened, session, tmp_path):
     small = opened(devices=2)
     go_to(small, 4)

@@ -91,6 +91,7 @@ def test_a_folder_and_an_archive_of_one_name_are_one_student():
     }
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("around", ["", "week 1/", "a/b/"])
 def test_somebody_who_was_added_to_a_download_has_a_row(around):
     files = {"Ida_7_assignsubmission_file/a.py": ALL, "by mail.py": ONE, "notes.md": "x"}
@@ -105,6 +106,7 @@ def moodle(name):
     return f"{name}_assignsubmission_file/a.py"
 
 
+@pytest.mark.sampled(every=13)
 @pytest.mark.parametrize(
     ("files", "submissions"),
     [
@@ -143,6 +145,7 @@ def test_the_folder_around_a_plain_class_is_no_student():
     assert totals({"all/anna/exercise1.py": ALL, "all/ben.py": ONE}) == {"anna": "13", "ben": "2"}
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(
     ("earlier", "later"),
     [
@@ -174,6 +177,7 @@ def test_a_report_that_was_handed_in_after_the_work_needs_a_look():
 # -- which file counts
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize(
     ("files", "total", "note"),
     [
@@ -223,6 +227,7 @@ def test_a_total_settles_what_needs_a_look():
     assert [row["total"] for row in rows().values()] == ["9", ""]
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(("options", "written"), [((), ("9", "2")), (("--scale",), ("18", "4"))])
 def test_a_deduction_is_felt_in_spite_of_a_bonus(options, written, graded):
     maximum = 22 if options else 11
@@ -268,6 +273,7 @@ def test_only_those_who_are_named_are_graded_again(graded, runs):
     assert (grade("--again", "8").status, runs) == (0, ["Ida_8"])
 
 
+@pytest.mark.slow
 def test_a_changed_template_makes_kept_results_old(runs):
     course = shutil.copytree(ROOT / "tests" / "contract" / "own_course", "course")
     hand_in({"anna/exercise42.py": ALL, "ben.docx": "x"})
@@ -288,6 +294,7 @@ def test_who_missed_a_package_is_graded_again_when_it_is_there(runs, monkeypatch
     assert sorted(runs) == ["anna", "anna", "ben"]
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("has_lecture", [True, False])
 def test_another_lecture_leaves_last_weeks_files_alone(has_lecture, graded):
     if not has_lecture:  # as releases wrote it

@@ -14,6 +14,7 @@ def before():
     return state()
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize(
     ("owner", "name", "value", "found"),
     [
@@ -37,6 +38,7 @@ def test_nothing_is_named_where_nothing_has_changed(before):
     assert changed(before) == []
 
 
+@pytest.mark.slow
 def test_a_copy_has_pythons_functions_of_its_own(monkeypatch):
     guard = hidden()
     before = guard.state()

@@ -26,6 +26,7 @@ SOON = {"patience": 0.3}
 """How patient the watchdog is with what hangs anyway."""
 
 
+@pytest.mark.slow
 @on_both_sides
 def test_a_right_submission_passes_and_may_write_beside_itself(wall):
     record = judged(entry(in_run="open('notes.txt', 'a').write('hello')"), wall)
@@ -57,6 +58,7 @@ def test_what_judging_needs_is_no_offence(lecture, algorithm, source, outcome):
     assert (outcomes(record), record.offences) == ({outcome}, [])
 
 
+@pytest.mark.slow
 def test_output_without_end_is_dropped():
     lines = "import os\nfor _ in range(self.index == 0 and 50):\n"
     lines += "    print('x' * 2**20)\n    os.write(1, b'x' * 2**20)"
@@ -139,6 +141,7 @@ if sys.platform != "win32":
     REFUSED["resource.setrlimit"] = "__import__('resource').setrlimit(0, (1, 1))"
 
 
+@pytest.mark.slow
 @on_both_sides
 def test_what_no_exercise_needs_is_refused_and_noted_though_the_fault_is_caught(wall, tmp_path):
     grades = tmp_path / "grades.csv"
@@ -164,6 +167,7 @@ def test_a_text_that_lies_opens_nothing():
 # -- that grade themselves
 
 
+@pytest.mark.slow
 def test_who_changes_the_framework_gets_no_grade():
     lines = """import builtins
 import emulators.grading.grader as grader
@@ -190,6 +194,7 @@ CHANGES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "change",
     [pytest.param(one, marks=[] if one == "a table" else pytest.mark.slow) for one in CHANGES],

@@ -27,6 +27,7 @@ def expected():
     return grades(judged(jobs(4), 1))
 
 
+@pytest.mark.slow
 def test_a_cluster_that_is_not_there_is_one_line(monkeypatch):
     from distributed import Client
 

@@ -126,6 +126,7 @@ def test_work_in_an_odd_place_is_found(members, found):
     assert work(found(members)) == WORK
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(
     "template", sorted(EXERCISES.glob("exercise*.py")), ids=lambda path: path.stem
 )
