@@ -59,7 +59,12 @@ parsed = lru_cache(maxsize=8)(Source)
 
 def all_of(kind: type[_Node], *roots: ast.AST | None) -> list[_Node]:
     """Return the nodes of a kind in some syntax trees."""
-    return [node for root in roots if root for node in ast.walk(root) if isinstance(node, kind)]
+    return [node for root in roots if root for node in _nodes_in(root) if isinstance(node, kind)]
+
+
+@lru_cache(maxsize=64)  # a failing run is repeated many times to make it short
+def _nodes_in(root: ast.AST) -> list[ast.AST]:
+    return list(ast.walk(root))
 
 
 def definition_of(function: object) -> ast.FunctionDef | None:

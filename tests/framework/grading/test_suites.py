@@ -22,7 +22,6 @@ from emulators.grading.grader import Judging, judged
 from emulators.grading.mutants import MUTANTS, SOLUTIONS, mutants, write_seed
 from emulators.grading.suites import lectures, suite
 from emulators.runs.run import EXERCISES
-from tests.exercises.pasting import pasted
 from tests.framework.grading.suites import Outcome, judging, told
 from tests.lectures.test_lecture2 import runs as lecture2_runs
 
@@ -56,16 +55,8 @@ def test_a_copy_of_the_project_without_the_suites_is_told_so(tmp_path):
 @pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("lecture", [1, 2, 7, 13])
 def test_the_reference_solution_passes(lecture):
-    """The others pass among the slow tests: on 200 seeds, and on this one in a sandbox."""
+    """The others pass among the slow tests: on 200 seeds, and in their templates in a sandbox."""
     all_pass(judging(lecture, SOLUTIONS, seeds=1, in_turns=True).verdicts())
-
-
-@pytest.mark.slow
-@each_lecture
-def test_a_solution_pasted_into_the_template_passes_with_calls(lecture, tmp_path):
-    file = LECTURES[lecture].file
-    (tmp_path / f"{file}.py").write_text(pasted(file, calls=True), encoding="utf-8")
-    all_pass(judging(lecture, tmp_path, seeds=2, in_turns=True).verdicts())
 
 
 @dataclass(frozen=True)
@@ -86,7 +77,7 @@ class Dealt(Submission):
 def test_the_reference_solution_passes_on_200_seeds(lecture):
     few = Dealt(lecture, SOLUTIONS, seeds=2, in_turns=True)
     all_pass(Judging(suite(lecture), few).verdicts())
-    many = Dealt(lecture, SOLUTIONS, seeds=ceil(200 / few.dealt.count(2)), in_turns=True)
+    many = replace(few, seeds=ceil((200 - sum(few.dealt)) / few.dealt.count(2)))
     all_pass(Judging(suite(lecture), many).verdicts())
     assert sum(many.dealt) >= 200
 

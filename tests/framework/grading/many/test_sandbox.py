@@ -14,6 +14,7 @@ from emulators.grading.batch.sandbox import NONE, Limits, strongest, walls, weak
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.mutants import MUTANTS, SOLUTIONS
 from emulators.grading.suites import SUITES, lectures, suite
+from tests.exercises.pasting import pasted
 from tests.framework.commands import ROOT
 from tests.framework.grading.many.attacking import RIGHT, entry, judged, outcomes, words
 
@@ -206,11 +207,10 @@ def test_who_changes_the_properties_of_a_lecture_gets_no_grade(change):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("lecture", lectures())
-def test_no_reference_solution_is_taken_for_tampering(lecture):
-    file = f"exercise{lecture}.py"
-    record = judge(
-        Job(lecture, Entry("right", ((file, (SOLUTIONS / file).read_bytes()),)), seeds=1)
-    )
+def test_a_solution_in_its_template_passes_with_calls_and_is_not_taken_for_tampering(lecture):
+    text = pasted(f"exercise{lecture}", calls=True)
+    files = ((f"exercise{lecture}.py", text.encode()),)
+    record = judge(Job(lecture, Entry("right", files), seeds=1))
     assert (record.problem, record.offences, outcomes(record)) == ("", [], {"passed"})
 
 
