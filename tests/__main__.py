@@ -33,7 +33,7 @@ SETTINGS = [
 INTRODUCTION = """\
 This tests the framework, not your solutions. For your own work:
   python3 exercise_runner.py grade --lecture 1"""
-DURATION = "It takes about four minutes on two cores. All of it: python3 tests --all"
+DURATION = "It takes about two minutes on two cores. All of it: python3 tests --all"
 
 
 def main() -> int:

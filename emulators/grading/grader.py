@@ -133,7 +133,7 @@ class Judging:
         A class that fails the first and simplest case is not tried further.
         """
         trial = replace(self.submission, found=((published, kind),), seeds=2, in_turns=True)
-        trial = replace(trial, evidence=False, out=None)
+        trial = replace(trial, evidence=False, out=None, until_failure=True)
         cases = [case for case in self.cases.values() if case.algorithm == published]
         cases = [case for case in cases if case.points]
         lost: set[str] = set()

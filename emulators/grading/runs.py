@@ -71,7 +71,8 @@ class Runs:
     in the function `judged_apart` does not count: a judgement says more exactly what is wrong.
     The judgements in `always` are asked of every run, after the others. Runs with a `repair` have
     no evidence: no command plays them again. `adversary` makes the one of a run. Without
-    `pages` the evidence cannot be played in a page. `evidence_of` is that of `Submission`.
+    `pages` the evidence cannot be played in a page. `evidence_of` and `until_failure` are those of
+    `Submission`.
     """
 
     configs: list[RunConfig]
@@ -85,6 +86,7 @@ class Runs:
     adversary: Callable[[RunConfig], Adversary] | None = None
     pages: bool = True
     evidence_of: Callable[[GradedRun, str], Evidence] | None = None
+    until_failure: bool = False
 
     def __len__(self) -> int:
         return len(self.configs)
@@ -118,6 +120,8 @@ class Runs:
                 if run.violations:
                     failed += 1
                     shortest = run if shortest is None or run.length < shortest.length else shortest
+                    if self.until_failure:
+                        break
             if shortest is not None:
                 is_silent = silent and shortest.violations[0].property not in (FAILS, "effort")
                 why = _silence(shortest) if is_silent else None

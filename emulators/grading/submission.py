@@ -76,6 +76,8 @@ class Submission(FormerMethods):
     """Makes the evidence of a failed run and its context, in place of `evidence.evidence`."""
     sound_cases: Collection[str] | None = field(default=None, compare=False)
     """The cases that the reference solution passes, where that cannot be tried when it matters."""
+    until_failure: bool = False
+    """Whether the first run that fails ends a case, because only its outcome matters."""
 
     @property
     def is_original(self) -> bool:
@@ -248,6 +250,7 @@ class Submission(FormerMethods):
         runs = Runs(configs, self._recording(), self.case, self.evidence, judged_apart)
         attacker = None if adversary is None else lambda config: adversary()
         runs = replace(runs, pages=self.pages, evidence_of=self.evidence_of)
+        runs = replace(runs, until_failure=self.until_failure)
         return replace(runs, coverage=self.coverage, adversary=attacker)
 
     def stress(

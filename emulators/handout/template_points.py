@@ -46,7 +46,8 @@ def points_of(file: Path, lecture: int, cases: list[Case]) -> float:
     """Return the points of a file. One run of each case is enough to show that it has none."""
 
     def points(seeds: int | None) -> float:
-        judging = Judging(cases, Submission(lecture, file, seeds=seeds, evidence=False))
+        submission = Submission(lecture, file, seeds=seeds, evidence=False, until_failure=True)
+        judging = Judging(cases, submission)
         return sum(judging.verdict(case).points for case in cases if case.points)
 
     return points(1) and points(None)

@@ -58,6 +58,7 @@ def objects(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Any]:
         return objects(tmp_path_factory.mktemp("contract") / "run.jsonl")
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(("owner", "name"), ATTRIBUTES)
 def test_an_attribute_is_there(owner: str, name: str, objects: dict[str, Any]) -> None:
     with published(f"{owner}.{name}"):

@@ -125,6 +125,7 @@ def test_a_scenario_of_a_lecture_is_known_by_its_name():
     assert "Every message takes three rounds" in in_course("--network", "list").out
 
 
+@pytest.mark.slow
 def test_a_search_finds_the_mistake_of_a_wrong_solution(tmp_path):
     (tmp_path / "exercise42.py").write_text(WRONG)
     done = in_course("explore", *LARGEST, "--exercises", tmp_path, "--check", "all", "--json")
@@ -132,6 +133,7 @@ def test_a_search_finds_the_mistake_of_a_wrong_solution(tmp_path):
     assert "largest_known" in json.dumps(json.loads(done.out)["counterexample"])
 
 
+@pytest.mark.slow
 def test_the_command_below_a_search_shows_the_violation(tmp_path):
     (tmp_path / "exercise42.py").write_text(WRONG)
     asked = ("--exercises", tmp_path, "--check", "all", "--record", tmp_path / "run.jsonl")

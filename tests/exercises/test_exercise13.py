@@ -24,6 +24,7 @@ def violations(seed, kind="async", devices=6, **settings):
 # -- the template
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("kind", KINDS)
 def test_no_money_is_lost_between_the_nodes(kind):
     result = run(13, "Bank", kind, devices=8)

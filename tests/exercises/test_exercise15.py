@@ -209,6 +209,7 @@ def test_a_conflict_violates_the_property(capsys):
 # -- the game
 
 
+@pytest.mark.slow
 def test_the_whole_game_is_one_command(capsys):
     arguments = ["game", "--exercises", "tests/solutions", "--seeds", "1", "--set"]
     assert command_line.main([*arguments, "OPERATIONS_PER_CLIENT=4"]) == 0

@@ -126,6 +126,7 @@ def test_a_row_that_leads_back_to_the_receiver_makes_its_own_row_infinite():
     assert device.merge_tables(0, {7: (1, 7)}) == {0: (0, 1), 7: (0, 10)}
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("kind", KINDS)
 def test_with_a_negative_cost_the_tables_never_converge(kind):
     results = [

@@ -88,6 +88,7 @@ def test_the_older_request_of_ricart_and_agrawala_goes_first(kind, seed):
     assert entered == sorted(entered)
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize("devices", [2, 5])
 def test_suzuki_and_kasami_enter_with_0_or_n_messages(kind, devices):
@@ -180,6 +181,7 @@ def heard_inside(result):
     return heard
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize("algorithm", ["RicartAgrawala", "SuzukiKasami"])
 def test_a_device_that_works_in_a_thread_listens_meanwhile(algorithm, kind):

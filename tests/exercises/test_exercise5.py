@@ -37,6 +37,7 @@ PICTURES = Path(__file__).resolve().parents[2] / "docs/lectures/pictures"
 # --- the promises --------------------------------------------------------------------------------
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("algorithm", "order"),
     [

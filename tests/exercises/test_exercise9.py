@@ -86,6 +86,7 @@ def test_the_count_over_all_books_equals_an_independent_count(network, tmp_path)
 # -- what the given parts do
 
 
+@pytest.mark.slow
 def test_the_partition_of_a_word_is_the_same_in_every_process():
     program = (
         "from exercises.exercise9 import MapReduceWorker as W\n"

@@ -21,6 +21,7 @@ def shown(lecture, device):
     }
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize(
     ("lecture", "algorithm", "devices", "options", "index", "marks"),
     [
@@ -69,6 +70,7 @@ M_number_files M_files_to_process number_finished_reducers number_partitions res
 UNUSUAL = [None, -1, 2, True, "a", [], [None], ("a", 1), {1}, {0: ()}, {0: [[1], 2]}, {(): 1}]
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("lecture", [0, 1, 2, 4, 5, 6, 7, 8, 9])
 def test_a_student_may_keep_anything_in_the_attributes(lecture):
     draw, picture = random.Random(1), LECTURES[lecture].picture

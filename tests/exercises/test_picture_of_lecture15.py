@@ -58,6 +58,7 @@ def values_at(step):
 # -- the picture
 
 
+@pytest.mark.slow
 def test_the_score_falls_to_0_at_the_step_of_the_conflict(program):
     steps = story_of(program(*OWN_COPY)).steps
     conflict = steps[-1].failure.step

@@ -247,6 +247,7 @@ def test_a_file_that_cannot_be_right_is_told_why(tmp_path, source):
     assert (answer.status, FILES[source] in answer.err) == (2, True)
 
 
+@pytest.mark.slow
 def test_the_run_button_of_an_editor_runs_the_file():
     done = process("exercises/demo.py")
     assert (done.returncode, done.stderr) == (0, "")
@@ -254,12 +255,14 @@ def test_the_run_button_of_an_editor_runs_the_file():
     assert done.stdout.splitlines()[-1].startswith("Finished: termination holds")
 
 
+@pytest.mark.slow
 def test_the_framework_starts_also_as_a_module_of_the_exercises():
     done = process("exercises/emulators.py", "--list")
     assert (done.returncode, done.stderr) == (0, "")
     assert "exercise1.py: Gossip" in done.stdout
 
 
+@pytest.mark.slow
 def test_the_debugger_names_the_device_and_ends_the_run(tmp_path):
     source = RIGHT.replace("for other in", "breakpoint()\n        for other in")
     (tmp_path / "exercise1.py").write_text(source, encoding="utf-8")

@@ -58,6 +58,7 @@ def test_a_file_that_a_job_does_not_bring_is_the_courses_own_again():
     assert given.read_text() == "OWN = True"
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     "change",
     [

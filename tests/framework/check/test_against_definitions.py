@@ -53,6 +53,7 @@ def consensus_history(random):
     return [step for at, step in enumerate(steps) if at <= crashed.get(step[1], len(steps))]
 
 
+@pytest.mark.slow
 def test_consensus_is_about_devices_that_never_crash():
     def compared(seed):
         steps = consensus_history(Random(seed))
@@ -97,6 +98,7 @@ def multicast(contents, orders):
     ]
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("contents", ["abcd", "abab", "aabc"])
 def test_total_order_is_one_order_for_every_two_devices(contents):
     def compared(seed):

@@ -56,6 +56,7 @@ def test_all_means_what_the_algorithm_promises():
     assert [line.split()[0] for line in told] == names
 
 
+@pytest.mark.slow
 def test_a_violation_alone_gives_status_1_in_a_replay_too(tmp_path):
     file, check = tmp_path / "run.jsonl", ("--quiet", "--check", "message_budget=3")
     status, _, err = command(*RICART, *check, "--record", file)
@@ -66,6 +67,7 @@ def test_a_violation_alone_gives_status_1_in_a_replay_too(tmp_path):
         assert "message_budget is violated" in out
 
 
+@pytest.mark.slow
 def test_a_recording_is_the_same_with_and_without_properties(tmp_path):
     plain, judged = tmp_path / "plain", tmp_path / "judged"
     five = ("--lecture", 5, "--algorithm", "TOSEQMulticast", "--seed", 1, "--quiet")

@@ -189,6 +189,7 @@ def test_a_false_function_shows_what_it_has_read(ask):
     assert all_read.startswith("  in round 3: device 0 has role LEADER")
 
 
+@pytest.mark.slow
 def test_a_counterexample_has_a_page_a_schedule_and_a_recording_without_the_file(ask, tmp_path):
     kept = ("--record", "found.jsonl", "--html", "found.html", "--json")
     found = json.loads(ask("explore", "Wrong", "safety.py:one_leader", *kept).out)

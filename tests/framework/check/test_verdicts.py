@@ -173,6 +173,7 @@ MessageBudget(2): send 0 1 1; send 0 1 2; send 0 1 3*
 """Properties, histories with a star at each guilty event, and the reason."""
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("row", re.split(r"\n(?! )", HOLD.strip() + VIOLATED.rstrip()))
 def test_what_is_right_violates_nothing_and_what_is_wrong_is_told(row):
     line, *reason = row.splitlines()

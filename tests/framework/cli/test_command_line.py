@@ -165,6 +165,7 @@ def test_no_subcommand_means_run():
     assert command("run", *PING, "--json").status == command(*PING, "--json").status == 0
 
 
+@pytest.mark.slow
 def test_a_run_needs_no_console(tmp_path):
     file = tmp_path / "run.jsonl"
     typed = ["exercise_runner.py", *PING, "--record", str(file)]

@@ -154,6 +154,7 @@ def test_a_seed_is_drawn_and_printed_and_repeats_its_run(monkeypatch):
     assert untimed(command(*given, "--seed", seed).out) == untimed(first)
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("algorithm", "options", "limit"),
     [
@@ -267,6 +268,7 @@ def test_ctrl_c_prints_what_there_is_so_far_and_the_run_replays_to_there(
     assert (status, err, ALL_RECEIVED in out) == (0, "", True)
 
 
+@pytest.mark.slow
 @needs_signals
 def test_ctrl_c_prints_json_so_far(endless):
     assert json.loads(interrupted(*endless, "Ring", "--json")[0])["ended"] == "interrupted"
@@ -284,11 +286,13 @@ def test_ctrl_z_stops_the_run_and_its_watchdog(endless, monkeypatch):
 # -- the program as a whole
 
 
+@pytest.mark.slow
 def test_the_runner_is_a_program_whose_exit_status_counts():
     wrong = process("exercise_runner.py", *PING, "--devices", "1")
     assert (wrong.returncode, wrong.stdout) == (2, "")
 
 
+@pytest.mark.slow
 def test_characters_that_a_terminal_does_not_have_fail_no_device(endless):
     environment = {"PYTHONIOENCODING": "ascii"}
     done = process("exercise_runner.py", *endless, "Speaker", environment=environment)
@@ -296,6 +300,7 @@ def test_characters_that_a_terminal_does_not_have_fail_no_device(endless):
     assert done.stdout.count("\\u2192 \\ud800\n") == 3
 
 
+@pytest.mark.slow
 def test_a_reader_that_is_gone_makes_no_noise():
     with started(*PING, "--devices", "200") as runner:
         runner.stdout.close()

@@ -3,6 +3,8 @@
 import subprocess
 import sys
 
+import pytest
+
 from emulators.course.catalog import LECTURES
 from tests.framework.commands import ROOT, command, course_on_paper
 
@@ -36,6 +38,7 @@ def test_a_students_own_classes_are_listed_and_a_broken_file_hides_no_other(tmp_
     assert "Lecture 6: Consensus\n    no file exercise6.py\n" in out
 
 
+@pytest.mark.slow
 def test_listing_needs_no_installed_package_and_imports_no_kernel():
     code = "import sys; from emulators.cli.main import main; status = main(['--list']);"
     code += "sys.exit(status or 'emulators.simulation.simulation' in sys.modules)"

@@ -79,6 +79,7 @@ def test_what_was_done_is_counted_and_recorded_and_replayed(call, tmp_path):
     assert (status, results(again)) == (0, results(walked))
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("network", ["sync", "async", "stepping"])
 def test_a_recording_of_any_type_opens_in_steps_and_is_not_written_meanwhile(
     call, tmp_path, network

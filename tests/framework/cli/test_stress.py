@@ -140,6 +140,7 @@ def test_a_find_is_told_and_replays_steps_and_opens_as_a_page(words, folder, mon
     assert (folder / "run.html").is_file()
 
 
+@pytest.mark.slow
 def test_without_a_file_the_answer_says_how_to_get_the_recording(folder):
     answer = stress("Toggling --faults duplicate --budget 60")
     typed = answer.out.splitlines()[-2].split()
@@ -176,6 +177,7 @@ def test_an_endless_loop_is_a_find(monkeypatch):
     assert "endless loop" in last(answer)
 
 
+@pytest.mark.slow
 def test_a_replay_says_which_faults_of_an_adversary_are_not_to_be_survived():
     bully = ("--lecture", 7, "--algorithm", "Bully", "--exercises", ROOT / "tests" / "solutions")
     command(

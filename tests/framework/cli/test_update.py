@@ -174,6 +174,7 @@ def test_what_cannot_be_merged_stays_and_gets_the_new_version_beside_it(term, ow
     assert reason in said
 
 
+@pytest.mark.slow
 def test_changes_in_different_lines_all_arrive(term):
     draw, lines = random.Random(1), [f"line {number}\n" for number in range(40)]
     base = "".join(lines).encode()

@@ -70,6 +70,7 @@ def test_voting_sets_in_a_grid_grow_with_the_square_root(sizes, seeds):
     assert fit.fit(sizes, runs).growth == "square root"
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(
     ("cost", "growth"),
     [
@@ -84,6 +85,7 @@ def test_a_cost_without_noise_or_exact_formula_is_named_with_about(cost, growth)
     assert (found.growth, found.formula[:6]) == (growth, "about ")
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("cost", "verdict"),
     [
@@ -124,6 +126,7 @@ def test_measuring_as_far_as_advised_settles_a_doubt():
     assert noisy(LAWS["n log n"], sizes, seeds=10, seed=3).growth == "n log n"
 
 
+@pytest.mark.slow
 def test_a_random_walk_of_each_seed_is_not_taken_for_a_bend():
     for seed in range(5):
         draws = random.Random(seed)
@@ -149,6 +152,7 @@ def test_a_short_staircase_that_matches_a_formula_by_luck_is_not_named():
     assert clean(lambda n: round(math.log2(n)), [3, 6, 9, 12, 15]).doubt.startswith("cannot tell")
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("rounded", [round, math.floor, math.ceil])
 def test_a_law_that_is_rounded_to_whole_numbers_is_named(rounded):
     assert clean(lambda n: rounded(n * math.log2(n))).growth == "n log n"

@@ -9,6 +9,7 @@ from tests.framework.experiments.programs import PING, sweep, tree
 MUTEX = ("--lecture", 4, "--seeds", 2, "--max-rounds", 60)
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("measure", "value"),
     [
@@ -84,6 +85,7 @@ def test_messages_per_entry_are_those_of_the_textbook(kind):
     )
 
 
+@pytest.mark.slow
 def test_requests_that_pile_up_at_high_load_do_not_count():
     words = ("--lecture", 4, "--algorithm", "RicartAgrawala", "--devices", 16, "--load", "high")
     found = tree(*words, "--seeds", 4, "--measures", "messages_per_entry,messages/entries")

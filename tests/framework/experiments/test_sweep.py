@@ -16,6 +16,7 @@ def rows(*arguments):
     return tree(*SANDERS, *arguments)["rows"]
 
 
+@pytest.mark.slow
 def test_there_is_a_row_for_each_combination_with_published_figures_beside_ours():
     found = rows("--devices", "4,25", "--set", "P=0.2,0.3", "--seeds", 2)
     assert [(row["devices"], row["settings"]["P"], row["published"]) for row in found] == [
@@ -62,6 +63,7 @@ def test_failed_runs_and_what_is_not_implemented_are_told_once():
     assert all(line.startswith("Not implemented yet: ReliableSanders") for line in lines)
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("option", "typed", "values"),
     [

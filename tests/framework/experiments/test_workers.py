@@ -110,6 +110,7 @@ def test_again_measures_anew(interrupted):
     assert interrupted("", "--again")[1] == 8
 
 
+@pytest.mark.slow
 def test_a_sweep_leaves_nothing_behind(program, tmp_path):
     assert command("sweep", *program("Copies"), "--seeds", 1).status == 0
     assert [path.name for path in tmp_path.iterdir()] == ["known.py"]

@@ -427,6 +427,7 @@ def test_an_event_names_the_line_of_the_student_and_a_loss_has_none(tmp_path):
     assert [line.place is None for line in lines] == [False, True]
 
 
+@pytest.mark.slow
 def test_in_an_unknown_python_states_are_told_apart_by_their_history(tmp_path, monkeypatch):
     monkeypatch.setattr(stack, "version", lambda: (3, 99))
     monkeypatch.setattr(search, "MOST_HISTORIES", 200)

@@ -32,6 +32,7 @@ for _ in range(4):
 """
 
 
+@pytest.mark.slow
 def test_what_does_not_matter_is_left_out_and_the_events_of_a_device_stand_together(tmp_path):
     best = ask_about(tmp_path, FOUR_SENDERS, 4).counterexample
     devices = [line.text.split()[1] for line in best.lines]

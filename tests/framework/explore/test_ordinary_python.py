@@ -79,6 +79,7 @@ ARGUMENTS = [
 ]
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("arguments", ARGUMENTS)
 @pytest.mark.parametrize("timeouts", [False, True])
 def test_the_arguments_of_a_wait_hide_nothing(arguments, timeouts, tmp_path):

@@ -64,6 +64,7 @@ class RicartAgrawala(RicartAgrawala):
 """
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("more", ["", SHARED], ids=["right", "the search cannot tell"])
 def test_what_is_not_known_to_be_wrong_passes(more, tmp_path):
     source = (SOLUTIONS / "exercise4.py").read_text(encoding="utf-8")

@@ -79,6 +79,7 @@ def test_what_only_a_cut_run_does_wrong_costs_no_point(tmp_path):
     asked.satisfy(lambda run: "too few" if run.statistics.sent < 600 else None)
 
 
+@pytest.mark.slow
 def test_a_mistake_at_the_beginning_of_a_later_run_is_still_found(tmp_path):
     asked = submitted(tmp_path, FLOOD).runs(**TEN, max_messages=600)
     error = failed(asked, lambda run: "bad luck" if run.config.seed == 7 else None)
@@ -108,6 +109,7 @@ def test_a_run_that_has_failed_for_good_is_stopped_and_so_is_its_repetition(tmp_
     assert max(sent(done)) < 300
 
 
+@pytest.mark.slow
 def test_a_long_run_is_repeated_only_to_be_recorded(tmp_path, done):
     asked = submitted(tmp_path, FLOOD).runs(**TEN, max_messages=600)
     assert "(line 11)" in failed(asked, "termination").evidence.lines[-1]

@@ -17,6 +17,7 @@ ORIGINALS = Path(__file__).parent / "originals"
 WITH_ORIGINAL = [number for number in LECTURES if has_original(number)]
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("lecture", WITH_ORIGINAL)
 def test_our_template_and_our_solution_are_ours(lecture):
     files = LECTURES.template(lecture), SOLUTIONS / f"exercise{lecture}.py"

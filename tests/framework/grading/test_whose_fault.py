@@ -105,6 +105,7 @@ def test_so_it_is_in_a_class_and_in_a_handout_without_solutions(tmp_path):
     assert ("cannot read" in said, "suite error" in said) == (True, False)
 
 
+@pytest.mark.slow
 def test_a_written_task_that_does_nothing_is_not_called_unwritten(tmp_path):
     text = (SOLUTIONS / "exercise2.py").read_text("utf-8")
     text += "\nRipCommunication.merge_tables = lambda self, source, table: None\n"

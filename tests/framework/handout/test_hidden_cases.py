@@ -62,6 +62,7 @@ def test_a_suite_may_have_hidden_cases_only(course, tmp_path):
     assert "only your instructor can grade lecture 43: 1 case with 1 point is hidden" in printed
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("options", "body", "told"),
     [

@@ -77,7 +77,7 @@ def earned(files, lecture):
 
 def passed(file, lecture, cases, names, **runs):
     """Return which of the cases with some names a file passes."""
-    judging = Judging(cases, Submission(lecture, file, evidence=False, **runs))
+    judging = Judging(cases, Submission(lecture, file, evidence=False, until_failure=True, **runs))
     if not any(judging.submission.has(case.algorithm) for case in cases):
         return set()
     return {case.name for case in cases if case.name in names and judging.verdict(case).points}

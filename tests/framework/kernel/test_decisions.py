@@ -1,5 +1,6 @@
 """Sources of decisions: drawn from a seed, recorded, and read back."""
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -22,6 +23,7 @@ def answers(choices, questions):
     ]
 
 
+@pytest.mark.slow
 @given(st.integers(0, 2**32), QUESTIONS)
 def test_a_seed_decides_within_the_bounds_and_what_was_recorded_is_read_back(seed, questions):
     recording = Recording(Seeded(seed))

@@ -40,6 +40,7 @@ def sleeping(scheduler, *programs):
 PROGRAMS = st.lists(st.lists(st.integers(0, 5), max_size=6), min_size=1, max_size=5)
 
 
+@pytest.mark.slow
 @given(PROGRAMS)
 def test_tasks_go_on_in_the_order_of_time_and_of_asking_also_in_single_steps(programs):
     scheduler, asked = attached(), itertools.count()

@@ -63,6 +63,7 @@ def test_half_of_the_processes_goes_on_only_where_a_long_silence_means_death(pre
     world.judge()
 
 
+@pytest.mark.sampled(every=3)
 @seeds
 def test_a_frozen_holder_finds_its_token_out_of_date_and_its_task_undone(seed):
     world = began(3 + seed % 3, seed)

@@ -90,6 +90,7 @@ def test_a_person_may_act_on_what_a_partition_holds():
     stepper.close()
 
 
+@pytest.mark.slow
 def test_a_link_that_a_person_cuts_loses_messages_until_it_is_mended(monkeypatch, tmp_path):
     def lost(*typed):
         """Return which channels have lost a message after some commands."""

@@ -41,6 +41,7 @@ def test_a_shape_has_its_channels(shape, channels):
     assert neighbors("grid", 9)[4] == [1, 3, 5, 7]  # that in the middle
 
 
+@pytest.mark.slow
 @given(
     st.sampled_from(["line", "ring", "star", "tree", "tree:4", "grid", "random:0", "random:0.3"]),
     st.integers(2, 40),

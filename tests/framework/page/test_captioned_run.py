@@ -14,6 +14,7 @@ from tests.framework.commands import command, refusal
 WITH_A_PROGRAM = [number for number in LECTURES if LECTURES[number].file]
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("number", WITH_A_PROGRAM)
 def test_every_lecture_has_a_run_with_captions_and_a_question_but_no_solution(number):
     story = captioned_run(LECTURES[number])

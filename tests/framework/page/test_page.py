@@ -109,6 +109,7 @@ def test_shiviz_reads_each_event_with_its_clock(hostile):
     assert last == {"device0": 7, "device1": 8}
 
 
+@pytest.mark.slow
 def test_servers_that_have_nothing_more_to_do_are_not_stuck(tmp_path):
     rip = ("--exercises", ROOT / "tests/solutions", "--lecture", 2, "--algorithm")
     command(
@@ -202,6 +203,7 @@ def test_a_notebook_judges_a_class_of_an_exercise_file_by_its_promises(monkeypat
     assert notebook.properties == []
 
 
+@pytest.mark.slow
 def test_a_notebook_needs_to_import_no_more_than_an_emulator():
     code = """
 import sys

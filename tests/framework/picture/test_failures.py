@@ -130,6 +130,7 @@ def opened(config):
     return story, story.steps[story.start].failure
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("algorithm", "check", "sentence", "note"),
     [
@@ -162,6 +163,7 @@ def test_a_light_is_there_from_the_beginning_and_turns_red_at_the_failure(relay,
         assert set(seen[failure.step :]) == {(False, failure)}
 
 
+@pytest.mark.slow
 def test_a_focus_is_small_and_counts_all_that_it_leaves_out():
     story, failure = opened(replace(RUNS["violation"], devices=12))
     focus = failure.focus

@@ -56,6 +56,7 @@ def assert_tidy(seed, count, arrangement, size):
         ]
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(("count", "arrangement"), [(3, "row"), (10, "circle"), (25, "ring")])
 def test_no_texts_or_discs_overlap_and_none_leaves_the_frame(count, arrangement):
     assert_tidy(0, count, arrangement, HALLS[0])

@@ -138,6 +138,7 @@ def test_hosts_and_index_belong_together(tmp_path):
     assert "with --type zeromq" in refusal(*DEMO[:4], "--type", "process", "--hosts", file)
 
 
+@pytest.mark.slow
 def test_an_address_in_use_is_refused(tmp_path):
     file = hosts_file(tmp_path)
     port = int(re.search(r":(\d+)", file.read_text())[1])

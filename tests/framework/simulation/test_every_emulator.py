@@ -280,6 +280,7 @@ def test_a_device_that_swallows_every_exception_does_not_keep_the_run_alive(emul
 # -- the critical section
 
 
+@pytest.mark.sampled(every=3)
 @every
 def test_work_is_there_until_it_is_done_and_takes_one_to_four_rounds(emulator):
     class Kind(WorkerDevice):
@@ -348,6 +349,7 @@ USES = {
 }
 
 
+@pytest.mark.sampled(every=3)
 @every
 @pytest.mark.parametrize("use", USES.values(), ids=USES)
 def test_a_real_thread_from_outside_is_refused_and_changes_nothing(emulator, use):

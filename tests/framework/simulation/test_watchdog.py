@@ -157,6 +157,7 @@ def test_a_call_that_never_lets_python_go_on_ends_with_a_trace_of_its_line():
     assert re.search(rf'File ".*demo\.py", line {line} in go_wrong', done.stderr)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("impatient")
 def test_outside_a_command_line_the_process_goes_on():
     @making.device

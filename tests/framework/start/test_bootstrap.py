@@ -116,6 +116,7 @@ RUN = " ".join(
 )
 
 
+@pytest.mark.slow
 def test_the_first_start_installs_what_a_run_needs_and_the_second_nothing(project):
     code, out, err = project.start()
     assert (code, out) == (0, f"ran in {project.venv}\n")
@@ -243,6 +244,7 @@ def test_a_package_of_another_system_is_one_line(tmp_path):
     assert line.startswith("greenlet cannot be loaded (")
 
 
+@pytest.mark.slow
 def test_starts_at_the_same_time_install_once(project):
     both = [project.popen(), project.popen()]
     assert [process.communicate()[0] for process in both] == [f"ran in {project.venv}\n"] * 2

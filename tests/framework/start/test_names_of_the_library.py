@@ -56,6 +56,7 @@ def test_a_helper_beside_the_exercise_may_be_called_like_a_module_of_python(tmp_
     assert "\n7\n" in done.stdout
 
 
+@pytest.mark.slow
 def test_a_file_that_hides_a_module_of_python_is_named(tmp_path):
     (tmp_path / "heapq.py").write_text("print('a first try')")
     options = write_exercise(tmp_path, f"from heapq import heappush\n{HELPER}")

@@ -306,6 +306,7 @@ own = hash(Key())
     assert (module.same, module.own) == ([True] * 7, 7)
 
 
+@pytest.mark.sampled(every=2)
 @both
 @pytest.mark.parametrize("kind", ["Queue", "LifoQueue", "PriorityQueue", "SimpleQueue"])
 def test_a_queue_keeps_what_was_put_into_it_while_the_file_was_read(emulator, taken, kind):

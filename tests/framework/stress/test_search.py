@@ -55,6 +55,7 @@ def test_what_is_stored_first_is_not_broken():
     assert answer.tally.faults["restart"] > 20
 
 
+@pytest.mark.slow
 def test_a_run_of_threads_and_polling_loops_is_made_short():
     seldom_late = {"model": "sometimes", "delay": 0.5, "probability": 0.04, "otherwise": 0.01}
     network = Network.parse({"latency": seldom_late})
@@ -86,6 +87,7 @@ def test_a_find_has_fewer_devices_where_fewer_show_it():
     assert search(long, ["delay"], devices=range(2, 6), effort=20_000).find.run.size.devices == 2
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("right", [False, True])
 def test_progress_is_judged_after_the_network_has_healed(right):
     answer = search(config("Insisting", "all_know", right), ["loss", "partition"], 30)
@@ -134,6 +136,7 @@ def test_no_other_fault_happens_than_the_one_that_is_allowed(fault, kinds):
     assert {event.kind for trace in runs for event in trace.of(*faults)} == kinds
 
 
+@pytest.mark.slow
 def test_one_liar_of_four_changes_omits_and_repeats_its_messages():
     lies = set()
     for trace in traces(config("Trusting"), ["byzantine"]):

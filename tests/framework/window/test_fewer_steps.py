@@ -9,6 +9,7 @@ from tests.framework.window.walking import TALK, Heard, go_to, press, sending, s
 Key = Qt.Key
 
 
+@pytest.mark.slow
 def test_a_broadcast_is_one_step_while_the_switch_is_on(opened):
     shown = opened(sending((0, 1, "hi"), (0, 2, "hi")))
     press(shown, Key.Key_K, Key.Key_Space)

@@ -106,6 +106,7 @@ def test_hovering_tells_everything(at):
     assert shown.network.tip_at(QPointF(1, 1)) == ""
 
 
+@pytest.mark.slow
 def test_a_click_delivers_a_message_and_the_menus_offer_what_can_be_done(at):
     shown = at(4, sending(*((n, (n + 2) % 4, "Hello") for n in range(4))), 4)
     session = shown.session

@@ -86,6 +86,7 @@ def test_messages_are_arrows_with_their_fates(at):
     assert [view.device(picture.spots[row].y) for row in changed] == [0, 1, 2]
 
 
+@pytest.mark.slow
 def test_clocks_past_and_future_are_those_of_the_trace(at):
     shown = at(90)
     with prepared(replace(shown.session.config, type="sync"), quiet=True, trace=True) as run:
@@ -110,6 +111,7 @@ def test_clocks_past_and_future_are_those_of_the_trace(at):
             assert [name for name, holds in expected.items() if holds] == [relation]
 
 
+@pytest.mark.slow
 def test_what_a_person_does_is_in_nobodys_past(at):
     shown = at(3)
     for kind in ("pick", "drop"):
@@ -135,6 +137,7 @@ def test_wherever_one_goes_the_diagram_is_the_same_as_when_one_came_by(at):
     assert shown.spacetime.follow
 
 
+@pytest.mark.slow
 def test_all_arrows_in_sight_are_there(at):
     shown = at(115)
     view = shown.spacetime
@@ -148,6 +151,7 @@ def test_all_arrows_in_sight_are_there(at):
             assert arrow.message in found or arrow.start > last or end < first
 
 
+@pytest.mark.slow
 def test_a_click_selects_an_event_or_a_device_and_nothing_deselects(at):
     shown = at(60)
     session, view = shown.session, shown.spacetime
@@ -205,6 +209,7 @@ def test_zooming_out_shows_everything_and_too_many_arrows_as_densities(at):
     assert not painted(shown).is_dense
 
 
+@pytest.mark.slow
 def test_dragging_pans_and_who_looks_elsewhere_is_left_alone(at):
     shown = at(80)
     view = shown.spacetime
@@ -219,6 +224,7 @@ def test_dragging_pans_and_who_looks_elsewhere_is_left_alone(at):
     assert bar.value() == bar.maximum()
 
 
+@pytest.mark.slow
 def test_a_double_click_goes_to_the_event(at):
     shown = at(80)
     row = next(row for row in painted(shown).spots if shown.session.events[row].kind == "receive")
@@ -243,6 +249,7 @@ def test_hovering_and_clocks_tell_more_of_an_event(at):
         view.show_clocks("physical")
 
 
+@pytest.mark.slow
 def test_clocks_cover_neither_each_other_nor_what_messages_say(at):
     shown = at(100)
     shown.spacetime.show_clocks("vector")
@@ -251,6 +258,7 @@ def test_clocks_cover_neither_each_other_nor_what_messages_say(at):
     assert not any(box.overlaps(other) for box, other in itertools.combinations(boxes, 2))
 
 
+@pytest.mark.slow
 def test_a_larger_window_shows_more_events(at):
     shown = at(100)
     before = len(painted(shown).spots)

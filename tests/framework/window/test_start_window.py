@@ -121,6 +121,7 @@ def test_a_failing_file_is_said_with_its_line(own, tmp_path):
     assert "Traceback" not in view.output.toPlainText()
 
 
+@pytest.mark.slow
 def test_a_run_can_be_stopped(own, tmp_path):
     source = TALK.replace("range(5)", "range(10**9)")
     (tmp_path / "exercise1.py").write_text(source, encoding="utf-8")
@@ -261,6 +262,7 @@ def test_the_settings_of_the_first_release_are_taken_over_and_newer_ones_stay(
     assert (settings().value("theme"), settings().value("lecture")) == ("dark", "6")
 
 
+@pytest.mark.slow
 def test_an_own_course_has_its_lectures_and_starts_them(app):
     with using_course(Path(__file__).parents[2] / "contract" / "own_course"):
         start = StartWindow()

@@ -46,6 +46,7 @@ def test_every_action_has_keys_of_its_own_and_shows_them(shown):
         assert action in shown.menus[entry.menu].actions(), entry.id
 
 
+@pytest.mark.slow
 def test_the_published_keys(shown, session):
     press(shown, Key.Key_Space, Key.Key_Space)
     assert session.snapshot.position == 2
@@ -116,6 +117,7 @@ def test_every_action_can_be_done_without_a_traceback(shown, session, monkeypatc
     monkeypatch.undo()
 
 
+@pytest.mark.slow
 def test_the_views_share_the_selection(shown, session):
     go_to(shown, 6)
     for _ in range(12):
@@ -239,6 +241,7 @@ def test_the_timeline_travels(shown, session):
     assert shown.footer.label.text() == "step 4 of 9"
 
 
+@pytest.mark.slow
 def test_what_goes_wrong_is_said_in_the_window_until_it_is_over(shown, opened):
     shown.session.request("act", "drop", 99)
     settled(shown.session)
@@ -286,6 +289,7 @@ def test_pictures_are_written_or_it_is_said_why_not(shown, session, tmp_path):
         assert name in shown.banner.text
 
 
+@pytest.mark.slow
 def test_a_presentation_is_larger_and_has_no_panels(app, shown, session):
     def sizes():
         app.processEvents()
@@ -335,6 +339,7 @@ def test_every_field_says_what_it_is(shown):
         assert button.toolTip(), button.text()
 
 
+@pytest.mark.slow
 def test_what_is_gone_is_not_acted_on(shown, session):
     go_to(shown, 3)
     press(shown, Key.Key_Tab, Key.Key_Delete)

@@ -129,6 +129,7 @@ def test_the_names_in_a_download_tell_who_has_handed_in(files, submissions):
     assert sorted(totals(dict.fromkeys(files, ALL))) == submissions.split()
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(("folder", "total"), [("Abgaben/Team 12", "13"), ("Exercise 1", "0")])
 def test_only_a_team_shares_its_files(folder, total):
     files = {f"{folder}/Holm_Ida_ih_1/a.py": ALL, f"{folder}/Berg_Jo_jb_2/": ""}
@@ -207,6 +208,7 @@ def graded(runs):
     runs.clear()
 
 
+@pytest.mark.slow
 def test_weights_and_decisions_need_no_run(graded, runs):
     decide('[weights]\neverybody_knows_everything = 4.5\n[students.7]\nadd = -1\nreason = "late"')
     assert (grade().status, runs) == (0, [])
@@ -239,6 +241,7 @@ def test_a_deduction_is_felt_in_spite_of_a_bonus(options, written, graded):
     assert tuple(line.split(",")[2] for line in filled) == written
 
 
+@pytest.mark.slow
 def test_decisions_that_another_gradebook_would_miss_are_named(graded):
     decide("[weights]\nfifty_devices = 0")
     assert "--decisions grades.toml" in grade("--gradebook", "week1.csv").err
@@ -269,6 +272,7 @@ def test_the_decisions_of_another_lecture_are_refused(graded):
 # -- nothing is stale or lost
 
 
+@pytest.mark.slow
 def test_only_those_who_are_named_are_graded_again(graded, runs):
     assert (grade("--again", "8").status, runs) == (0, ["Ida_8"])
 
@@ -284,6 +288,7 @@ def test_a_changed_template_makes_kept_results_old(runs):
     assert runs == ["anna", "anna"]
 
 
+@pytest.mark.slow
 def test_who_missed_a_package_is_graded_again_when_it_is_there(runs, monkeypatch, tmp_path):
     monkeypatch.setattr("sysconfig.get_path", lambda name: str(tmp_path / "packages"))
     hand_in({"anna.py": f"import plots\n{ALL}", "ben.py": ALL})
@@ -307,6 +312,7 @@ def test_another_lecture_leaves_last_weeks_files_alone(has_lecture, graded):
     assert {file: file.read_bytes() for file in before} == before
 
 
+@pytest.mark.slow
 def test_a_gradebook_that_was_edited_is_kept(graded):
     assert "kept as" not in grade().out
     edited = Path("grades.csv").read_bytes().replace(b",", b";")
@@ -315,6 +321,7 @@ def test_a_gradebook_that_was_edited_is_kept(graded):
     assert Path("grades-before1.csv").read_bytes() == edited
 
 
+@pytest.mark.slow
 def test_a_gradebook_with_other_students_is_kept(graded):
     assert totals({"late/exercise1.py": ALL}) == {"late": "13"}
     assert list(rows("grades-before1.csv")) == ["Ida_7", "Ida_8"]
@@ -326,6 +333,7 @@ def test_another_file_in_the_place_of_the_gradebook_is_kept():
     assert Path("grades-before1.csv").read_text() == "Student,Midterm\nIda,88\n"
 
 
+@pytest.mark.slow
 def test_a_worksheet_with_only_the_columns_that_moodle_needs_is_filled(graded):
     head = "Identifier,Grade,Last modified (grade)"
     Path("sheet.csv").write_text(f"{head}\nParticipant 7,,-\nParticipant 8,,-\n")

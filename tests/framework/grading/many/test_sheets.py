@@ -255,6 +255,7 @@ def test_what_cannot_be_told_is_asked(fill, sheet, options, question):
 TEXTS = st.text("ab ,;\t\"'\r\n=é", max_size=6)
 
 
+@pytest.mark.slow
 @settings(max_examples=40, deadline=None)
 @given(
     encoding=st.sampled_from(["utf-8", "utf-8-sig", "utf-16", "utf-16-be", "cp1252"]),
