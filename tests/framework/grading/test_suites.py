@@ -77,9 +77,10 @@ class Dealt(Submission):
 def test_the_reference_solution_passes_on_200_seeds(lecture):
     few = Dealt(lecture, SOLUTIONS, seeds=2, in_turns=True)
     all_pass(Judging(suite(lecture), few).verdicts())
-    many = replace(few, seeds=ceil((200 - sum(few.dealt)) / few.dealt.count(2)))
-    all_pass(Judging(suite(lecture), many).verdicts())
-    assert sum(many.dealt) >= 200
+    if (missing := 200 - sum(few.dealt)) > 0:
+        more = replace(few, seeds=ceil(missing / few.dealt.count(2)))
+        all_pass(Judging(suite(lecture), more).verdicts())
+    assert sum(few.dealt) >= 200
 
 
 @pytest.mark.parametrize("lecture", slow_for((4,)))
