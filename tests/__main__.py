@@ -23,6 +23,7 @@ import pytest
 from tests.untouched import changed
 
 WORKERS = ["-n", str(os.cpu_count() or 1), "--dist", "worksteal"]
+PLUGINS = ["-p", "tests.sampling", "-p", "tests.collector"]
 # Settings that only this suite has, with plugins that nobody else needs.
 SETTINGS = [
     "testpaths=tests/contract tests/exercises tests/framework",
@@ -42,7 +43,7 @@ def main() -> int:
     given = sys.argv[1:]
     chosen = [argument for argument in given if argument != "--all"]
     print(INTRODUCTION, *([] if given else [DURATION]), sep="\n", flush=True)
-    options = [*WORKERS, "-p", "tests.sampling", *(f"-o{one}" for one in SETTINGS)]
+    options = [*WORKERS, *PLUGINS, *(f"-o{setting}" for setting in SETTINGS)]
     options += ["-m", "" if "--all" in given else "not slow"]
     status = int(pytest.main([*options, *chosen]))
     if not given:

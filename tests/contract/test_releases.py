@@ -41,6 +41,20 @@ def named(start: str) -> list[tuple[str, str]]:
     return [(commit, name) for commit in COMMITS for name in FILES[commit] if start in name]
 
 
+def changed_suites() -> list[tuple[str, str]]:
+    """Return each suite once that differs from today's, or whose solution does."""
+    found = {}
+    for commit, name in named("tests/lectures/test_lecture"):
+        pair = name, name.replace("lectures/test_lecture", "solutions/exercise")
+        then = tuple(FILES[commit][file] for file in pair)
+        if then != tuple((ROOT / file).read_bytes() for file in pair):
+            found[then] = commit, name
+    return sorted(found.values())
+
+
+EXAMPLES = {FILES[commit][name]: (commit, name) for commit, name in named("docs/examples/")}
+
+
 @pytest.fixture(scope="session")
 def unpacked(tmp_path_factory: pytest.TempPathFactory) -> Path:
     folder = tmp_path_factory.mktemp("releases")
@@ -117,7 +131,7 @@ def test_a_recording_that_holds_a_fault_of_its_release_replays_whole(commit, fai
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("commit", "name"), named("docs/examples/"))
+@pytest.mark.parametrize(("commit", "name"), EXAMPLES.values())
 def test_an_example_runs(commit, name, unpacked):
     done = subprocess.run(
         [sys.executable, unpacked / commit / name],
@@ -130,7 +144,7 @@ def test_an_example_runs(commit, name, unpacked):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("commit", "name"), named("tests/lectures/test_lecture"))
+@pytest.mark.parametrize(("commit", "name"), changed_suites())
 def test_a_suite_passes_the_solution_of_its_release(commit, name, unpacked, tmp_path):
     from emulators.grading import Submission
     from emulators.grading.grader import Judging

@@ -1,6 +1,5 @@
 """What holds for every test: the same examples on every machine, and none that a slow one fails."""
 
-import gc
 import itertools
 import signal
 from types import SimpleNamespace
@@ -26,9 +25,3 @@ def counted_time(monkeypatch):
     clock = SimpleNamespace(monotonic=lambda: next(looks) / 5000)
     for name in ("budget", "default_search", "explorer", "process_automaton", "search_strategies"):
         monkeypatch.setattr(f"emulators.explore.{name}.time", clock)
-
-
-def pytest_collection_finish():
-    """Spare the collector the tests themselves: it would go through all of them after many runs."""
-    gc.collect()
-    gc.freeze()

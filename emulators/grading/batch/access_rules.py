@@ -55,6 +55,8 @@ _FORBIDDEN = (
     *SILENT,
 )
 """Beginnings of the events that no exercise needs."""
+_FREQUENT = frozenset({"builtins.id", "object.__getattr__", "sys._getframe"})
+"""Events without a rule that the framework raises all the time."""
 _THREAD, _TIMER = Thread.run.__code__, Timer.run.__code__
 _IMPORTER = "<frozen importlib._bootstrap"
 _SHOWING_SOURCE = linecache.updatecache.__code__.co_filename
@@ -147,8 +149,7 @@ class Confinement:
                 self.offences.append(problem)
 
     def _hook(self, event: str, arguments: tuple[Any, ...]) -> None:
-        judge = self._rule(event)
-        if judge is None:
+        if event in _FREQUENT or (judge := self._rule(event)) is None:
             return
         stack = [frame.f_code for frame in _frames(sys._getframe(1))]
         library = [*takewhile(lambda code: not self._is_theirs(code), stack)]

@@ -48,7 +48,7 @@ from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS, PACKAGE
 from emulators.usage_error import UsageError
 
 _START = (
-    f"import sys; sys.path += sys.argv[1:-1]; {CHILD} "
+    f"import gc, sys; gc.disable(); sys.path += sys.argv[1:-1]; {CHILD} "
     "from emulators.grading.batch.worker import main; sys.exit(main())"
 )
 _KILLS = frozenset({-9, 137, -15, 143, -1, 129, -2, 130})

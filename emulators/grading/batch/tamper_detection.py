@@ -32,6 +32,7 @@ _ADDED_BY_PYTHON = frozenset(
     | {"__slotnames__", "__warningregistry__"}
 )
 _CALLED = (FunctionType, type, property, classmethod, staticmethod, BuiltinFunctionType)
+_GONE = (LookupError, AttributeError, ValueError)
 _modules = sys.modules
 
 Place = tuple[str, Callable[[Any], Any], Any, Any]
@@ -74,7 +75,14 @@ def _belongs_to(value: Any, module: str) -> bool:
 
 def changed(before: list[Place]) -> list[str]:
     """Return the names of functions and data that are no longer the same."""
-    return sorted({name for name, read, key, value in before if _now(read, key) is not value})
+    names = set()
+    for name, read, key, value in before:  # tens of thousands, after each case
+        try:
+            if read(key) is not value:
+                names.add(name)
+        except _GONE:
+            names.add(name)
+    return sorted(names)
 
 
 def restorer() -> Callable[[], bool]:
@@ -112,13 +120,6 @@ def restorer() -> Callable[[], bool]:
     return restore
 
 
-def _now(read: Callable[[Any], Any], key: Any) -> Any:
-    try:
-        return read(key)
-    except (LookupError, AttributeError, ValueError):
-        return _modules  # which is at no place
-
-
 def _parts(name: str, value: Any, module: str) -> Iterator[Place]:
     """Return the functions and data inside a value of a module."""
     judges = module.startswith(_JUDGES)
@@ -145,8 +146,11 @@ def _of_function(name: str, function: FunctionType) -> Iterator[Place]:
     for key in ("__code__", "__defaults__", "__kwdefaults__"):
         yield name, function.__getattribute__, key, getattr(function, key)
     for cell in function.__closure__ or ():
-        if (content := _now(cell.__getattribute__, "cell_contents")) is not _modules:
-            yield name, cell.__getattribute__, "cell_contents", content
+        try:
+            content = cell.cell_contents
+        except ValueError:  # it is empty
+            continue
+        yield name, cell.__getattribute__, "cell_contents", content
     yield from _items(name, vars(function))
 
 

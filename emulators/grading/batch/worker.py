@@ -76,6 +76,7 @@ def main() -> int:
     guard = integrity.hidden()
     before = guard.state()
     restore = guard.restorer()
+    gc.freeze()  # nothing of the framework is garbage
 
     done: list[str] = []
 

@@ -50,9 +50,13 @@ def programs_in(contents: Contents, template: Template) -> Iterator[Program]:
             contents.obstacles.append(f"{path} {error}")
             continue
         for program in found:
-            is_whole = template.devices_in(program.text) and sources.parsed(program.source)
-            if not is_blank(program.source) and (is_python(path) or is_whole):
+            if not is_blank(program.source) and (is_python(path) or _is_whole(program, template)):
                 yield program
+
+
+def _is_whole(program: Program, template: Template) -> bool:
+    """Return whether a text is Python without a syntax error, and has a device class."""
+    return bool(template.devices_in(program.text) and sources.parsed(program.source))
 
 
 def _texts(contents: Contents) -> list[PurePosixPath]:

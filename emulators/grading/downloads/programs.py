@@ -63,14 +63,19 @@ class Program:
                 names.update(re.findall(r"^\w+", module.strip(" .").removeprefix("exercises.")))
         return frozenset(names)
 
-    @cached_property
+    @property
     def shape(self) -> str | bytes:
         """A value that is equal for files which differ in nothing but comments and layout."""
-        tree = sources.parsed(self.source)
-        try:
-            return self.source if tree is None else fingerprint(tree)
-        except RecursionError:
-            return self.source
+        return _shape(self.source)
+
+
+@lru_cache(maxsize=64)  # a whole class hands in the same given files
+def _shape(source: bytes) -> str | bytes:
+    tree = sources.parsed(source)
+    try:
+        return source if tree is None else fingerprint(tree)
+    except RecursionError:
+        return source
 
 
 @dataclass(frozen=True)

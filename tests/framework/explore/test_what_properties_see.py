@@ -8,7 +8,6 @@ from dataclasses import replace
 
 import pytest
 
-from emulators.check.property import Property
 from emulators.explore.explorer import explore
 from emulators.explore.fault_model import Faults, fault_model_of
 from emulators.kernel.scheduler import Scheduler
@@ -36,7 +35,7 @@ class Chronicle(Property):
             return
         got = [(device.index, repr(getattr(device, "got", None))) for device in self.devices]
         self._told.append((event.kind, event.device, *got))
-        note(tuple(self._told))
+        note((type(self).__name__, *self._told))
 
 class Changes(Chronicle):
     on_change = Chronicle.tell
@@ -64,8 +63,8 @@ def noted(action):
     return set(_histories)
 
 
-def compared(folder, source, name, devices=2, faults=NONE, kind="async", most=200):
-    """Assert that a chronicle is told the same histories by a search and by all runs."""
+def compared(folder, source, names=KINDS, devices=2, faults=NONE, kind="async", most=200):
+    """Assert that each chronicle is told the same histories by its own search and by all runs."""
     text = CHRONICLES.format(module=__name__)
     (folder / "chronicles.py").write_text(text, encoding="utf-8")
     chronicles = {"__name__": "chronicles"}
@@ -74,8 +73,8 @@ def compared(folder, source, name, devices=2, faults=NONE, kind="async", most=20
     model = fault_model_of(None, faults, devices, 1)
 
     def run(choices):
-        judge: Property = chronicles[name]()
-        options = {"quiet": True, "reports": False, "properties": [judge]}
+        judges = [chronicles[name]() for name in names]
+        options = {"quiet": True, "reports": False, "properties": judges}
         if kind == "sync":
             SyncEmulator(devices, device, scheduler=Scheduler(choices), **options).run()
         else:
@@ -86,11 +85,12 @@ def compared(folder, source, name, devices=2, faults=NONE, kind="async", most=20
     def search():
         config = RunConfig(0, "Program", kind, devices, 1, folder)
         timeouts = kind == "async" and ("listen for a time" in source or "timer'" in source)
-        checks = (f"{folder / 'chronicles.py'}:{name}",)
-        explore(config, checks=checks, strategy="bfs", faults=faults, timeouts=timeouts)
+        for name in names:
+            checks = (f"{folder / 'chronicles.py'}:{name}",)
+            explore(config, checks=checks, strategy="bfs", faults=faults, timeouts=timeouts)
 
     in_runs = noted(lambda: list(schedules(run, most)))
-    assert noted(search) == in_runs, (source, name, faults)
+    assert noted(search) == in_runs, (source, faults)
 
 
 @pytest.mark.sampled(every=6)
@@ -107,32 +107,29 @@ def compared(folder, source, name, devices=2, faults=NONE, kind="async", most=20
     ids=str,
 )
 def test_a_small_program_shows_the_same_histories(name, faults, seed, tmp_path):
-    compared(tmp_path, program(seed, 2, 3), name, faults=faults)
+    compared(tmp_path, program(seed, 2, 3), [name], faults=faults)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", KINDS)
 @pytest.mark.parametrize(
     "faults", [NONE, Faults(losses=1), Faults(duplicates=1), Faults(crashes=1)], ids=str
 )
-def test_many_programs_show_the_same_histories(name, faults, tmp_path):
+def test_many_programs_show_the_same_histories(faults, tmp_path):
     sources = [program(seed, 2, 3) for seed in range(12)]
-    assert sum(is_compared(tmp_path, source, name, faults=faults) for source in sources) >= 4
+    assert sum(is_compared(tmp_path, source, faults=faults) for source in sources) >= 4
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", KINDS)
-def test_so_they_do_in_rounds(name, tmp_path):
+def test_so_they_do_in_rounds(tmp_path):
     sources = [program(seed, 3, 4) for seed in range(40)]
-    assert sum(is_compared(tmp_path, source, name, 3, kind="sync") for source in sources) >= 20
+    assert sum(is_compared(tmp_path, source, devices=3, kind="sync") for source in sources) >= 20
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", KINDS)
-def test_so_they_do_with_threads_and_timers(name, tmp_path):
+def test_so_they_do_with_threads_and_timers(tmp_path):
     dice, steps = random.Random(1), (*STEPS, *("thread", "timer", "join", "locked") * 3)
     plans = ([dice.choices(steps, k=3), dice.choices(steps, k=1)] for _ in range(20))
-    assert sum(is_compared(tmp_path, planned(plan, WEAVER), name) for plan in plans) >= 8
+    assert sum(is_compared(tmp_path, planned(plan, WEAVER)) for plan in plans) >= 8
 
 
 SERVER = """

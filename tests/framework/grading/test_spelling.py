@@ -6,12 +6,15 @@ import re
 import pytest
 
 from emulators.course.catalog import LECTURES
+from emulators.grading.batch.isolated_process import Job, judge
+from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.mutants import mutants
 from emulators.grading.suites import lectures, suite
 from tests.exercises.pasting import pasted
 from tests.framework.commands import ROOT
+from tests.framework.grading.many.attacking import outcomes, words
 from tests.framework.grading.respelling import respelled
-from tests.framework.grading.suites import judging, told
+from tests.framework.grading.suites import told
 
 each_lecture = pytest.mark.parametrize("lecture", lectures())
 
@@ -22,12 +25,14 @@ def drawn_mutants(lecture, number=3):
 
 @pytest.mark.slow
 @each_lecture
-def test_a_solution_keeps_all_points_however_it_is_spelled(lecture, tmp_path):
-    file = LECTURES[lecture].file
-    (tmp_path / f"{file}.py").write_text(respelled(pasted(file), lecture, lecture), "utf-8")
-    verdicts = judging(lecture, tmp_path, seeds=2, in_turns=True).verdicts()
-    wrong = [verdict for verdict in verdicts if str(verdict.outcome) != "passed"]
-    assert wrong == [], told(wrong)
+def test_a_solution_keeps_all_points_however_it_is_spelled(lecture):
+    """It is pasted into its template, calls `self.index()`, and is not taken for tampering."""
+    name = LECTURES[lecture].file
+    text = respelled(pasted(name, calls=True), lecture, lecture)
+    record = judge(Job(lecture, Entry("right", ((f"{name}.py", text.encode()),)), seeds=1))
+    assert (record.problem, record.offences, outcomes(record)) == ("", [], {"passed"}), words(
+        record
+    )
 
 
 @pytest.mark.slow

@@ -22,6 +22,7 @@ from emulators.grading.grader import Judging, judged
 from emulators.grading.mutants import MUTANTS, SOLUTIONS, mutants, write_seed
 from emulators.grading.suites import lectures, suite
 from emulators.runs.run import EXERCISES
+from ex9data.unpack import ensure_books
 from tests.framework.grading.suites import Outcome, judging, told
 from tests.lectures.test_lecture2 import runs as lecture2_runs
 
@@ -219,7 +220,20 @@ def test_miners_of_the_first_template_need_not_take_transactions(tmp_path):
     assert sum(verdict.points for verdict in (*others, last)) == 7
 
 
+@pytest.fixture
+def short_books(tmp_path, monkeypatch):
+    """The first lines of each book, where the original template looks for the books."""
+    books = tmp_path / "ex9data" / "books"
+    books.mkdir(parents=True)
+    books.with_name("results").mkdir()
+    for book in ensure_books().glob("*.txt"):
+        (books / book.name).write_bytes(book.read_bytes()[:3000].rpartition(b"\n")[0])
+    monkeypatch.setattr("ex9data.files.PROJECT", tmp_path)
+    monkeypatch.chdir(tmp_path)
+
+
 @pytest.mark.slow
+@pytest.mark.usefixtures("short_books")
 @pytest.mark.parametrize(("lecture", "variant"), VARIANTS)
 def test_a_variant_loses_the_points_of_its_mistake_only(lecture, variant, tmp_path):
     old, new = (one if isinstance(one, list) else [one] for one in (variant["old"], variant["new"]))

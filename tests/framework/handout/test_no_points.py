@@ -38,6 +38,8 @@ GIVEN_ELSEWHERE = {
 }
 """Templates with an algorithm that does the task of another lecture, and a case that shows it:
 Bully is the bonus task of lecture 7, and replicas that answer at once do the first task of 15."""
+NOT_FOR_EVER = b"CONTENTS = 0 ", b"CONTENTS = 5 "
+"""The applications of lecture 5 would send until each case of each lecture stops them."""
 
 
 def programs(files):
@@ -60,7 +62,7 @@ def with_devices(sources, folder):
     """Write some programs into a folder; return name and file of those that define devices."""
     files = [(name, folder / f"program{number}.py") for number, (name, _) in enumerate(sources)]
     for (_, file), (_, source) in zip(files, sources, strict=True):
-        file.write_bytes(source)
+        file.write_bytes(source.replace(*NOT_FOR_EVER))
     return [(name, file) for name, file in files if defines_devices(file)]
 
 

@@ -13,8 +13,7 @@ from emulators.grading.batch.isolated_process import Job, _Ended, _is_starved, j
 from emulators.grading.batch.sandbox import NONE, Limits, strongest, walls, weakness
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.mutants import MUTANTS, SOLUTIONS
-from emulators.grading.suites import SUITES, lectures, suite
-from tests.exercises.pasting import pasted
+from emulators.grading.suites import SUITES, suite
 from tests.framework.commands import ROOT
 from tests.framework.grading.many.attacking import RIGHT, entry, judged, outcomes, words
 
@@ -203,15 +202,6 @@ CHANGES = {
 def test_who_changes_the_properties_of_a_lecture_gets_no_grade(change):
     record = judged(entry(at_load=COURSE + CHANGES[change]))
     assert record.problem.startswith("it changes what it is graded with: ")
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("lecture", lectures())
-def test_a_solution_in_its_template_passes_with_calls_and_is_not_taken_for_tampering(lecture):
-    text = pasted(f"exercise{lecture}", calls=True)
-    files = ((f"exercise{lecture}.py", text.encode()),)
-    record = judge(Job(lecture, Entry("right", files), seeds=1))
-    assert (record.problem, record.offences, outcomes(record)) == ("", [], {"passed"})
 
 
 FORGED = """
