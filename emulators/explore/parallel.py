@@ -34,10 +34,10 @@ from emulators.explore.transition_cache import (
     Value,
     pack,
 )
-from emulators.start.bootstrap import CHILD
+from emulators.start.bootstrap import calling_main
 
 _HOME = Path(__file__).resolve().parents[2]
-_START = f"{CHILD} from emulators.explore.parallel import main; main()"
+_START = calling_main("emulators.explore.parallel")
 
 EXPAND, EXCHANGE, ACCEPT, PARENT = range(4)
 CHUNK = 20_000

@@ -299,6 +299,8 @@ def _is_sound(case: Case, submission: Submission) -> bool:
 
     A handout has no solutions. Its suites were tried before they were handed out.
     """
+    if submission.until_failure:  # whose fault it is changes no points
+        return True
     if submission.sound_cases is not None:
         return case.name in submission.sound_cases
     course, lecture = current_course(), submission.lecture

@@ -77,7 +77,7 @@ class Submission(FormerMethods):
     sound_cases: Collection[str] | None = field(default=None, compare=False)
     """The cases that the reference solution passes, where that cannot be tried when it matters."""
     until_failure: bool = False
-    """Whether the first run that fails ends a case, because only its outcome matters."""
+    """Whether the first run that fails ends a case, because only its points matter."""
 
     @property
     def is_original(self) -> bool:

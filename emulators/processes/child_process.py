@@ -24,7 +24,7 @@ from typing import IO, Any, BinaryIO
 import msgspec
 
 from emulators.errors import Failure
-from emulators.start.bootstrap import CHILD
+from emulators.start.bootstrap import calling_main
 from emulators.start.file_locations import IN_BROWSER
 from emulators.stdlib.loader import PROJECT
 
@@ -381,7 +381,7 @@ def start(module: str) -> subprocess.Popen[bytes]:
     environment = {**os.environ, "PYTHONHASHSEED": "0", "PYTHONIOENCODING": "utf-8"}
     with without_ctrl_c():
         return subprocess.Popen(
-            [sys.executable, "-c", f"{CHILD} from {module} import main; main()", str(PROJECT)],
+            [sys.executable, "-c", calling_main(module), str(PROJECT)],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             env=environment,

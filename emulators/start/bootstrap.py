@@ -108,6 +108,12 @@ CHILD = (
 """Begins the code of `python -c CODE FOLDER`, for a process of the framework."""
 
 
+def calling_main(module: str) -> str:
+    """Return such code that calls `main` of a module. Nothing that it imports is ever garbage."""
+    loading = f"import gc; gc.disable(); {CHILD} from {module} import main; gc.freeze()"
+    return f"{loading}; gc.enable(); sys.exit(main())"
+
+
 def library_first() -> None:
     """Reorder `sys.path` so that files of the project do not hide Python's own modules.
 

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from functools import lru_cache
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.check.property import Missing, is_a, required, required_field
 from emulators.course.earlier_templates import ORIGINAL
-from emulators.trace.events import Event
+from emulators.trace.events import Event, Trace
 from lectures.lecture12_aodv import original
 
 if TYPE_CHECKING:
@@ -29,23 +30,29 @@ class Hop(NamedTuple):
 
 def hops(run: GradedRun, kind: str, of: str) -> list[Hop]:
     """Return the events of a kind with messages of a class. Raises `Missing`."""
-    events = [event for event in run.trace.of(kind) if is_a(event.subject, of)]
+    events = _events(run.trace, kind, of)
     if not events:
         next(run.messages(kind, of), None)  # it says so if there is no such class
     if of == "DataMessage":
         return [Hop(event, None, required_field(event.subject, "last")) for event in events]
     try:
-        return _read(events, "first", "last")
+        return _read(run.trace, kind, of, "first", "last")
     except Missing:
         if run.config.template == ORIGINAL and (names := original.field_names(run, events, of)):
-            return _read(events, **names)
+            return _read(run.trace, kind, of, **names)
         raise
 
 
-def _read(events: list[Event], first: str, last: str) -> list[Hop]:
+@lru_cache(maxsize=6)  # the judgements of one run ask again and again
+def _events(trace: Trace, kind: str, of: str) -> list[Event]:
+    return [event for event in trace.of(kind) if is_a(event.subject, of)]
+
+
+@lru_cache(maxsize=4)
+def _read(trace: Trace, kind: str, of: str, first: str, last: str) -> list[Hop]:
     return [
         Hop(event, required_field(event.subject, first), required_field(event.subject, last))
-        for event in events
+        for event in _events(trace, kind, of)
     ]
 
 

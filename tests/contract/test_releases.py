@@ -154,13 +154,13 @@ def test_a_suite_passes_the_solution_of_its_release(commit, name, unpacked, tmp_
     lecture = int(Path(name).stem.removeprefix("test_lecture"))
     with published(f"{name} of {commit}"):
         cases = suite(lecture, folder / "lectures")
-        one_seed, all_seeds = (
-            Judging(cases, Submission(lecture, folder / "solutions", seeds=seeds, out=tmp_path))
-            for seeds in (1, None)
+        few_seeds, all_seeds = (
+            Judging(cases, Submission(lecture, folder / "solutions", out=tmp_path, **runs))
+            for runs in ({"seeds": 2, "in_turns": True}, {})
         )
         verdicts = [
             all_seeds.verdict(verdict.case) if "nothing to judge" in verdict.happened else verdict
-            for verdict in one_seed.verdicts()
+            for verdict in few_seeds.verdicts()
         ]
         assert verdicts
         assert [(one.case.name, one.happened) for one in verdicts if one.happened] == []

@@ -30,6 +30,7 @@ from typing import Any
 from emulators.course.catalog import LECTURES, Course, current_course
 from emulators.course.mistakes import mistake_in_course
 from emulators.errors import describe, legible
+from emulators.grading.batch import worker
 from emulators.grading.batch.record import Record
 from emulators.grading.batch.sandbox import (
     Limits,
@@ -40,17 +41,13 @@ from emulators.grading.batch.sandbox import (
 )
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.batch.versions import version_that_counts
-from emulators.grading.batch.worker import STUCK
 from emulators.grading.verdict import Outcome
 from emulators.processes.cluster import Purpose, on_cluster
-from emulators.start.bootstrap import CHILD
+from emulators.start.bootstrap import calling_main
 from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS, PACKAGE
 from emulators.usage_error import UsageError
 
-_START = (
-    f"import gc, sys; gc.disable(); sys.path += sys.argv[1:-1]; {CHILD} "
-    "from emulators.grading.batch.worker import main; sys.exit(main())"
-)
+_START = f"import sys; sys.path += sys.argv[1:-1]; {calling_main(worker.__name__)}"
 _KILLS = frozenset({-9, 137, -15, 143, -1, 129, -2, 130})
 """How a process ends that somebody else has ended."""
 _KILLED = "unshare: sigprocmask"
@@ -77,9 +74,9 @@ Watch = Callable[[int, str], None]
 class Job:
     """Order to grade one submission, with all its files, so that another machine can do it.
 
-    `names`, `rests_on` and `sound_cases` are as in a `Submission`, `full` as in a `Judging`.
-    `course` is the folder of the course, if that is not the framework's; the other machine must
-    have it there.
+    `names`, `rests_on`, `sound_cases` and `in_turns` are as in a `Submission`, `full` as in a
+    `Judging`. `course` is the folder of the course, if that is not the framework's; the other
+    machine must have it there.
     """
 
     lecture: int
@@ -94,6 +91,7 @@ class Job:
     full: bool = False
     watch: Watch | None = None
     sound_cases: tuple[str, ...] = ()
+    in_turns: bool = False
 
 
 def judge(job: Job) -> Record:
@@ -205,6 +203,7 @@ def _run(job: Job, course: Course, own: Path, wall: str, secret: str) -> _Ended:
         "scratch": str(own / "work"),
         "out": str(own / "recordings"),
         "seeds": job.seeds,
+        "in_turns": job.in_turns,
         "names": job.names,
         "rests_on": job.rests_on,
         "full": job.full,
@@ -379,7 +378,7 @@ class _Ended:
         if lines[0].startswith("Timeout"):
             place = next((one for one in lines if "submission" in one), "")
             return f"a call does not come back and cannot be interrupted: {place.strip()}"
-        if lines[-1].startswith(STUCK):
+        if lines[-1].startswith(worker.STUCK):
             return lines[-1]
         return f"its process ended with status {self.status}: {lines[-1][:300]}".rstrip(": ")
 

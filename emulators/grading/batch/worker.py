@@ -52,6 +52,7 @@ STUCK = "an endless loop that cannot be interrupted, at "
 
 def main() -> int:
     """Read a job from standard input, grade the submission, and write the verdicts."""
+    gc.disable()  # but for the threads of the cases
     job = json.loads(sys.stdin.readline())
     answer = _private_output()
     secret = job.pop("secret")
@@ -63,8 +64,8 @@ def main() -> int:
 
     folder = Path(job["folder"])
     cases = suite(job["lecture"])
-    options = {"seeds": job["seeds"], "out": Path(job["out"]), "rests_on": job["rests_on"]}
-    submission = Submission(job["lecture"], folder, sound_cases=job["sound_cases"], **options)
+    options = {name: job[name] for name in ("seeds", "in_turns", "rests_on", "sound_cases")}
+    submission = Submission(job["lecture"], folder, out=Path(job["out"]), **options)
     submission = submission.named(dict(job["names"]))
     _load_all()
     confinement = Confinement(folder, Path(job["scratch"]))

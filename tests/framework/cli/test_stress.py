@@ -325,7 +325,7 @@ def test_the_runs_within_a_budget_are_those_of_their_number(workers):
 
 @pytest.mark.slow
 def test_a_worker_that_is_killed_changes_nothing(workers, monkeypatch):
-    monkeypatch.setattr(child_process, "CHILD", "import os; os._exit(9);")
+    monkeypatch.setattr("emulators.start.bootstrap.CHILD", "import os; os._exit(9);")
     words = "StableBallot --faults loss --runs 50"
     assert stress(words, "--jobs", 2) == stress(words)
     assert [worker.returncode for worker in workers] == [9]

@@ -5,7 +5,7 @@ import os
 
 import pytest
 
-from emulators.processes import child_process
+from emulators.start import bootstrap
 from tests.framework.commands import ROOT, command, process
 
 NOISY = ("--devices", "3:5", "--seeds", 4, "--measures", "messages,last,hops", "--json")
@@ -46,7 +46,7 @@ def test_a_run_that_ends_its_process_stops_nothing(program):
 @pytest.mark.slow
 def test_a_fault_of_ours_in_a_worker_is_said_without_a_traceback(monkeypatch):
     broken = "import emulators.experiments.meters as meters; meters.seconds = None;"
-    monkeypatch.setattr(child_process, "CHILD", child_process.CHILD + broken)
+    monkeypatch.setattr(bootstrap, "CHILD", bootstrap.CHILD + broken)
     words = ("--lecture", 4, "--algorithm", "TokenRing", "--measures", "waiting_time")
     status, out, err = command("sweep", *words, "--jobs", 1)
     assert (status, out) == (1, "")

@@ -29,7 +29,8 @@ def test_a_solution_keeps_all_points_however_it_is_spelled(lecture):
     """It is pasted into its template, calls `self.index()`, and is not taken for tampering."""
     name = LECTURES[lecture].file
     text = respelled(pasted(name, calls=True), lecture, lecture)
-    record = judge(Job(lecture, Entry("right", ((f"{name}.py", text.encode()),)), seeds=1))
+    entry = Entry("right", ((f"{name}.py", text.encode()),))
+    record = judge(Job(lecture, entry, seeds=2, in_turns=True))
     assert (record.problem, record.offences, outcomes(record)) == ("", [], {"passed"}), words(
         record
     )

@@ -156,6 +156,7 @@ def test_a_right_solution_of_a_stranger_passes(file, names):
 WORKER = os.environ.get("PYTEST_XDIST_WORKER", "")
 ORIGINALS = (1, 2, 4, 5, 6, 7, 8, 9, 10, 11, 12)
 SEEDS = {4: 2, 9: 2, 10: 2, 12: 2}  # whose suites take long; 6 for others
+LAST_BLOCK = "if {} <= len(ingoing.chain)"  # of lecture 10; most mistakes show in a short chain
 VARIANTS = [
     pytest.param(lecture, variant, id=f"{lecture}-{name}")
     for lecture in ORIGINALS
@@ -242,7 +243,7 @@ def test_a_variant_loses_the_points_of_its_mistake_only(lecture, variant, tmp_pa
         for before, after in zip(old, new, strict=True):
             assert text.count(before) == 1
             text = text.replace(before, after)
-        return text
+        return text.replace(LAST_BLOCK.format(20), LAST_BLOCK.format(variant.get("blocks", 10)))
 
     seeds = variant.get("seeds", SEEDS.get(lecture, 6))
     found = on_original(lecture, tmp_path, mistaken, seeds, variant.get("about", variant["fails"]))

@@ -71,7 +71,6 @@ def test_a_lecture_alone_has_all_that_it_imports_and_nothing_of_another(lecture,
 
 
 @slow
-@slow
 def test_a_handout_knows_a_file_on_the_original_template(out):
     hand_out(out, "--lectures", 7)
     originals = ROOT / "tests" / "framework" / "grading" / "originals"

@@ -7,6 +7,7 @@ is graded for each lecture in which the grader takes one of them for a task.
 import re
 import shutil
 import textwrap
+from functools import reduce
 
 import pytest
 
@@ -38,8 +39,11 @@ GIVEN_ELSEWHERE = {
 }
 """Templates with an algorithm that does the task of another lecture, and a case that shows it:
 Bully is the bonus task of lecture 7, and replicas that answer at once do the first task of 15."""
-NOT_FOR_EVER = b"CONTENTS = 0 ", b"CONTENTS = 5 "
-"""The applications of lecture 5 would send until each case of each lecture stops them."""
+SMALLER = {
+    b"CONTENTS = 0 ": b"CONTENTS = 5 ",
+    b'BOOKS_FOLDER = "ex9data/books"': b'BOOKS_FOLDER = "tests/lectures/books"',
+}
+"""Constants of lectures 5 and 9: they would send for ever, and count all books, for each case."""
 
 
 def programs(files):
@@ -62,7 +66,9 @@ def with_devices(sources, folder):
     """Write some programs into a folder; return name and file of those that define devices."""
     files = [(name, folder / f"program{number}.py") for number, (name, _) in enumerate(sources)]
     for (_, file), (_, source) in zip(files, sources, strict=True):
-        file.write_bytes(source.replace(*NOT_FOR_EVER))
+        file.write_bytes(
+            reduce(lambda text, change: text.replace(*change), SMALLER.items(), source)
+        )
     return [(name, file) for name, file in files if defines_devices(file)]
 
 

@@ -30,7 +30,7 @@ class Student:
         self.folder = home / "course"
         self.folder.mkdir()
         self.bin = home / "environment" / ("Scripts" if os.name == "nt" else "bin")
-        venv.create(home / "environment", with_pip=True)
+        venv.create(home / "environment")
         self.site = Path(
             self.run("python", "-c", "import site; print(*site.getsitepackages()[-1:])")
         )
@@ -61,7 +61,7 @@ def student(tmp_path_factory):
     subprocess.run(build, cwd=ROOT, check=True, capture_output=True)
     made = Student(home)
     (wheel,) = (home / "wheels").iterdir()
-    made.run("python", "-m", "pip", "install", "--no-index", "--no-deps", wheel)
+    made.run("python", "-m", "pip", "install", "--no-index", "--no-deps", "--no-compile", wheel)
     made.run("exercise-runner", "new")
     return made
 

@@ -64,7 +64,7 @@ def test_pip_upgrades_the_last_release_and_its_folder_follows(tmp_path):
     unpack("791e26b", tmp_path / "release")
     for project, words in ((tmp_path / "release", ["new"]), (ROOT, ["new", "--update"])):
         python("-m", "hatchling", "build", "-t", "wheel", "-d", wheels, at=project)
-        student.run(*pip, "teaching-distributed-systems")
+        student.run(*pip, "--no-compile", "teaching-distributed-systems")
         said = student.run("exercise-runner", *words)
     assert f" now has version {__version__}\n" in said
     assert "replaced  docs/lectures/01.md\n" in said

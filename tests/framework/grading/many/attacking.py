@@ -24,7 +24,7 @@ def entry(name="somebody", at_load="", in_run="", source=None):
 def judged(made, wall="", cpu=60, wall_seconds=120, patience=1.0):
     limits = Limits(cpu=cpu, wall=wall_seconds, patience=patience)
     few = (("Gossip", "Gossip"), ("RingGossip", "RingGossip"))
-    return judge(Job(1, made, seeds=1, limits=limits, wall=wall, names=few))
+    return judge(Job(1, made, seeds=1, in_turns=True, limits=limits, wall=wall, names=few))
 
 
 def outcomes(record):

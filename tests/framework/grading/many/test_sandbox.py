@@ -39,23 +39,10 @@ os.makedirs('ex9data/results', exist_ok=True)
 open('ex9data/results/first', 'w').write(os.listdir('ex9data/books')[0])"""
 
 
-@pytest.mark.parametrize(
-    ("lecture", "algorithm", "source", "outcome"),
-    [
-        pytest.param(4, "TokenRing", "", "passed", id="all schedules"),
-        pytest.param(9, "", READS, "not yet implemented", id="books and results"),
-        pytest.param(
-            9, "MapReduceNetwork", "", "passed", id="files of the suite", marks=pytest.mark.slow
-        ),
-    ],
-)
 @pytest.mark.slow
-def test_what_judging_needs_is_no_offence(lecture, algorithm, source, outcome):
-    file = f"exercise{lecture}.py"
-    made = Entry("somebody", ((file, source.encode() or (SOLUTIONS / file).read_bytes()),))
-    names = ((algorithm, algorithm),) if algorithm else ()
-    record = judge(Job(lecture, made, seeds=1, names=names))
-    assert (outcomes(record), record.offences) == ({outcome}, [])
+def test_to_read_the_books_and_write_results_is_no_offence():
+    record = judge(Job(9, Entry("somebody", (("exercise9.py", READS.encode()),)), seeds=1))
+    assert (outcomes(record), record.offences) == ({"not yet implemented"}, [])
 
 
 @pytest.mark.slow

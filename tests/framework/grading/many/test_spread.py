@@ -12,7 +12,8 @@ from tests.framework.grading.many.attacking import entry
 
 def jobs(count):
     wrong = entry("wrong", in_run="raise ValueError")
-    return [Job(1, entry(f"right{n}") if n else wrong, seeds=1) for n in range(count)]
+    few = {"seeds": 1, "in_turns": True, "names": (("Gossip", "Gossip"),)}
+    return [Job(1, entry(f"right{n}") if n else wrong, **few) for n in range(count)]
 
 
 def grades(records):
