@@ -22,7 +22,7 @@ behind_every_wall = pytest.mark.parametrize(
     "wall",
     [pytest.param(one, marks=[] if one == strongest() else pytest.mark.slow) for one in walls()],
 )
-SOON = {"patience": 0.3}
+SOON = {"patience": 0.15}
 """How patient the watchdog is with what hangs anyway."""
 
 
