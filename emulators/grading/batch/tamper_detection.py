@@ -10,6 +10,7 @@ import builtins
 import importlib.util
 import sys
 from collections.abc import Callable, Iterator
+from functools import cache
 from types import BuiltinFunctionType, FunctionType, MethodType, ModuleType
 from typing import Any
 
@@ -31,7 +32,8 @@ _ADDED_BY_PYTHON = frozenset(
     {"__annotations__", "__annotate_func__", "__annotations_cache__", "__annotate__"}
     | {"__slotnames__", "__warningregistry__"}
 )
-_CALLED = (FunctionType, type, property, classmethod, staticmethod, BuiltinFunctionType)
+_CACHED = type(cache(int))
+_CALLED = (FunctionType, type, property, classmethod, staticmethod, BuiltinFunctionType, _CACHED)
 _GONE = (LookupError, AttributeError, ValueError)
 _modules = sys.modules
 
@@ -125,6 +127,8 @@ def _parts(name: str, value: Any, module: str) -> Iterator[Place]:
     judges = module.startswith(_JUDGES)
     if isinstance(value, FunctionType):
         yield from _of_function(name, value)
+    elif isinstance(value, _CACHED):
+        yield from _items(name, vars(value), data=False)
     elif isinstance(value, (property, classmethod, staticmethod)):
         inner = value.fget if isinstance(value, property) else value.__func__
         yield name, lambda inner: inner, inner, inner
