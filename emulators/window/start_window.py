@@ -17,7 +17,7 @@ from PyQt6.QtCore import (
     QTemporaryDir,
     QTimer,
 )
-from PyQt6.QtGui import QCloseEvent, QColor, QFontDatabase, QTextCharFormat, QTextCursor
+from PyQt6.QtGui import QCloseEvent, QColor, QFontDatabase, QKeyEvent, QTextCharFormat, QTextCursor
 from PyQt6.QtWidgets import (
     QApplication,
     QCheckBox,
@@ -396,6 +396,14 @@ class StartWindow(QWidget):
         if is_same and devices != self.devices.value():
             self.devices.setValue(devices)
             self._on_devices(devices)
+
+    def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
+        """Start a run when Enter is pressed in the form."""
+        is_enter = event is not None and event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter)
+        if is_enter and not self.tabs.isAncestorOf(self.focusWidget()):
+            self.start_button.click()
+        else:
+            super().keyPressEvent(event)
 
     def closeEvent(self, event: QCloseEvent | None) -> None:  # noqa: N802
         """End all runs when the window is closed."""

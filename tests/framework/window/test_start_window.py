@@ -5,7 +5,8 @@ from pathlib import Path
 
 import pytest
 from PyQt6 import sip
-from PyQt6.QtCore import QObject, QSettings, QTimer
+from PyQt6.QtCore import QObject, QSettings, Qt, QTimer
+from PyQt6.QtTest import QTest
 
 from emulators.course.catalog import current_course, using_course
 from emulators.errors import UsageError
@@ -285,6 +286,13 @@ def test_start_works_with_the_defaults_of_every_lecture(start, monkeypatch):
         assert start.tabs.count() == row + 1, start.banner.text
         status, _, complaints = command(*start.tabs.currentWidget().arguments)
         assert (status, complaints) == (0, ""), start.lecture
+
+
+@pytest.mark.parametrize("field", ["lectures", "algorithm", "devices", "seed"])
+def test_enter_in_the_form_starts_one_run(start, field, monkeypatch):
+    monkeypatch.setattr("emulators.window.start_window.RunView.start", lambda view: None)
+    QTest.keyClick(getattr(start, field), Qt.Key.Key_Return)
+    assert start.tabs.count() == 1
 
 
 def test_the_timing_follows_the_algorithm_until_the_user_chooses_one(start):
