@@ -299,7 +299,7 @@ def _is_sound(case: Case, submission: Submission) -> bool:
 
     A handout has no solutions. Its suites were tried before they were handed out.
     """
-    if submission.until_failure:  # whose fault it is changes no points
+    if submission.until_failure:  # the case earns no points, whoever is at fault
         return True
     if submission.sound_cases is not None:
         return case.name in submission.sound_cases

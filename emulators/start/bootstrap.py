@@ -109,7 +109,10 @@ CHILD = (
 
 
 def calling_main(module: str) -> str:
-    """Return such code that calls `main` of a module. Nothing that it imports is ever garbage."""
+    """Return the code for `python -c CODE FOLDER` that calls `main` of a module.
+
+    The garbage collector is off during the imports, and skips their objects afterwards.
+    """
     loading = f"import gc; gc.disable(); {CHILD} from {module} import main; gc.freeze()"
     return f"{loading}; gc.enable(); sys.exit(main())"
 

@@ -399,11 +399,10 @@ class StartWindow(QWidget):
 
     def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
         """Start a run when Enter is pressed in the form."""
-        is_enter = event is not None and event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter)
-        if is_enter and not self.tabs.isAncestorOf(self.focusWidget()):
-            self.start_button.click()
-        else:
+        if event is None or event.key() not in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
             super().keyPressEvent(event)
+        elif not event.isAutoRepeat() and not self.tabs.isAncestorOf(self.focusWidget()):
+            self.start_button.click()
 
     def closeEvent(self, event: QCloseEvent | None) -> None:  # noqa: N802
         """End all runs when the window is closed."""

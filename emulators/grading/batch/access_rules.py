@@ -56,7 +56,7 @@ _FORBIDDEN = (
 )
 """Beginnings of the events that no exercise needs."""
 _FREQUENT = frozenset({"builtins.id", "object.__getattr__", "sys._getframe"})
-"""Events without a rule that the framework raises all the time."""
+"""Harmless events that the framework raises all the time; no rule is looked up for them."""
 _THREAD, _TIMER = Thread.run.__code__, Timer.run.__code__
 _IMPORTER = "<frozen importlib._bootstrap"
 _SHOWING_SOURCE = linecache.updatecache.__code__.co_filename

@@ -52,7 +52,7 @@ STUCK = "an endless loop that cannot be interrupted, at "
 
 def main() -> int:
     """Read a job from standard input, grade the submission, and write the verdicts."""
-    gc.disable()  # but for the threads of the cases
+    gc.disable()  # it runs only while a case is judged
     job = json.loads(sys.stdin.readline())
     answer = _private_output()
     secret = job.pop("secret")

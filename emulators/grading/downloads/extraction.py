@@ -50,11 +50,11 @@ def programs_in(contents: Contents, template: Template) -> Iterator[Program]:
             contents.obstacles.append(f"{path} {error}")
             continue
         for program in found:
-            if not is_blank(program.source) and (is_python(path) or _is_whole(program, template)):
+            if not is_blank(program.source) and (is_python(path) or _is_program(program, template)):
                 yield program
 
 
-def _is_whole(program: Program, template: Template) -> bool:
+def _is_program(program: Program, template: Template) -> bool:
     """Return whether a text is Python without a syntax error, and has a device class."""
     return bool(template.devices_in(program.text) and sources.parsed(program.source))
 

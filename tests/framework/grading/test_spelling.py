@@ -31,9 +31,8 @@ def test_a_solution_keeps_all_points_however_it_is_spelled(lecture):
     text = respelled(pasted(name, calls=True), lecture, lecture)
     entry = Entry("right", ((f"{name}.py", text.encode()),))
     record = judge(Job(lecture, entry, seeds=2, in_turns=True))
-    assert (record.problem, record.offences, outcomes(record)) == ("", [], {"passed"}), words(
-        record
-    )
+    found = record.problem, record.offences, outcomes(record)
+    assert found == ("", [], {"passed"}), words(record)
 
 
 @pytest.mark.slow

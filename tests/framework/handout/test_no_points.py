@@ -7,7 +7,6 @@ is graded for each lecture in which the grader takes one of them for a task.
 import re
 import shutil
 import textwrap
-from functools import reduce
 
 import pytest
 
@@ -39,11 +38,12 @@ GIVEN_ELSEWHERE = {
 }
 """Templates with an algorithm that does the task of another lecture, and a case that shows it:
 Bully is the bonus task of lecture 7, and replicas that answer at once do the first task of 15."""
-SMALLER = {
-    b"CONTENTS = 0 ": b"CONTENTS = 5 ",
-    b'BOOKS_FOLDER = "ex9data/books"': b'BOOKS_FOLDER = "tests/lectures/books"',
-}
-"""Constants of lectures 5 and 9: they would send for ever, and count all books, for each case."""
+
+
+def with_less_work(source):
+    """Keep lecture 5 from sending for ever, and lecture 9 from counting the long books."""
+    source = source.replace(b"CONTENTS = 0 ", b"CONTENTS = 5 ")
+    return source.replace(b'FOLDER = "ex9data/books"', b'FOLDER = "tests/lectures/books"')
 
 
 def programs(files):
@@ -66,9 +66,7 @@ def with_devices(sources, folder):
     """Write some programs into a folder; return name and file of those that define devices."""
     files = [(name, folder / f"program{number}.py") for number, (name, _) in enumerate(sources)]
     for (_, file), (_, source) in zip(files, sources, strict=True):
-        file.write_bytes(
-            reduce(lambda text, change: text.replace(*change), SMALLER.items(), source)
-        )
+        file.write_bytes(with_less_work(source))
     return [(name, file) for name, file in files if defines_devices(file)]
 
 

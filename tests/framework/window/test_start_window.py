@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 from PyQt6 import sip
 from PyQt6.QtCore import QObject, QSettings, Qt, QTimer
+from PyQt6.QtGui import QKeyEvent
 from PyQt6.QtTest import QTest
 
 from emulators.course.catalog import current_course, using_course
@@ -293,6 +294,12 @@ def test_enter_in_the_form_starts_one_run(start, field, monkeypatch):
     monkeypatch.setattr("emulators.window.start_window.RunView.start", lambda view: None)
     QTest.keyClick(getattr(start, field), Qt.Key.Key_Return)
     assert start.tabs.count() == 1
+
+
+def test_an_enter_that_is_held_down_starts_no_more_runs(start, app):
+    modifiers = Qt.KeyboardModifier.NoModifier
+    app.sendEvent(start, QKeyEvent(QKeyEvent.Type.KeyPress, Qt.Key.Key_Return, modifiers, "", True))
+    assert start.tabs.count() == 0
 
 
 def test_the_timing_follows_the_algorithm_until_the_user_chooses_one(start):
