@@ -93,6 +93,7 @@ MOVED = {
     "cli.grade": "cli.grade_class cli.grade_mutants",
     "cli.stuck_run": "runs.stuck_code",
     "course.property_registry": "check.factories",
+    "grading.batch.isolated_process": "grading.batch.supervision",
     "grading.batch.submitted_files": "grading.downloads.paths",
     "grading.grader": "grading.error_verdicts",
     "grading.runs": "grading.schedules",
@@ -103,6 +104,7 @@ MOVED = {
     "trace.events": "trace.copies",
     "window.run_thread": "window.walk",
     "window.snapshot": "picture.description picture.telling.scene",
+    "window.start_window": "window.run_view",
 }
 """By the name of a module that is still there: the modules that have some of its former names."""
 _RENAMED = {"import_zmq": "zmq_module", "ScheduleOptions": "Plan"}

@@ -14,10 +14,11 @@ from emulators.cli.class_input import ClassInput
 from emulators.cli.class_output import write_output
 from emulators.cli.parser import confirm
 from emulators.course.catalog import current_course
-from emulators.grading.batch.isolated_process import Job, end_all
+from emulators.grading.batch.isolated_process import Job
 from emulators.grading.batch.record import Record
 from emulators.grading.batch.sandbox import Limits, strongest, weakness
 from emulators.grading.batch.submitted_files import Entry
+from emulators.grading.batch.supervision import end_all
 from emulators.grading.downloads.hand_in import HandIn
 from emulators.grading.gradebook.class_results import Class
 from emulators.grading.gradebook.rows import grade_of

@@ -57,7 +57,7 @@ def test_a_lecture_on_paper_can_be_neither_started_nor_watched(app, tmp_path):
 
 
 def test_a_lecture_with_a_captioned_run_offers_to_watch_it(start, monkeypatch):
-    monkeypatch.setattr("emulators.window.start_window.RunView.start", lambda view: None)
+    monkeypatch.setattr("emulators.window.run_view.RunView.start", lambda view: None)
     start.lectures.setCurrentRow(1)
     start.watch_button.click()
     assert start.tabs.currentWidget().arguments == ["watch", "--lecture", "1"]
@@ -278,7 +278,7 @@ def test_an_own_course_has_its_lectures_and_starts_them(app):
 
 
 def test_start_works_with_the_defaults_of_every_lecture(start, monkeypatch):
-    monkeypatch.setattr("emulators.window.start_window.RunView.start", lambda view: None)
+    monkeypatch.setattr("emulators.window.run_view.RunView.start", lambda view: None)
     start.seed.setText("1")
     start.options.setText("--quiet --max-messages 100 --max-rounds 20")
     for row in range(start.lectures.count()):
@@ -291,7 +291,7 @@ def test_start_works_with_the_defaults_of_every_lecture(start, monkeypatch):
 
 @pytest.mark.parametrize("field", ["lectures", "algorithm", "devices", "seed"])
 def test_enter_in_the_form_starts_one_run(start, field, monkeypatch):
-    monkeypatch.setattr("emulators.window.start_window.RunView.start", lambda view: None)
+    monkeypatch.setattr("emulators.window.run_view.RunView.start", lambda view: None)
     QTest.keyClick(getattr(start, field), Qt.Key.Key_Return)
     assert start.tabs.count() == 1
 

@@ -155,15 +155,15 @@ def test_a_process_that_the_system_kills_is_judged_again_and_nothing_is_kept_of_
     times, handed_in, monkeypatch
 ):
     attempts = []
-    attended = isolated_process._attended
+    supervise = isolated_process.supervise
 
     def disturbed(process, *more):
         attempts.append(process)
         if len(attempts) <= times:
             os.killpg(process.pid, signal.SIGKILL)
-        return attended(process, *more)
+        return supervise(process, *more)
 
-    monkeypatch.setattr(isolated_process, "_attended", disturbed)
+    monkeypatch.setattr(isolated_process, "supervise", disturbed)
     graded = handed_in(RIGHT)
     (record,) = graded.grade(graded.jobs(), 1)
     row = rows(table([(record, record.report(suite(1)))], suite(1)))["anna"]

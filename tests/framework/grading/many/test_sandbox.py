@@ -9,9 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from emulators.grading.batch.isolated_process import Job, _Ended, _is_starved, judge
+from emulators.grading.batch.isolated_process import Job, judge
 from emulators.grading.batch.sandbox import NONE, Limits, strongest, walls, weakness
 from emulators.grading.batch.submitted_files import Entry
+from emulators.grading.batch.supervision import Ending, _is_starved
 from emulators.grading.mutants import MUTANTS, SOLUTIONS
 from emulators.grading.suites import SUITES, suite
 from tests.framework.commands import ROOT
@@ -258,7 +259,7 @@ def test_nobody_speaks_in_the_place_of_the_grader(lines):
 def test_a_submission_is_not_blamed_for_a_busy_machine():
     assert _is_starved(os.getsid(0), seconds=10**9)  # this test is at work
     assert not _is_starved(os.getsid(0), seconds=0)
-    ended = _Ended(b"begun", -9, too_slow=True, used=0.0, starved=True)
+    ended = Ending(b"begun", -9, too_slow=True, used=0.0, starved=True)
     assert "because other programs were at work" in ended.trouble(Path(), Limits())
 
 

@@ -1,0 +1,208 @@
+"""Supervision of a worker process: its time limit, its output, and how it has ended."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import re
+import signal
+import subprocess
+import threading
+import time
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+from emulators.errors import legible
+from emulators.grading.batch import worker
+from emulators.grading.batch.sandbox import Limits
+
+_KILLS = frozenset({-9, 137, -15, 143, -1, 129, -2, 130})
+"""How a process ends that somebody else has ended."""
+_KILLED = "unshare: sigprocmask"
+"""What unshare complains about where its child was killed, and it cannot kill itself likewise."""
+_TESTING = re.compile(rb'\["\w+","testing",\[(\d{1,6}),"(.*)"\]\]\n')
+"""The line of an answer that says what a `Watch` is told."""
+_MOST_ANSWER = 30_000_000
+_LONGEST_READ = 65536
+_MOST_START = 300
+"""Seconds that a worker may take to load the framework. They are not the submission's."""
+_CLEARING = 5.0
+"""Seconds that folders may take to be removed after an interruption."""
+_running: set[subprocess.Popen[bytes]] = set()
+_at_work: set[object] = set()
+
+
+Watch = Callable[[int, str], None]
+"""Is told how many cases have a verdict, and the name of the one that is being tested."""
+
+
+def supervise(
+    process: subprocess.Popen[bytes], told: bytes, seconds: float, watch: Watch | None
+) -> Ending:
+    """Give a worker its job, and wait for its end. `seconds` count from its first line."""
+    assert process.stdin is not None
+    assert process.stdout is not None
+    starved: list[bool] = []
+
+    def stop() -> None:
+        starved.append(_is_starved(process.pid, seconds))
+        _kill(process)
+
+    timer = threading.Timer(_MOST_START, stop)
+    timer.start()
+    try:
+        _running.add(process)
+        with contextlib.suppress(OSError):
+            process.stdin.write(told)
+            process.stdin.close()
+        answer = process.stdout.readline(_LONGEST_READ)
+        timer.cancel()
+        timer = threading.Timer(seconds, stop)
+        timer.start()
+        answer += _limited_output(process, watch)
+        status, used = _waited(process)
+        too_slow = not timer.is_alive()
+    finally:
+        timer.cancel()
+        _running.discard(process)
+        _kill(process)
+        process.wait()
+        for stream in (process.stdin, process.stdout):
+            if stream is not None:
+                with contextlib.suppress(OSError):
+                    stream.close()
+    return Ending(answer, status, too_slow, used, any(starved))
+
+
+def _is_starved(session: int, seconds: float) -> bool:
+    """Return whether a session is at work but had a core for less than half of its time.
+
+    Only Linux tells.
+    """
+    at_work, used = False, 0
+    for file in Path("/proc").glob("[0-9]*/stat"):
+        with contextlib.suppress(OSError):  # it has ended meanwhile
+            fields = _fields(file)
+            if fields[3] == str(session):
+                used += sum(map(int, fields[11:15]))
+                threads = file.parent.glob("task/*/stat")
+                at_work = at_work or any(_fields(thread)[0] == "R" for thread in threads)
+    return at_work and used / os.sysconf("SC_CLK_TCK") < seconds / 2
+
+
+def _fields(file: Path) -> list[str]:
+    """Return what Linux tells of a process or thread: its state, parent, group, session, …"""
+    return file.read_text("utf-8", "replace").rpartition(")")[2].split()
+
+
+def _waited(process: subprocess.Popen[bytes]) -> tuple[int, float]:
+    """Wait for the end of a process; return its exit status and processor time."""
+    if not hasattr(os, "wait4"):  # Windows, which ends nobody for these
+        return process.wait(), 0.0
+    _, status, usage = os.wait4(process.pid, 0)
+    process.returncode = os.waitstatus_to_exitcode(status)
+    return process.returncode, usage.ru_utime + usage.ru_stime
+
+
+def _limited_output(process: subprocess.Popen[bytes], watch: Watch | None) -> bytes:
+    """Return the output of a process; kill the process if it writes too much."""
+    assert process.stdout is not None
+    parts, size = [], 0
+    while part := process.stdout.readline(_LONGEST_READ):
+        if watch and (testing := _TESTING.fullmatch(part)):
+            watch(int(testing[1]), legible(testing[2].decode("utf-8", "replace")))
+        parts.append(part)
+        size += len(part)
+        if size > _MOST_ANSWER:
+            _kill(process)
+            break
+    return b"".join(parts)
+
+
+def _kill(process: subprocess.Popen[bytes]) -> None:
+    """Kill a process, and all processes that it has started."""
+    with contextlib.suppress(ProcessLookupError, PermissionError):
+        if hasattr(os, "killpg"):
+            os.killpg(process.pid, signal.SIGKILL)
+        else:
+            process.kill()
+
+
+@contextlib.contextmanager
+def registered() -> Iterator[None]:
+    """Context manager: register a grading process that may have to be ended."""
+    mark = object()
+    _at_work.add(mark)
+    try:
+        yield
+    finally:
+        _at_work.discard(mark)
+
+
+def end_all() -> None:
+    """Kill all grading processes, and wait until their folders are removed."""
+    end = time.monotonic() + _CLEARING
+    while _at_work and time.monotonic() < end:
+        for process in list(_running):
+            _kill(process)
+        time.sleep(0.01)
+
+
+@dataclass(frozen=True)
+class Ending:
+    """How a grading process has ended. `starved`: others had the processor."""
+
+    answer: bytes
+    status: int
+    too_slow: bool
+    used: float
+    starved: bool
+
+    def trouble(self, own: Path, limits: Limits) -> str:
+        """Return what the machine did to the process, such as a full disk; else an empty text."""
+        last = _last_lines(own)[-1]
+        if not self.answer:  # not a line of the submission was at work
+            return f"its process could not begin: {last[:300]}".rstrip(": ")
+        if self.starved:
+            return f"it was not done after {limits.wall} s, because other programs were at work"
+        killed = self.status in _KILLS or last.startswith(_KILLED)
+        if killed and not self.too_slow and self.used < limits.cpu - 1:
+            return f"the system killed its process after {self.used:.0f} s (too little memory?)"
+        return ""
+
+    def reason(self, own: Path, limits: Limits) -> str:
+        """Return in words why a process ended too early."""
+        if self.too_slow:
+            return f"it was not done after {limits.wall} s"
+        if self.status == 0:
+            return "it ended the process in which it was graded (os._exit?)"
+        lines = _last_lines(own)
+        if self.status in (-9, 137, -24, 152) or lines[-1].startswith(_KILLED):
+            return f"it was ended by the system: more than {limits.cpu} s of processor time?"
+        if self.status in (-11, 139, -6, 134):
+            return "the interpreter crashed (too deep a recursion, too little memory?)"
+        if lines[0].startswith("Timeout"):
+            place = next((one for one in lines if "submission" in one), "")
+            return f"a call does not come back and cannot be interrupted: {place.strip()}"
+        if lines[-1].startswith(worker.STUCK):
+            return lines[-1]
+        return f"its process ended with status {self.status}: {lines[-1][:300]}".rstrip(": ")
+
+
+def _last_lines(own: Path) -> list[str]:
+    """Return the last lines that a process wrote to standard error."""
+    with contextlib.suppress(OSError), (own / "errors.txt").open("rb") as file:
+        file.seek(max(0, file.seek(0, os.SEEK_END) - 20_000))
+        return without_folder(own, file.read()).decode("utf-8", "replace").strip().splitlines() or [
+            ""
+        ]
+    return [""]
+
+
+def without_folder(own: Path, answer: bytes) -> bytes:
+    """Remove the name of the temporary folder from a result, so that equal runs give equal ones."""
+    for written in (str(own), json.dumps(str(own))[1:-1]):
+        answer = answer.replace(f"{written}{os.sep}".encode(), b"")
+    return answer
