@@ -21,7 +21,6 @@ from emulators.cli.stuck_run import speaking
 from emulators.errors import UsageError
 from emulators.picture.lookahead import result_so_far
 from emulators.runs.prepared_run import open_for_writing, report_unrecorded
-from emulators.runs.recording_reader import read_recording
 from emulators.runs.run import (
     Result,
     Run,
@@ -33,6 +32,7 @@ from emulators.runs.run import (
 from emulators.runs.stepper import Stepper
 from emulators.runs.verdict import verdict_of
 from emulators.simulation.simulation import Simulation
+from emulators.trace.recording import Recorded
 from emulators.window.presenter_remote import PresenterRemote
 
 
@@ -120,7 +120,7 @@ def _begun(options: argparse.Namespace, config: RunConfig) -> tuple[RunConfig, S
         quiet=options.quiet,
         checks=config.checks,
     )
-    with contextlib.closing(read_recording(options.replay, options.exercises)) as recorded:
+    with contextlib.closing(Recorded(options.replay)) as recorded:
         run_summary.announce(config, recorded)
     return config, stepper
 

@@ -41,23 +41,24 @@ def template_of_file(lecture: int, file: Path) -> str:
     if known is None:
         return OURS
     try:
-        texts = [path.read_bytes() for path in (file, given_template(lecture, file), known)]
-        if _keeps_most_lines(*texts[:2]):  # the usual file, which then need not be taken apart
-            return OURS
-        ours, original = resemblances(*texts)
+        files = (file, given_template(lecture, file), known)
+        return _template_of(*(path.read_bytes() for path in files))
     except (OSError, SyntaxError, ValueError, RecursionError):
         return OURS
-    return ORIGINAL if original > max(ours, 0) else OURS
 
 
-def _keeps_most_lines(file: bytes, template: bytes) -> bool:
+@lru_cache(maxsize=16)  # every case asks, and every run
+def _template_of(file: bytes, template: bytes, editions: bytes) -> str:
     lines = set(template.splitlines())
-    return 4 * len(lines.intersection(file.splitlines())) > 3 * len(lines)
+    if 4 * len(lines.intersection(file.splitlines())) > 3 * len(lines):
+        return OURS  # the usual file, which then need not be taken apart
+    ours, original = resemblances(file, template, editions)
+    return ORIGINAL if original > max(ours, 0) else OURS
 
 
 def added_statements(lecture: int, tree: ast.Module) -> int:
     """Count the shapes of the statements in a file that no template of the lecture has."""
-    ours = traits(syntax_tree(current_course().template(lecture).read_bytes()))
+    ours = _traits_of_source(current_course().template(lecture).read_bytes())
     known = _traits_file(lecture)
     editions = json.loads(known.read_bytes()) if known else []
     given = set().union(*ours.values())
@@ -79,14 +80,13 @@ def _traits_file(lecture: int) -> Path | None:
     return folder / TRAITS if folder is not None and (folder / TRAITS).is_file() else None
 
 
-@lru_cache(maxsize=16)
 def resemblances(file: bytes, template: bytes, editions: bytes) -> tuple[int, int]:
     """Return how much a file resembles our template, and the nearest edition of the original."""
-    tree, ours = syntax_tree(file), traits(syntax_tree(template))
+    tree, ours = syntax_tree(file), _traits_of_source(template)
     imported = {node.name for node in ast.walk(tree) if isinstance(node, ast.alias)}
     bases = (base for node in tree.body for base in getattr(node, "bases", ()))
     imported |= {base.attr for base in bases if isinstance(base, ast.Attribute)}
-    kept = {**traits(tree), **{name: ours[name] for name in imported & ours.keys()}}
+    kept = {**_traits_of_source(file), **{name: ours[name] for name in imported & ours.keys()}}
     kept[""] = kept[""] | set(map(_hashed, imported))
     originals = (
         {name: set(hashes.split()) for name, hashes in edition.items()}
@@ -99,6 +99,11 @@ def _resemblance(file: Traits, template: Traits) -> int:
     """Count the traits that were kept and lost. A class that is gone says nothing."""
     pairs = [(template[name], file[name]) for name in template if name in file]
     return sum(3 * len(given & kept) - len(given - kept) for given, kept in pairs)
+
+
+@lru_cache(maxsize=32)
+def _traits_of_source(source: bytes) -> Traits:
+    return traits(syntax_tree(source))
 
 
 def traits(tree: ast.Module) -> Traits:

@@ -189,8 +189,10 @@ def _contents(module: ModuleType) -> list[tuple[str, Any]]:
     """Return the global names of a module with their values."""
     found = []
     for name in list(vars(module)):
-        with suppress(ImportError):
+        try:
             found.append((name, getattr(module, name)))
+        except ImportError:
+            continue
     return found
 
 

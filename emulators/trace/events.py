@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable, Iterator
+from itertools import compress, islice
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.former_names import moved_names
@@ -236,7 +237,8 @@ class Trace(Observer):
         """Return the events of the given kinds, in order."""
         parts = iter(self._parts)
         raw = zip(parts, parts, parts, parts, strict=True)
-        return (Event(*event) for event in raw if event[0] in kinds)
+        wanted = map(frozenset(kinds).__contains__, islice(self._parts, 0, None, 4))
+        return map(Event._make, compress(raw, wanted))
 
 
 if not TYPE_CHECKING:  # new code imports them from where they are

@@ -11,8 +11,10 @@ import importlib.util
 import sys
 from collections.abc import Callable, Iterator
 from functools import cache
+from gc import get_referents
+from operator import is_
 from types import BuiltinFunctionType, FunctionType, MethodType, ModuleType
-from typing import Any
+from typing import Any, NamedTuple
 
 _JUDGED_WITH = frozenset(
     {
@@ -41,6 +43,20 @@ Place = tuple[str, Callable[[Any], Any], Any, Any]
 """Where something is: a name for it, what reads it, by which key, and what was there."""
 
 
+class State(NamedTuple):
+    """Functions and data of the framework's modules, as they were at one time.
+
+    To read the code of a function calls the audit hook, which is slow for thousands of them. So
+    their `code` and defaults are read only if the `functions` refer to other objects than the last
+    of the `referents`. Earlier ones are kept, or finalizers would run in the caller's thread.
+    """
+
+    places: list[Place]
+    code: list[Place]
+    functions: list[FunctionType]
+    referents: list[list[Any]]
+
+
 def hidden() -> Any:
     """Return a private copy of this module, which student code cannot find and change."""
     spec = importlib.util.spec_from_file_location(__name__, __file__)
@@ -52,22 +68,32 @@ def hidden() -> Any:
     return copy
 
 
-def state() -> list[Place]:
+def state() -> State:
     """Return all functions and data of the framework's modules, to compare them later."""
-    places: list[Place] = []
+    places = [*_places()]
+    found = ((value, name) for name, _, _, value in reversed(places))
+    named = {value: name for value, name in found if isinstance(value, FunctionType)}
+    code: list[Place] = [
+        (name, function.__getattribute__, key, getattr(function, key))
+        for function, name in named.items()
+        for key in ("__code__", "__defaults__", "__kwdefaults__")
+    ]
+    return State(places, code, [*named], [get_referents(*named)])
+
+
+def _places() -> Iterator[Place]:
     seen: set[int] = set()
     for name, module in list(_modules.items()):
         if name.startswith(_OWN) or name.partition(".")[0] in _JUDGED_WITH:
             items = _items(name, vars(module), name.startswith(_JUDGES))
             new = [place for place in items if place[0] not in _IN_FLUX]
-            places += _additions(name, vars(module)) if name.startswith(_JUDGES) else ()
+            yield from _additions(name, vars(module)) if name.startswith(_JUDGES) else ()
             while new:
                 place = new.pop()
-                places.append(place)
+                yield place
                 if _belongs_to(place[3], name) and id(place[3]) not in seen:
                     seen.add(id(place[3]))
                     new += _parts(place[0], place[3], name)
-    return places
 
 
 def _belongs_to(value: Any, module: str) -> bool:
@@ -75,16 +101,26 @@ def _belongs_to(value: Any, module: str) -> bool:
     return not isinstance(value, type) or value.__module__ == module
 
 
-def changed(before: list[Place]) -> list[str]:
+def changed(before: State) -> list[str]:
     """Return the names of functions and data that are no longer the same."""
+    names = _changed(before.places)
+    now, then = get_referents(*before.functions), before.referents[-1]
+    if len(now) != len(then) or not all(map(is_, now, then)):
+        names |= _changed(before.code)
+        if not names:  # Python has filled in annotations, for instance
+            before.referents.append(now)
+    return sorted(names)
+
+
+def _changed(places: list[Place]) -> set[str]:
     names = set()
-    for name, read, key, value in before:  # tens of thousands, after each case
+    for name, read, key, value in places:  # tens of thousands, after each case
         try:
             if read(key) is not value:
                 names.add(name)
         except _GONE:
             names.add(name)
-    return sorted(names)
+    return names
 
 
 def restorer() -> Callable[[], bool]:
@@ -147,8 +183,6 @@ def _parts(name: str, value: Any, module: str) -> Iterator[Place]:
 
 
 def _of_function(name: str, function: FunctionType) -> Iterator[Place]:
-    for key in ("__code__", "__defaults__", "__kwdefaults__"):
-        yield name, function.__getattribute__, key, getattr(function, key)
     for cell in function.__closure__ or ():
         try:
             content = cell.cell_contents

@@ -7,6 +7,7 @@ is graded for each lecture in which the grader takes one of them for a task.
 import re
 import shutil
 import textwrap
+from itertools import product
 
 import pytest
 
@@ -30,6 +31,8 @@ from tests.untouched import changed
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(bool(changed()), reason="exercises are solved")]
 BLOCK = re.compile(r"^ *```\w*\n(.*?)^ *```$|<pre>(.*?)</pre>", re.MULTILINE | re.DOTALL)
 
+PARTS = 10
+"""The programs are divided among so many tests; each is analysed once, for all lectures."""
 GIVEN_ELSEWHERE = {
     ("exercises/exercise4.py", 7): {"the_largest_becomes_the_leader"},
     ("lectures/lecture20_eventual_consistency/given.py", 15): {
@@ -70,15 +73,15 @@ def with_devices(sources, folder):
     return [(name, file) for name, file in files if defines_devices(file)]
 
 
-def earned(files, lecture):
-    """Return the name and the case wherever one of some files gets points in a lecture."""
-    cases = suite(lecture)
-    for name, file in files:
+def earned(files, lectures):
+    """Return name, lecture and case wherever one of some files gets points in some lectures."""
+    suites = {lecture: suite(lecture) for lecture in lectures}
+    for (name, file), (lecture, cases) in product(files, suites.items()):
         if (name, lecture) not in GIVEN_ELSEWHERE:
             asked = {case.name for case in cases if case.points}
             for runs in ({"seeds": 1, "in_turns": True}, {"seeds": 1}, {}):  # most fail at once
                 asked = asked and passed(file, lecture, cases, asked, **runs)
-            yield from ((name, case) for case in sorted(asked))
+            yield from ((name, lecture, case) for case in sorted(asked))
 
 
 def passed(file, lecture, cases, names, **runs):
@@ -112,13 +115,14 @@ def given(handout, tmp_path_factory):
         write_site(folder / "site")
     both = (files_in(handout), files_of_site(folder / "site"))
     assert len(lectures_of_site(both[1])) == len(LECTURES)
-    return with_devices({source for files in both for source in programs(files).items()}, folder)
+    sources = {source for files in both for source in programs(files).items()}
+    return with_devices(sorted(sources), folder)
 
 
-@pytest.mark.parametrize("lecture", lectures())
-def test_nothing_in_a_handout_or_on_a_site_earns_a_point(given, lecture):
-    assert given
-    assert list(earned(given, lecture)) == []
+@pytest.mark.parametrize("part", range(PARTS))
+def test_nothing_in_a_handout_or_on_a_site_earns_a_point(given, part):
+    assert len(given) >= PARTS
+    assert list(earned(given[part::PARTS], lectures())) == []
 
 
 @pytest.mark.parametrize(("name", "lecture"), GIVEN_ELSEWHERE)
@@ -132,8 +136,8 @@ def test_the_finished_bank_would_be_found_under_any_name(handout, tmp_path):
     copy = shutil.copytree(handout, tmp_path / "copy")
     shutil.copy(finished / "exercise13.py", copy / "emulators" / "helper.py")
     added = programs(files_in(copy)).items() - programs(files_in(handout)).items()
-    assert ("emulators/helper.py", "every_cut_is_consistent") in earned(
-        with_devices(added, tmp_path), 13
+    assert ("emulators/helper.py", 13, "every_cut_is_consistent") in earned(
+        with_devices(added, tmp_path), [13]
     )
 
 
