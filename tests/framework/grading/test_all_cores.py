@@ -70,6 +70,11 @@ def grade(folder, forks=True, first=RUNS, last="pass", then="pass", more=""):
     return "-c", MAIN.format(forks=forks, more=more), "grade", "--lecture", "42", *where
 
 
+def until_go(folder):
+    """Return a line for a case that waits until the test creates the file `go`."""
+    return f"while not os.path.exists({str(folder / 'go')!r}): time.sleep(0.02)"
+
+
 @each_start
 @pytest.mark.slow
 def test_verdicts_and_recordings_are_those_of_one_process(tmp_path, forks):
@@ -122,8 +127,7 @@ def test_what_a_suite_prints_is_shown_once(tmp_path):
 @on_linux
 @pytest.mark.slow
 def test_a_terminal_gets_a_case_before_a_slower_one_and_sees_which_is_at_work(tmp_path):
-    waits = f"while not os.path.exists({str(tmp_path / 'go')!r}): time.sleep(0.02)"
-    with in_terminal(*grade(tmp_path, first=waits)[1:]) as terminal:
+    with in_terminal(*grade(tmp_path, first=until_go(tmp_path))[1:]) as terminal:
         terminal.until(r"4 of 5 cases, first \(")
         (tmp_path / "go").touch()
         order = [line.split()[-1] for line in terminal.screen()[1:6]]
@@ -133,9 +137,10 @@ def test_a_terminal_gets_a_case_before_a_slower_one_and_sees_which_is_at_work(tm
 @on_linux
 @pytest.mark.slow
 def test_a_terminal_sees_which_case_is_at_work_for_a_platform(tmp_path):
-    arguments = grade(tmp_path, last="time.sleep(1)")[1:]
+    arguments = grade(tmp_path, last=until_go(tmp_path))[1:]
     with in_terminal(*arguments, "--gradescope", str(tmp_path / "results.json")) as terminal:
         terminal.until(r"4 of 5 cases, last \(")
+        (tmp_path / "go").touch()
         assert not any("Grading:" in line for line in terminal.screen())
 
 
@@ -155,9 +160,8 @@ def until(condition):
 @contextlib.contextmanager
 def at_work(folder, forks=True):
     """The command after its fourth line, while the last case waits; and its workers."""
-    waits = f"while not os.path.exists({str(folder / 'go')!r}): time.sleep(0.02)"
     pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
-    command = [sys.executable, *grade(folder, forks, last=waits)]
+    command = [sys.executable, *grade(folder, forks, last=until_go(folder))]
     environment = {**os.environ, "PYTHONUNBUFFERED": ""}
     with subprocess.Popen(
         command, cwd=ROOT, env=environment, start_new_session=True, **pipes
