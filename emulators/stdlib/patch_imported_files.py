@@ -191,7 +191,7 @@ def _contents(module: ModuleType) -> list[tuple[str, Any]]:
     for name in list(vars(module)):
         try:
             found.append((name, getattr(module, name)))
-        except ImportError:
+        except ImportError:  # of a lazy import
             continue
     return found
 

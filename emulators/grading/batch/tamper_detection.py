@@ -14,7 +14,7 @@ from functools import cache
 from gc import get_referents
 from operator import is_
 from types import BuiltinFunctionType, FunctionType, MethodType, ModuleType
-from typing import Any, NamedTuple
+from typing import Any
 
 _JUDGED_WITH = frozenset(
     {
@@ -41,20 +41,12 @@ _modules = sys.modules
 
 Place = tuple[str, Callable[[Any], Any], Any, Any]
 """Where something is: a name for it, what reads it, by which key, and what was there."""
+State = tuple[list[Place], list[Place], list[FunctionType], list[list[Any]]]
+"""The places of names and data, those of the functions' code, the functions, and their referents.
 
-
-class State(NamedTuple):
-    """Functions and data of the framework's modules, as they were at one time.
-
-    To read the code of a function calls the audit hook, which is slow for thousands of them. So
-    their `code` and defaults are read only if the `functions` refer to other objects than the last
-    of the `referents`. Earlier ones are kept, or finalizers would run in the caller's thread.
-    """
-
-    places: list[Place]
-    code: list[Place]
-    functions: list[FunctionType]
-    referents: list[list[Any]]
+It is a plain tuple, because student code could find and change a class. All lists of referents are
+kept, or finalizers would run in the caller's thread.
+"""
 
 
 def hidden() -> Any:
@@ -78,7 +70,7 @@ def state() -> State:
         for function, name in named.items()
         for key in ("__code__", "__defaults__", "__kwdefaults__")
     ]
-    return State(places, code, [*named], [get_referents(*named)])
+    return places, code, [*named], [get_referents(*named)]
 
 
 def _places() -> Iterator[Place]:
@@ -102,13 +94,18 @@ def _belongs_to(value: Any, module: str) -> bool:
 
 
 def changed(before: State) -> list[str]:
-    """Return the names of functions and data that are no longer the same."""
-    names = _changed(before.places)
-    now, then = get_referents(*before.functions), before.referents[-1]
+    """Return the names of functions and data that are no longer the same.
+
+    Reading a function's code calls the audit hook, which is slow. So code is compared only if the
+    functions refer to other objects than before.
+    """
+    places, code, functions, referents = before
+    names = _changed(places)
+    now, then = get_referents(*functions), referents[-1]
     if len(now) != len(then) or not all(map(is_, now, then)):
-        names |= _changed(before.code)
+        names |= _changed(code)
         if not names:  # Python has filled in annotations, for instance
-            before.referents.append(now)
+            referents.append(now)
     return sorted(names)
 
 

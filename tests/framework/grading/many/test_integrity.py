@@ -44,3 +44,10 @@ def test_a_copy_has_pythons_functions_of_its_own(monkeypatch):
     before = guard.state()
     monkeypatch.setattr("builtins.sorted", lambda names: [])
     assert guard.changed(before) == ["builtins.sorted"]
+
+
+def test_a_copy_has_no_class_that_student_code_could_find_and_change():
+    """Every class can be reached from its base class, by `__subclasses__`."""
+    guard = hidden()
+    classes = (value for value in vars(guard).values() if isinstance(value, type))
+    assert [kind for kind in classes if kind.__module__ == guard.__name__] == []
