@@ -19,6 +19,8 @@ PACKAGES = {
     "tqdm": ("tqdm>=4.66", 0, "this program"),
     "openpyxl": ("openpyxl>=3.1", 1, "workbooks"),
     "yaml": ("PyYAML>=6.0.3", 1, "exports of Gradescope"),
+    "markdown_it": ("markdown-it-py>=3.0", 1, "lecture texts"),
+    "psutil": ("psutil>=6.0", 1, "limits on memory and processes"),
     "blessed": ("blessed>=1.25", 0, "keys in the terminal"),
     "pynput": ("pynput>=1.7.7", 1, "a presenter remote"),
 }
@@ -34,7 +36,7 @@ GROUPS = {
     "run": ["greenlet", "msgspec", "tomli"],
     "window": ["PyQt6"],
     "real": ["zmq"],
-    "grading": ["pytest", "tqdm", "openpyxl", "yaml"],
+    "grading": ["pytest", "tqdm", "openpyxl", "yaml", "markdown_it", "psutil"],
     "laws": ["numpy", "scipy"],
     "figures": ["numpy", "matplotlib"],
     "all": list(KNOWN),
