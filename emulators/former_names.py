@@ -60,6 +60,7 @@ FORMER = {
     "course.replication_game_score": "lectures.lecture15_game.score",
     "course.lectures": "runs.config course.catalog course.declaration course.device_classes",
     "gui.app": "window.app",
+    "handout.imported_files": "course.imported_files",
     "kernel.carrier": "kernel.coroutines",
     "kernel.choices": "kernel.decisions",
     "kernel.clock": "kernel.time_units",
@@ -73,6 +74,7 @@ FORMER = {
     "program": "runs.config",
     "replay": "runs.replay",
     "runner": "runs.run",
+    "runs.luggage": "runs.file_bundle",
     "simulation.mistake_hints": "simulation.hints_for_exceptions simulation.shared_variables "
     "simulation.suspicious_lines simulation.wrong_addresses",
     "stepping.stepper": "runs.stepper",
@@ -107,7 +109,7 @@ MOVED = {
     "window.start_window": "window.run_view",
 }
 """By the name of a module that is still there: the modules that have some of its former names."""
-_RENAMED = {"import_zmq": "zmq_module", "ScheduleOptions": "Plan"}
+_RENAMED = {"import_zmq": "zmq_module", "ScheduleOptions": "Plan", "FileBundle": "Luggage"}
 """What had another name in such a module."""
 _NAMES = {f"emulators.{old}": new.split() for old, new in FORMER.items()}
 _PACKAGES = {name.rpartition(".")[0] for name in _NAMES}

@@ -24,6 +24,8 @@ LINE_BYTES = 250 * MB
 """Of a line of a recording, which holds a whole message; and of the part of one machine."""
 HANDOUT_BYTES = 500 * MB
 """Of all files of a course that are handed out."""
+BUNDLE_BYTES = 100 * MB
+"""Of the files of a program that are sent to the workers of a cluster."""
 NESTING = 50
 """Lists and tables inside each other, in a scenario and in a value of ``--set``."""
 RECORDED_NESTING = 200

@@ -118,6 +118,7 @@ class _Experiment:
             self._samples[point][seed] = sample
             if self._journal is not None:
                 self._journal.add(done)
+            sample.uses = []
             self._progress.update()
 
     def _jobs(self, points: Iterable[int], seeds: Sequence[int]) -> Iterator[Job]:

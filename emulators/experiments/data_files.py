@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import csv
 import io
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 from dataclasses import asdict
 from typing import Any
 
@@ -20,32 +20,53 @@ from emulators.spreadsheet_cells import harmless
 Record = dict[str, Any]
 _NO_ROUNDS = Summary(0.0, 0.0, 0.0, 0.0, None, None, 0)
 """Programs that ask for the rounds of an asynchronous network find zeros, from no run."""
+_PARTS = ("low", "high", "sd", "min", "max", "runs")
+_OWN_COLUMNS = ("runs", "failed", "seed", "problem", "command")
+_OWN_KEYS = (
+    *("algorithm", "devices", "settings", "options", "runs", "failed", "bad_runs", "published"),
+    "properties",
+)
 
 
 def records_of_points(results: Results) -> list[Record]:
     """Return a record for each point: its options, and each measure with its interval."""
-    records = []
+    records, columns = [], _columns(results)
     for row in results.rows:
         record = _options(results, row.point) | {"runs": len(row.samples), "failed": row.failed}
-        for measure in (*results.measures, *results.properties):
+        for measure, column in columns.items():
             told = row.summary(measure) if row.has_mean(measure) else None
-            record[measure] = told and told.mean
-            for part in ("low", "high", "sd", "min", "max", "runs"):
-                record[f"{measure}_{part}"] = told and getattr(told, part)
-        records.append(record | {f"{name}_published": x for name, x in row.point.published.items()})
+            record[column] = told and told.mean
+            record |= {f"{column}_{part}": told and getattr(told, part) for part in _PARTS}
+        published = row.point.published.items()
+        records.append(
+            record | {f"{columns.get(name, name)}_published": x for name, x in published}
+        )
     return records
 
 
 def records_of_runs(results: Results) -> list[Record]:
     """Return a record for each run: its options, its seed, its measures, and its problem."""
-    records = []
+    records, names = [], _columns(results)
     for row in results.rows:
-        columns = {name: row.values(name) for name in (*results.measures, *results.properties)}
+        columns = {name: row.values(measure) for measure, name in names.items()}
         for place, (seed, sample) in enumerate(row.samples.items()):
             values = {name: column[place] for name, column in columns.items()}
             record = _options(results, row.point) | {"seed": seed}
             records.append(record | values | {"problem": sample.problem})
     return records
+
+
+def _columns(results: Results) -> dict[str, str]:
+    """Return the name of the column of each measure and property; no two columns have the same."""
+    measures = [*results.measures, *results.properties]
+    parts = (f"{measure}_{part}" for measure in measures for part in (*_PARTS, "published"))
+    taken = {*_OWN_COLUMNS, "algorithm", *options_of(results), *parts}
+    return {measure: _free(measure, taken, "measure") for measure in measures}
+
+
+def _free(name: str, taken: Container[str], kind: str) -> str:
+    """Return a name, with its kind in front if it is taken, as in ``measure:failed``."""
+    return f"{kind}:{name}" if name in taken else name
 
 
 def as_csv(results: Results) -> str:
@@ -92,7 +113,7 @@ def _row(results: Results, row: Row) -> Record:
         "runs": len(row.samples),
         "failed": row.failed,
         "bad_runs": [*map(_bad_run, row.bad_runs)],
-        **{name: _tree(told) for name, told in summaries.items()},
+        **{_free(name, _OWN_KEYS, "measure"): _tree(told) for name, told in summaries.items()},
         "published": dict(row.point.published),
         **({"properties": verdicts} if verdicts else {}),
     }
@@ -119,7 +140,7 @@ def _bad_run(run: BadRun) -> Record:
 
 def _options(results: Results, point: Point) -> Record:
     names = dict.fromkeys(["algorithm", *options_of(results)])
-    values = ((name, point.values[name]) for name in names)
+    values = ((_free(name, _OWN_COLUMNS, "option"), point.values[name]) for name in names)
     return {name: value if is_number(value) else text_of(value) for name, value in values}
 
 

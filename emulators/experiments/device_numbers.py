@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import math
 from collections.abc import Iterator
+from decimal import Decimal
 from numbers import Real
 from typing import Any
 
@@ -16,20 +17,33 @@ from emulators.picture.telling.own_attributes import OwnAttributes
 from emulators.picture.telling.student_calls import only_reading
 
 
+def as_number(value: object) -> float | None:
+    """Return a value as a float, which may be infinite; None if it is no number."""
+    if not isinstance(value, (Real, Decimal)):
+        return None
+    try:
+        return float(value)
+    except OverflowError:
+        return -math.inf if value < 0 else math.inf
+
+
 def finite(value: object) -> float | None:
     """Return a value as a number that can be averaged; None if it is no such number."""
-    with contextlib.suppress(OverflowError):
-        if isinstance(value, Real) and math.isfinite(value):
-            return float(value)
-    return None
+    number = as_number(value)
+    return number if number is not None and math.isfinite(number) else None
 
 
 def public_number(device: object, name: str) -> float | None:
     """Return a public attribute or property of a device, if it is a number."""
-    if not name.startswith("_") and (name in vars(device) or hasattr(type(device), name)):
+    if not name.startswith("_") and has_attribute(device, name):
         with _reading(device):
-            return finite(getattr(device, name))
+            return as_number(getattr(device, name))
     return None
+
+
+def has_attribute(device: object, name: str) -> bool:
+    """Return whether a device has an attribute or a property, without evaluating it."""
+    return name in vars(device) or hasattr(type(device), name)
 
 
 def shown_numbers(device: Any, picture: Picture) -> dict[str, float]:
@@ -39,9 +53,9 @@ def shown_numbers(device: Any, picture: Picture) -> dict[str, float]:
         with _reading(device):
             found |= _in_marks(appearance(device) or {})
     for name, value in sorted(OwnAttributes(type(device)).of(device).items()):
-        if finite(value) is not None:
+        if as_number(value) is not None:
             found[name.lstrip("_")] = value
-    numbers = ((name.replace(" ", "_"), finite(value)) for name, value in found.items())
+    numbers = ((name.replace(" ", "_"), as_number(value)) for name, value in found.items())
     return {name: number for name, number in numbers if number is not None}
 
 

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import base64
+import contextlib
 import html
 import json
 import os
+import sys
 from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -22,6 +24,8 @@ from emulators.usage_error import UsageError, write_text
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure
+
+_BACKEND = "MPLBACKEND"
 
 
 class Experiment:
@@ -129,11 +133,18 @@ class Experiment:
 
 
 def provide_figures() -> None:
-    """Install matplotlib if it is missing. Raises `UsageError` if that fails."""
+    """Make matplotlib ready, and install it if need be. Raises `UsageError` if that fails."""
     try:
         install("figures")
     except SetupError as error:
         raise UsageError(f"a figure needs matplotlib: {error}") from None
+    if "matplotlib" not in sys.modules and (backend := os.environ.pop(_BACKEND, "")):
+        try:
+            import matplotlib as mpl  # would raise for a backend that this Python does not have
+        finally:
+            os.environ[_BACKEND] = backend
+        with contextlib.suppress(ValueError):  # a file needs none; pyplot of the caller does
+            mpl.rcParams["backend"] = backend
 
 
 def _frame(records: list[data_files.Record]) -> Any:

@@ -15,16 +15,17 @@ from collections.abc import Iterator, Sequence
 from itertools import pairwise
 from typing import Any
 
-import matplotlib as mpl
 from matplotlib.axes import Axes
 from matplotlib.figure import Figure
 from matplotlib.lines import Line2D
+from matplotlib.style import context as style_context
 from matplotlib.ticker import FuncFormatter, MaxNLocator, NullLocator, PercentFormatter
 from matplotlib.transforms import ScaledTranslation
 
 from emulators.check.judgement import holding
 from emulators.errors import legible
 from emulators.experiments.findings import Finding
+from emulators.experiments.labels import short_labels
 from emulators.experiments.measures import OF_CLASS, label_of
 from emulators.experiments.plan import DEVICES, text_of
 from emulators.experiments.results import Curve, Results, Row
@@ -49,6 +50,7 @@ _STYLE: dict[Any, Any] = {
 }
 _UNDATED: dict[str, dict[str, Any]] = {"svg": {"Date": None}, "pdf": {"CreationDate": None}}
 _MOST_TICKS = 12
+_TICK_LETTERS = 30
 _WIDE_RANGE = 100
 """Values that differ by this factor get a logarithmic scale."""
 _THEORY_POINTS = 200
@@ -94,9 +96,9 @@ def as_bytes(figure: Figure, kind: str) -> bytes:
 
 @contextlib.contextmanager
 def _styled() -> Iterator[None]:
-    """Context manager: draw in our style, and say nothing of a letter that the font lacks."""
+    """Context manager: draw in our style, not the user's; say nothing of a missing letter."""
     logging.getLogger("matplotlib").setLevel(logging.ERROR)
-    with mpl.rc_context(_STYLE), warnings.catch_warnings():
+    with style_context(["default", _STYLE]), warnings.catch_warnings():
         warnings.simplefilter("ignore")
         yield
 
@@ -188,9 +190,10 @@ class _Panel:
             ]
             inches = 0.55 + 0.033 * max(turned, default=0)
             below = ScaledTranslation(0, -inches, axes.figure.dpi_scale_trans)
+            names = short_labels([*map(legible, entries)], 2 * self._letters)
             axes.legend(
                 entries.values(),
-                [textwrap.fill(legible(name), self._letters, max_lines=2) for name in entries],
+                [textwrap.fill(name, self._letters) for name in names],
                 loc="upper left",
                 bbox_to_anchor=(0, 0),
                 bbox_transform=axes.transAxes + below,
@@ -234,7 +237,7 @@ class _Panel:
         axes, values = self._axes, self._values
         if not self._is_scale:
             is_long = len(values) * max(map(len, values)) > 60
-            names = [legible(value)[:30] for value in values]
+            names = short_labels([*map(legible, values)], _TICK_LETTERS)
             looks: Any = {"rotation": 25, "ha": "right"} if is_long else {}
             axes.set_xticks(range(len(values)), names, **looks)
             axes.set_xlim(-0.5, len(values) - 0.5)

@@ -1,41 +1,47 @@
 """Journal: the finished runs of an experiment in a file, so that it can go on after a break.
 
-The file is a cache. It counts only while no file of the program has changed, and is removed when
-the experiment is complete. Where it cannot be written, the experiment does without it.
+The file is a cache. It counts only while no file that the runs have used has changed, and is
+removed when the experiment is complete. Where it cannot be written, the experiment does without it.
 """
 
 from __future__ import annotations
 
 import contextlib
+import os
 import sys
 from collections.abc import Iterator
 from hashlib import sha256
-from pathlib import Path
 
 import msgspec
 
-from emulators.check.property_files import reference_in
-from emulators.course.catalog import current_course
-from emulators.experiments.plan import Plan, first_of_each_program
+from emulators.course.used_files import Use, changed, fingerprint
+from emulators.experiments.plan import Plan
 from emulators.experiments.workers import Done
 from emulators.runs.config import exercise_file
 from emulators.start.version import __version__
 
 
 class Journal:
-    """The journal of a plan, beside its first exercise file. Its heading stands for the files."""
+    """The journal of a plan, beside its first exercise file. A run lists the files new to it."""
 
     def __init__(self, plan: Plan) -> None:
         question = repr([[point.words for point in plan.points], plan.seeds, plan.measures])
         folder = exercise_file(plan.points[0].config).parent / "__pycache__"
         self._path = folder / f"sweep-{_digest(question)}.jsonl"
-        states = [(str(path.resolve()), _state(path)) for path in sorted({*_files(plan)})]
-        self._heading = _digest(repr([__version__, sys.version, states])).encode()
+        words = sorted({word for point in plan.points for word in point.words})
+        named = [
+            (os.path.abspath(word), fingerprint(word)) for word in words if os.path.isfile(word)
+        ]
+        self._heading = _digest(repr([__version__, sys.version, named])).encode()
+        self._uses: set[Use] = set()
         self.is_kept = self._has_runs = False
 
     def begin(self, anew: bool) -> list[Done]:
         """Return the runs that are finished already, unless all shall be done `anew`."""
         finished = [] if anew else [*self._read()]
+        self._uses = {use for _, _, sample in finished for use in sample.uses}
+        if not self._uses or changed(self._uses):
+            finished, self._uses = [], set()
         with contextlib.suppress(OSError):
             self._path.parent.mkdir(exist_ok=True)
             with self._path.open("ab" if finished else "wb") as file:
@@ -44,11 +50,15 @@ class Journal:
         return finished
 
     def add(self, done: Done) -> None:
-        """Note a finished run."""
+        """Note a finished run, unless its process has ended before it could name its files."""
+        point, seed, sample = done
+        new = sorted(set(sample.uses) - self._uses)
         try:
-            if self.is_kept:
+            if self.is_kept and sample.uses:
+                line = msgspec.json.encode((point, seed, msgspec.structs.replace(sample, uses=new)))
                 with self._path.open("ab") as file:
-                    file.write(msgspec.json.encode(done) + b"\n")
+                    file.write(line + b"\n")
+                self._uses.update(new)
                 self._has_runs = True
         except UnicodeError:  # half a character in a message of the program: that run is done again
             pass
@@ -69,28 +79,6 @@ class Journal:
                 for line in file:
                     with contextlib.suppress(ValueError, msgspec.DecodeError):
                         yield msgspec.json.decode(line, type=Done)
-
-
-def _files(plan: Plan) -> Iterator[Path]:
-    """Return the files on which the runs may depend."""
-    course = current_course()
-    for config, *_ in first_of_each_program(plan.points).values():
-        yield from exercise_file(config).parent.glob("*.py")
-        if config.lecture in course and (declaration := course.declaration(config.lecture)):
-            yield from declaration.rglob("*.py") if declaration.is_dir() else [declaration]
-        checks = (name for text in config.checks for name in text.split(","))
-        for reference in filter(None, map(reference_in, checks)):
-            yield from reference.path.parent.glob("*.py")
-    words = {word for point in plan.points for word in point.words}
-    yield from (Path(word) for word in words if _state(Path(word)))
-
-
-def _state(path: Path) -> tuple[int, int] | None:
-    """Return the size of a file and the time of its last change; None if there is no such file."""
-    with contextlib.suppress(OSError, ValueError):
-        if path.is_file():
-            return path.stat().st_size, path.stat().st_mtime_ns
-    return None
 
 
 def _digest(text: str) -> str:

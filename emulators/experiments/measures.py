@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import statistics
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
@@ -10,7 +11,13 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.course.declaration import Measure, MeasuredRun
 from emulators.course.layout import Layout
-from emulators.experiments.device_numbers import finite, public_number, shown_numbers
+from emulators.experiments.device_numbers import (
+    as_number,
+    finite,
+    has_attribute,
+    public_number,
+    shown_numbers,
+)
 from emulators.experiments.meters import CausalChains, CostOfEntries, Requests
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
@@ -100,6 +107,7 @@ class Gauge:
         self.observers += [self.cost] * (PER_ENTRY in names) + [self.chains] * ("hops" in names)
         self.observers += [self._trace] * bool(asked)
         self.unknown: list[str] = []
+        self.flaws: dict[str, str] = {}
 
     def read(self, result: Result) -> dict[str, float]:
         """Return the measures that the run has. Those that mean nothing become `unknown`."""
@@ -110,6 +118,9 @@ class Gauge:
                 values |= {OF_CLASS + name: sent for name, sent in self.totals.by_type().items()}
             else:
                 values[measure] = _ratio(*map(self._value, parts_of(measure)))
+        for name, value in values.items():
+            if value is not None and not math.isfinite(value):
+                self.flaws[name] = f"is not finite ({value}), and is left out"
         numbers = ((name, finite(value)) for name, value in values.items())
         return {name: _rounded(number) for name, number in numbers if number is not None}
 
@@ -144,7 +155,13 @@ class Gauge:
         plain = name.lstrip("_")
         found = found or [numbers[plain] for numbers in self._shown if plain in numbers]
         if found and (how or "sum") in _OVER_DEVICES:
-            return _OVER_DEVICES[how or "sum"](found)
+            names = (plain, f"_{plain}")
+            having = (
+                any(has_attribute(device, name) for name in names) for device in self._devices
+            )
+            if sum(having) > len(found):
+                self.flaws[measure] = "leaves out devices whose value is no number"
+            return _combined(_OVER_DEVICES[how or "sum"], found)
         self.unknown.append(measure)
         return None
 
@@ -189,7 +206,15 @@ def _checked(measure: str, value: object) -> float | None:
     if value is not None and not isinstance(value, Real):
         kind = type(value).__name__
         raise UsageError(f"your declaration: the measure {measure} must be a number, not {kind}")
-    return finite(value)
+    return as_number(value)
+
+
+def _combined(combine: Callable[[Sequence[float]], float], numbers: Sequence[float]) -> float:
+    """Return the sum, mean, minimum or maximum of some numbers; NaN where it is not defined."""
+    try:
+        return math.nan if any(map(math.isnan, numbers)) else combine(numbers)
+    except (OverflowError, ValueError):  # fmean, with huge numbers or both infinities
+        return math.nan
 
 
 def _rounded(number: float) -> float:

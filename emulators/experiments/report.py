@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from emulators.check.judgement import holding
@@ -149,8 +150,15 @@ def remarks(results: Results) -> Iterator[str]:
     """Return what a reader of the table has to know: what is missing in it, and why."""
     runs = len(results.rows) * len(results.plan.seeds)
     is_running = not all(row.has_only_failed for row in results.rows)
+    flaws = Counter(
+        flaw for sample in results.samples if not sample.failure for flaw in sample.flaws.items()
+    )
+    for (measure, flaw), count in flaws.items():
+        yield f"In {count:,} of {runs:,} runs {measure} {flaw}"
     for measure in results.plan.measures if is_running else ():
-        if measure not in (*results.measures, BY_CLASS):
+        if measure in results.properties and measure in results.measures:
+            yield f"{measure} shows the property of that name; the attribute is sum:{measure}"
+        if measure not in (*results.measures, BY_CLASS, *dict(flaws.keys())):
             is_general = measure in GENERAL and measure not in results.plan.own_measures
             need = GENERAL[measure].needs if is_general else ""
             reason = f"it needs {need}" if need else "no run has a value"

@@ -12,6 +12,7 @@ from emulators.blame import raise_if_ours
 from emulators.check.guard import raise_mistake
 from emulators.check.judgement import VIOLATED
 from emulators.check.tally import Vote
+from emulators.course.used_files import Use
 from emulators.experiments.measures import Gauge
 from emulators.runs.config import NO_CHECKS, RunConfig, exercise_file
 from emulators.runs.prepared_run import Result, prepared
@@ -24,7 +25,8 @@ class Sample(msgspec.Struct, omit_defaults=True):
 
     `failure` says why it has failed, and `limit` what has stopped it: rounds, time or messages.
     `has_load` tells that ``--load`` matters to it. If it does not know some of the measures, it
-    `offers` the names that it knows.
+    `offers` the names that it knows. `flaws` says by measure which values could not be counted.
+    `uses` are the files that its worker process has used, until the journal has them.
     """
 
     values: dict[str, float] = {}
@@ -35,6 +37,8 @@ class Sample(msgspec.Struct, omit_defaults=True):
     has_load: bool = False
     unknown: list[str] = []
     offers: list[str] = []
+    flaws: dict[str, str] = {}
+    uses: list[Use] = []
 
     @property
     def problem(self) -> str:
@@ -71,6 +75,7 @@ def _sample_of(result: Result, gauge: Gauge, wanted: int) -> Sample:
     """Return the sample of a finished run, with the votes of its first `wanted` properties."""
     emulator, has_failed = result.emulator, result.ended == "failed"
     sample = Sample(gauge.read(result), todos=[*result.todos], unknown=gauge.unknown)
+    sample.flaws = gauge.flaws
     sample.offers = gauge.names() if gauge.unknown else []
     sample.limit = emulator.stopped_by if result.ended.startswith("limit") else ""
     sample.has_load = emulator.critical_section.has_load

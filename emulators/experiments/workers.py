@@ -10,7 +10,8 @@ import contextlib
 import pickle
 import queue
 import threading
-from collections.abc import Iterable, Iterator, Sequence
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 from dataclasses import dataclass
 from itertools import islice
@@ -18,12 +19,13 @@ from typing import IO
 
 from emulators.blame import FrameworkFault, fault
 from emulators.course.mistakes import mistake_in_course
+from emulators.course.used_files import Use, UsedFiles
 from emulators.errors import Failure
 from emulators.experiments.sampler import Sample, Sampler
 from emulators.processes.cluster import Purpose, on_cluster
 from emulators.processes.worker_process import WorkerProcess, serve, write
 from emulators.runs.config import RunConfig
-from emulators.runs.luggage import Luggage, Places
+from emulators.runs.file_bundle import FileBundle, Places, Sender
 from emulators.simulation import watchdog
 from emulators.usage_error import UsageError
 
@@ -39,19 +41,25 @@ class Job:
 
     def __init__(self, point: int, config: RunConfig, measures: Sequence[str]) -> None:
         self.point, self.config, self.measures = point, config, measures
-        self.luggage = Luggage()
+        self.bundle = FileBundle()
+
+
+_Outcome = Sample | UsageError | Failure
+"""What has become of a job: a sample, a mistake in the input, or a fault of the framework."""
 
 
 @dataclass(frozen=True)
 class _Report:
-    """What has become of a job: a sample, a mistake in the input, or a fault of the framework."""
+    """The outcome of a job, and the files that its process has used so far."""
 
     point: int
     seed: int
-    outcome: Sample | UsageError | Failure
+    outcome: _Outcome
+    uses: list[Use]
 
     def opened(self) -> Done:
         if isinstance(self.outcome, Sample):
+            self.outcome.uses = self.uses
             return self.point, self.seed, self.outcome
         raise FrameworkFault(self.outcome) if isinstance(self.outcome, Failure) else self.outcome
 
@@ -104,23 +112,46 @@ class OnCluster:
 
     def __init__(self, address: str, in_turn: bool) -> None:
         self._address, self._in_turn = address, in_turn
-        self._luggage: dict[object, Luggage] = {}
+        self._senders: dict[object, Sender] = {}
 
     def do(self, jobs: Iterable[Job]) -> Iterator[Done]:
         """Return the sample of each job when it is ready. Raises `UsageError`."""
-        most = 1 if self._in_turn else None
-        reports = on_cluster(_do_on_cluster, map(self._packed, jobs), self._address, _PURPOSE, most)
-        return (report.opened() for report in reports)
+        most, waiting = 1 if self._in_turn else None, _Queue(jobs, self._packed)
+        for report in on_cluster(_do_on_cluster, waiting, self._address, _PURPOSE, most):
+            job = waiting.begun.pop((report.point, report.seed))
+            sender = self._sender(job.config)
+            if sender.accepts(job.bundle, report.uses):
+                report.uses.extend(sender.uses)
+                yield report.opened()
+            else:
+                waiting.again.append(job)
 
     def close(self) -> None:
         """Let the processes on the cluster end by themselves."""
 
     def _packed(self, job: Job) -> Job:
-        config = job.config
+        packed = Job(job.point, job.config, job.measures)
+        packed.bundle = self._sender(job.config).bundle
+        return packed
+
+    def _sender(self, config: RunConfig) -> Sender:
         program = config.exercises, config.lecture, config.algorithm, config.checks
-        if program not in self._luggage:
-            self._luggage[program] = Luggage.packed(config)
-        job.luggage = self._luggage[program]
+        if program not in self._senders:
+            self._senders[program] = Sender(config)
+        return self._senders[program]
+
+
+class _Queue(Iterator[Job]):
+    """The jobs for a cluster, with their files. One that must be done `again` comes next."""
+
+    def __init__(self, jobs: Iterable[Job], packed: Callable[[Job], Job]) -> None:
+        self._jobs, self._packed = iter(jobs), packed
+        self.again: deque[Job] = deque()
+        self.begun: dict[tuple[int, int], Job] = {}
+
+    def __next__(self) -> Job:
+        job = self._packed(self.again.popleft() if self.again else next(self._jobs))
+        self.begun[job.point, job.config.seed or 0] = job
         return job
 
 
@@ -137,12 +168,12 @@ class _Crew:
 
     def do(self, job: Job) -> _Report:
         """Return the report of a job. It has a second try if its process ends without a word."""
-        outcome = self._try(job, self._idle)
-        if isinstance(outcome, str):
-            outcome = self._try(job, [])
-        if isinstance(outcome, str):
-            outcome = Sample(failure=f"Failed: {outcome}")
-        return _Report(job.point, job.config.seed or 0, outcome)
+        answer = self._try(job, self._idle)
+        if isinstance(answer, str):
+            answer = self._try(job, [])
+        if isinstance(answer, str):
+            answer = Sample(failure=f"Failed: {answer}"), []
+        return _Report(job.point, job.config.seed or 0, *answer)
 
     def close(self) -> None:
         with self._lock:
@@ -151,25 +182,25 @@ class _Crew:
         for worker in workers:
             worker.close()
 
-    def _try(self, job: Job, idle: list[WorkerProcess]) -> Sample | UsageError | Failure | str:
+    def _try(self, job: Job, idle: list[WorkerProcess]) -> tuple[_Outcome, list[Use]] | str:
         with self._lock:
             if self._is_closed:
                 return "the experiment is over"
             try:
                 worker = idle.pop() if idle else WorkerProcess(__name__)
             except OSError as error:
-                return UsageError(f"no process can be started: {error.strerror}; try --jobs 1")
+                return UsageError(f"no process can be started: {error.strerror}; try --jobs 1"), []
             self._busy.add(worker)
         worker.tell(job)
-        outcome = worker.hear()
-        assert isinstance(outcome, (Sample, UsageError, Failure, str))
+        answer = worker.hear()
+        assert isinstance(answer, (tuple, str))
         with self._lock:
             self._busy.remove(worker)
-            if not isinstance(outcome, str):
+            if not isinstance(answer, str):
                 self._idle.append(worker)
-                return outcome
+                return answer
         worker.close()
-        return outcome
+        return answer
 
 
 _crew_on_cluster = _Crew()
@@ -188,7 +219,7 @@ class _Work:
     def __init__(self, orders: IO[bytes], reports: IO[bytes]) -> None:
         self._orders, self._reports = orders, reports
         self._waiting: queue.SimpleQueue[Job | None] = queue.SimpleQueue()
-        self._luggage, self._places, self._sampler = Luggage(), Places(), Sampler()
+        self._places, self._sampler, self._used = Places(), Sampler(), UsedFiles()
         self._unpacked = contextlib.ExitStack()
 
     def listen(self) -> None:
@@ -203,13 +234,16 @@ class _Work:
         watchdog.on_unresponsive = self._give_up
         with self._unpacked, watchdog.strictly(), contextlib.suppress(queue.Empty):
             while job := self._waiting.get(timeout=_LONGEST_IDLE):
-                write(self._reports, self._outcome(job))
+                self._answer(self._outcome(job))
 
     def _give_up(self, place: object) -> None:
         problem = f"Failed: the code at {place} does not end and cannot be interrupted"
-        write(self._reports, Sample(failure=problem))
+        self._answer(Sample(failure=problem))
 
-    def _outcome(self, job: Job) -> Sample | UsageError | Failure:
+    def _answer(self, outcome: _Outcome) -> None:
+        write(self._reports, (outcome, self._places.uses_at_home(self._used.uses())))
+
+    def _outcome(self, job: Job) -> _Outcome:
         try:
             return self._sample(job)
         except UsageError as error:
@@ -224,11 +258,11 @@ class _Work:
             return UsageError(f"{mistake} ({run})") if mistake else fault(error)
 
     def _sample(self, job: Job) -> Sample:
-        if job.luggage != self._luggage:
-            self._luggage, self._places, self._sampler = Luggage(), Places(), Sampler()
+        if job.bundle != self._places.bundle:
+            self._places, self._sampler = Places(), Sampler()
             self._unpacked.close()
-            self._places = self._unpacked.enter_context(job.luggage.unpacked())
-            self._luggage = job.luggage
+            self._places = self._unpacked.enter_context(job.bundle.unpacked())
+            self._used.forget()
         places = self._places
         places.prepare(job.config)
         sample = self._sampler.sample(places.config(job.config), job.measures)

@@ -1,7 +1,6 @@
 """Handout: the students' copy of a course, for a folder or a web site.
 
 student_files     which files go out; everything else stays
-imported_files    the files that a Python file imports
 hidden_cases      a suite without its hidden cases
 links             texts whose links all lead somewhere
 front_pages       the files that are written for a handout, such as its README

@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 from emulators import input_limits
 from emulators.course.catalog import LECTURES, Course, current_course
+from emulators.course.imported_files import Import, imports_of
 from emulators.course.template_choice import TRAITS
 from emulators.course.update.student_folder import records_of_releases
 from emulators.errors import shown_path
@@ -19,7 +20,6 @@ from emulators.grading.suites import cases_in, lecture_of, load_suite
 from emulators.handout import links
 from emulators.handout.front_pages import INDEX, MANUAL, front_pages
 from emulators.handout.hidden_cases import without_hidden_cases
-from emulators.handout.imported_files import Import, imports_of
 from emulators.start.course_folders import DECLARATIONS, number_of_declaration
 from emulators.start.file_locations import ORIGINALS, PACKAGE, SCRIPT
 from emulators.usage_error import UsageError

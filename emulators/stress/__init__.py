@@ -6,7 +6,7 @@ survey       how fast an algorithm is, measured in a calm run and in one without
 storm, lies  faults in a run with one clock, which heals in the end
 walk         steps of devices with clocks of their own, where delays have no bound; `walk_style`
 novelty      which events are rare; `constellations`: which states are
-search       `series` of runs, spread over `helpers`: each a `worker`, perhaps with `luggage`
+search       `series` of runs, spread over `helpers`: each a `worker`, here or on a cluster
 shorten      makes a failing run short; `draws` and `moves` are what it changes
 finds        the shortest run that fails again, by its `size`
 answer       what was tried and found, in words; `story` tells a run

@@ -7,11 +7,13 @@ import time
 import uuid
 from collections.abc import Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
-from typing import Protocol
+from pathlib import Path
+from typing import Any, Protocol
 
+from emulators.course.used_files import Use
 from emulators.processes.cluster import Cluster, Purpose, connected
 from emulators.runs.config import RunConfig
-from emulators.runs.luggage import Luggage
+from emulators.runs.file_bundle import FileBundle, Sender
 from emulators.stress.series import Report, Series
 from emulators.stress.worker import Crew
 
@@ -19,7 +21,8 @@ HEAD_START = 0.5
 """Seconds for which a search works alone: a worker needs as long to start."""
 _PURPOSE = Purpose("search", "docs/stress.md#on-all-cores-or-a-cluster")
 
-Promised = Future["Report | str"]
+Promised = Future[Any]
+"""Stands for a series that has begun; only those who have begun it can read its result."""
 
 
 class Helpers(Protocol):
@@ -51,10 +54,10 @@ class Helpers(Protocol):
 def helpers_for(config: RunConfig, jobs: int, address: str) -> Iterator[Helpers]:
     """Context manager: `jobs` - 1 processes, or the cluster at an address. Raises `UsageError`."""
     if address:
-        luggage = Luggage.packed(config)
+        sender = Sender(config)
         with (
             connected(address, _PURPOSE) as cluster,
-            contextlib.closing(_OfCluster(cluster, luggage)) as helpers,
+            contextlib.closing(_OfCluster(cluster, sender)) as helpers,
         ):
             yield helpers
     else:
@@ -80,11 +83,11 @@ class _OfMachine:
         return self._count if time.monotonic() >= self._start else 0
 
     def begin(self, series: Series) -> Promised:
-        return self._threads.submit(self._crew.do, series, Luggage())
+        return self._threads.submit(self._crew.do, series, FileBundle())
 
     def report(self, promised: Promised) -> Report | str:
         try:
-            report = promised.result()
+            report: Report | str = promised.result()
         except OSError as error:  # no process can be started
             report = str(error)
         self._count -= isinstance(report, str)
@@ -103,16 +106,24 @@ class _OfCluster:
 
     instead = True
 
-    def __init__(self, cluster: Cluster, luggage: Luggage) -> None:
-        self._cluster, self._luggage, self._search = cluster, luggage, uuid.uuid4().hex
+    def __init__(self, cluster: Cluster, sender: Sender) -> None:
+        self._cluster, self._sender, self._search = cluster, sender, uuid.uuid4().hex
+        self._parcels: dict[Promised, _Parcel] = {}
         self.room, self.runs = cluster.room, 0
         self.room()  # the time of the search begins when there is a worker
 
     def begin(self, series: Series) -> Promised:
-        return self._cluster.submit(_do, _Parcel(self._search, series, self._luggage))
+        parcel = _Parcel(self._search, series, self._sender.bundle)
+        promised = self._cluster.submit(_do, parcel)
+        self._parcels[promised] = parcel
+        return promised
 
     def report(self, promised: Promised) -> Report | str:
-        report = self._cluster.result(promised)
+        parcel = self._parcels.pop(promised)
+        report: Report | str
+        report, uses = self._cluster.result(promised)
+        if not self._sender.accepts(parcel.bundle, uses):
+            return self.report(self.begin(parcel.series))
         self.runs += report.tally.runs if isinstance(report, Report) else 0
         return report
 
@@ -130,26 +141,30 @@ class _OfCluster:
 
 
 class _Parcel:
-    """A series of a search with its luggage. Dask would look into a tuple, and take it apart."""
+    """A series of a search with its files. Dask would look into a tuple, and take it apart."""
 
-    def __init__(self, search: str, series: Series, luggage: Luggage) -> None:
-        self.search, self.series, self.luggage = search, series, luggage
-
-
-_crews: dict[str, Crew] = {}
+    def __init__(self, search: str, series: Series, bundle: FileBundle) -> None:
+        self.search, self.series, self.bundle = search, series, bundle
 
 
-def _crew_of(search: str) -> Crew:
-    return _crews.setdefault(search, Crew())
+_crews: dict[str, dict[frozenset[Path], Crew]] = {}
+"""By search: a crew for each of its bundles, which differ in the paths that were added."""
 
 
-def _do(parcel: _Parcel) -> Report | str:
-    return _crew_of(parcel.search).do(parcel.series, parcel.luggage)
+def _do(parcel: _Parcel) -> tuple[Report | str, frozenset[Use]]:
+    crew = _crews.setdefault(parcel.search, {}).setdefault(parcel.bundle.added, Crew())
+    return crew.do(parcel.series, parcel.bundle), crew.uses
+
+
+def _crews_of(search: str) -> list[Crew]:
+    return [*_crews.setdefault(search, {frozenset(): Crew()}).values()]
 
 
 def _stop_from(search: str, first: int) -> None:
-    _crew_of(search).stop_from(first)
+    for crew in _crews_of(search):
+        crew.stop_from(first)
 
 
 def _close(search: str) -> None:
-    _crew_of(search).close()
+    for crew in _crews_of(search):
+        crew.close()

@@ -16,9 +16,10 @@ from collections import Counter
 from dataclasses import replace
 from typing import IO, Any
 
+from emulators.course.used_files import Use, UsedFiles
 from emulators.errors import describe
 from emulators.processes.worker_process import WorkerProcess, serve, write
-from emulators.runs.luggage import Luggage, Places
+from emulators.runs.file_bundle import FileBundle, Places
 from emulators.simulation import watchdog
 from emulators.stress.series import Attacker, Report, Series
 
@@ -31,17 +32,19 @@ _LONGEST_IDLE = 60.0
 class Crew:
     """The worker processes of one search on this machine. `runs` counts what they have done.
 
-    It has as many as there are threads that call `do` at one time.
+    It has as many as there are threads that call `do` at one time. `uses` are the files that they
+    have used, if they were sent a bundle.
     """
 
     def __init__(self) -> None:
         self.runs = 0
+        self.uses: frozenset[Use] = frozenset()
         self._limit = sys.maxsize
         self._lock = threading.Lock()
         self._all: list[WorkerProcess] = []
         self._idle: list[WorkerProcess] = []
 
-    def do(self, series: Series, luggage: Luggage) -> Report | str:
+    def do(self, series: Series, bundle: FileBundle) -> Report | str:
         """Return the report of a series, or else in words why there is none."""
         with self._lock:
             if series.first >= self._limit:
@@ -50,9 +53,11 @@ class Crew:
             if is_new := not self._idle:
                 self._all.append(WorkerProcess(__name__))
             worker = self._all[-1] if is_new else self._idle.pop()
-        worker.tell(*[luggage] * is_new, self._limit, series)
-        while type(news := worker.hear()) is int:
-            self.runs += news
+        worker.tell(*[bundle] * is_new, self._limit, series)
+        while isinstance(news := worker.hear(), (int, list)):
+            with self._lock:
+                self.runs += news if isinstance(news, int) else 0
+                self.uses = self.uses.union(news) if isinstance(news, list) else self.uses
         if isinstance(news, Report):
             self._idle.append(worker)
             return news
@@ -74,13 +79,15 @@ class Crew:
 
 
 class _Work:
-    """What a worker process does. It reports numbers of runs, and then a `Report` or a problem."""
+    """What a worker process does. It reports runs, files, and a `Report` or a problem."""
 
     def __init__(self, orders: IO[bytes], reports: IO[bytes]) -> None:
         self._orders, self._reports = orders, reports
         self._waiting: queue.SimpleQueue[Any] = queue.SimpleQueue()
         self._limit, self._first = sys.maxsize, 0
         self._runs, self._told = 0, time.monotonic()
+        self._places = Places()
+        self._used: UsedFiles | None = None
 
     def listen(self) -> None:
         """Read orders for as long as they come, and then end the process."""
@@ -95,19 +102,24 @@ class _Work:
 
     def work(self) -> None:
         """Do one series after the other."""
-        watchdog.on_unresponsive = lambda place: write(self._reports, f"{place} does not end")
+        watchdog.on_unresponsive = lambda place: self._answer(f"{place} does not end")
         attacker = None
         try:
             with self._waiting.get().unpacked() as here:
+                self._places, self._used = here, UsedFiles() if here.bundle.files else None
                 while True:
                     series = self._waiting.get(timeout=_LONGEST_IDLE)
                     own, self._first = _with_copies(series, here), series.first
                     attacker = attacker or Attacker(own.models)
                     report = _as_asked(attacker.do(own, self._go_on), own, series, here)
-                    write(self._reports, self._runs, report)
-                    self._runs = 0
+                    self._answer(report)
         except Exception as error:
-            write(self._reports, describe(error))
+            self._answer(describe(error))
+
+    def _answer(self, report: Report | str) -> None:
+        uses = self._places.uses_at_home(self._used.uses()) if self._used else []
+        write(self._reports, self._runs, uses, report)
+        self._runs = 0
 
     def _go_on(self) -> bool:
         self._runs += 1
@@ -121,7 +133,7 @@ def _with_copies(series: Series, here: Places) -> Series:
     """Return a series that uses the copies of the files; the data of its lecture is made."""
     here.prepare(series.models[0].config)
     models = [replace(model, config=here.config(model.config)) for model in series.models]
-    return series if here.exercises is None else series._replace(models=models)
+    return series._replace(models=models) if here.bundle.files else series
 
 
 def _as_asked(report: Report, done: Series, asked: Series, here: Places) -> Report:

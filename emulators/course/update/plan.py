@@ -50,7 +50,7 @@ class Plan:
         spellings = {name.casefold(): name for name in source.given.files}
         for name in sorted(given.files.keys() - source.given.files.keys()):
             if not self._is_same_file(name, spellings.get(name.casefold())):
-                self._withdraw(name, given.files[name])
+                files |= self._withdraw(name, given.files[name])
         record = encode(source.given._replace(files=files))
         if digest(record) != folder.digest(RECORD):
             self.changes[RECORD] = record
@@ -104,13 +104,17 @@ class Plan:
         self.outcomes.append(Outcome("waiting", name, f"the new version is still in {old.beside}"))
         return old.beside
 
-    def _withdraw(self, name: str, old: GivenFile) -> None:
-        if self._is_as_given(name, old):
-            self._change(Outcome("removed", name, "it is no longer handed out"), None)
-        elif self._folder.has(name):
+    def _withdraw(self, name: str, old: GivenFile) -> dict[str, GivenFile]:
+        """Plan for a file that the source lacks. Return its record, if a later merge needs it."""
+        is_kept = self._folder.has(name) and not self._is_as_given(name, old)
+        if is_kept:
             remark = "it is no longer handed out, but you have changed it"
             self.outcomes.append(Outcome("kept", name, remark))
+        elif self._folder.has(name):
+            self._change(Outcome("removed", name, "it is no longer handed out"), None)
         self._clear_beside(old)
+        is_base = is_kept and not self._is_waiting(old)  # else the work rests on an older version
+        return {name: old._replace(beside="")} if is_base else {}
 
     def _change(self, outcome: Outcome, content: bytes | None) -> None:
         self.outcomes.append(outcome)

@@ -228,6 +228,22 @@ def test_a_withdrawn_file_goes_unless_it_has_work(term):
     assert "kept      b.py" in said
 
 
+def test_a_file_that_was_withdrawn_is_merged_when_it_comes_back(term):
+    term.work(solved(GIVEN), FILE)
+    for _ in range(2):
+        term.update({"other.py": GIVEN})
+    term.update({FILE: corrected(GIVEN)})
+    assert term.files[FILE] == solved(corrected(GIVEN))
+
+
+def test_a_version_that_was_never_merged_is_no_base_after_a_withdrawal(term):
+    term.work(b"all = 'mine'\n", FILE)
+    term.update({FILE: corrected(GIVEN)}, status=1)
+    term.update({"other.py": GIVEN})
+    term.update({FILE: corrected(GIVEN)}, status=1)
+    assert term.files[f"{FILE}.new"] == corrected(GIVEN)
+
+
 def test_nothing_is_written_through_a_link(term, tmp_path):
     (term.folder / FILE).rename(tmp_path / "elsewhere.py")
     (term.folder / FILE).symlink_to(tmp_path / "elsewhere.py")

@@ -15,6 +15,7 @@ from emulators.start.file_locations import PACKAGE
 from emulators.usage_error import UsageError
 
 _ABOVE_PACKAGE = Path(PACKAGE).parent
+_GIVEN = ("emulators/", "lectures/")
 
 
 class Import(NamedTuple):
@@ -45,6 +46,20 @@ def imports_of(name: str, source: bytes, file: Path, homes: Sequence[Path]) -> I
             for length in range(1, len(module) + 1):
                 if found := _find(module[:length], homes):
                     yield Import(*found, wanted, length < len(module))
+
+
+def all_imports_of(name: str, file: Path, homes: Sequence[Path]) -> Iterator[Import]:
+    """Return the files in some folders that a file imports, directly or not, each once.
+
+    Those of the framework and of declarations are left out. Raises `UsageError` and `OSError`.
+    """
+    files = {name: file}
+    for importer in (names := [name]):
+        for imported in imports_of(importer, files[importer].read_bytes(), files[importer], homes):
+            if imported.name not in files and not imported.name.startswith(_GIVEN):
+                files[imported.name] = imported.file
+                names.append(imported.name)
+                yield imported
 
 
 @lru_cache(maxsize=512)

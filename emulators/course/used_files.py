@@ -1,0 +1,93 @@
+"""Files on which a result depends: all that the process which made it has imported, read or listed.
+
+They are observed with an audit hook (PEP 578), since no reading of source code can find them all.
+Kept grades, resumed sweeps, handouts and clusters rely on this one answer.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import os
+import sys
+from collections.abc import Callable, Iterable, Sequence
+from importlib.util import source_from_cache
+from typing import Any
+
+from emulators.errors import is_library_file
+from emulators.start.file_locations import PACKAGE
+
+Use = tuple[str, str]
+"""The absolute path of a file or folder, and the `fingerprint` that it had when it was used."""
+
+_EVENTS = frozenset({"open", "os.listdir", "os.scandir"})
+_WRITING = os.O_WRONLY | os.O_CREAT | os.O_TRUNC
+_OF_THE_SYSTEM = ("/dev", "/etc", "/proc", "/sys", "/usr/lib", "/usr/share")
+_CACHE = "__pycache__"
+
+
+def fingerprint(path: str | os.PathLike[str]) -> str:
+    """Return a hash of a file's bytes, or of the names in a folder; an empty text for all else."""
+    digest = hashlib.sha256()
+    try:
+        if os.path.isdir(path):
+            digest.update(ascii(sorted(set(os.listdir(path)) - {_CACHE})).encode())
+        elif os.path.isfile(path):
+            with open(path, "rb") as file:
+                while block := file.read(2**20):
+                    digest.update(block)
+        else:
+            return ""
+    except OSError:
+        return ""
+    return digest.hexdigest()[:16]
+
+
+def changed(uses: Iterable[Use], now: Callable[[str], str] = fingerprint) -> list[str]:
+    """Return the paths that are not as they were used, here and now."""
+    return sorted({path for path, then in uses if now(path) != then})
+
+
+class UsedFiles:
+    """The files that this process uses from now on, also those that it looks for in vain.
+
+    Left out are Python, its packages, the framework, the `ignored` folders, and what the process
+    writes itself. The hook stays until the process ends, so this is for worker processes.
+    """
+
+    def __init__(self, ignored: Sequence[str] = ()) -> None:
+        folders = (PACKAGE, *_OF_THE_SYSTEM, *ignored)
+        self._ignored = tuple(
+            os.path.join(spelled(folder), "")
+            for folder in folders
+            for spelled in (os.path.abspath, os.path.realpath)
+        )
+        self._fingerprints: dict[str, str | None] = {}  # None for what does not count
+
+        def hook(event: str, arguments: tuple[Any, ...]) -> None:
+            if event in _EVENTS and type(arguments[0]) is not int:
+                self._note(event, arguments)
+
+        sys.addaudithook(hook)
+
+    def uses(self) -> list[Use]:
+        """Return what has been used so far."""
+        return [(path, then) for path, then in [*self._fingerprints.items()] if then is not None]
+
+    def forget(self) -> None:
+        """Begin again."""
+        self._fingerprints.clear()
+
+    def _note(self, event: str, arguments: tuple[Any, ...]) -> None:
+        if event != "open" and "importlib" in str(sys._getframe(2).f_globals.get("__name__")):
+            return  # an import looks into every folder of the search path
+        with contextlib.suppress(OSError, TypeError, ValueError):  # the call itself will say so
+            path = os.path.abspath(os.fsdecode(arguments[0] or os.curdir))
+            if event == "open" and arguments[2] & _WRITING:
+                self._fingerprints |= dict.fromkeys([path, os.path.dirname(path)])
+                return
+            path = source_from_cache(path) if path.endswith(".pyc") else path
+            if path not in self._fingerprints:
+                self._fingerprints[path] = None  # `fingerprint` opens it, too
+                is_given = is_library_file(path) or (path + os.sep).startswith(self._ignored)
+                self._fingerprints[path] = None if is_given else fingerprint(path)

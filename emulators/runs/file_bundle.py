@@ -1,0 +1,202 @@
+"""File bundle: the files of a run that a worker on another machine needs, and their places there.
+
+A worker that has the same files in the same places runs them there; any other runs copies. It
+reports which files a job has used. If one of them differs from the sender's, the sender adds it to
+the bundle and the job is done again.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass, field, replace
+from functools import cache
+from pathlib import Path
+
+from emulators import input_limits
+from emulators.check.property_files import reference_in
+from emulators.course.catalog import current_course, using_course
+from emulators.course.imported_files import all_imports_of
+from emulators.course.used_files import Use, changed, fingerprint
+from emulators.errors import shown_path
+from emulators.files import temporary_folder
+from emulators.runs.config import RunConfig, exercise_file
+from emulators.runs.prepared_run import prepared
+from emulators.start.file_locations import ORIGINALS
+from emulators.start.version import __version__
+from emulators.stdlib.loader import Program, capture_output
+from emulators.usage_error import UsageError, warn
+
+
+@dataclass(frozen=True)
+class FileBundle:
+    """The `files` of a program and its properties, by their paths; on the same machine, none.
+
+    `exercises` and `checks` say by such paths what a configuration names. The folder of a `course`
+    is not sent: the other machine must have it in the same place. `directory` is the working
+    directory, unless the lecture makes its data there. `added` are paths that a worker has lacked.
+    """
+
+    files: Mapping[Path, bytes] = field(default_factory=dict)
+    exercises: Path = Path()
+    checks: Mapping[str, tuple[Path, str]] = field(default_factory=dict)
+    course: str = ""
+    version: str = __version__
+    directory: Path | None = None
+    folders: frozenset[Path] = frozenset()
+    added: frozenset[Path] = frozenset()
+
+    @classmethod
+    def packed(cls, config: RunConfig) -> FileBundle:
+        """Return the bundle for the runs of a configuration. Raises `UsageError`."""
+        program, own = Program(), exercise_file(config).resolve()
+        with capture_output(), prepared(config, quiet=True, program=program):
+            pass  # now the program has all its files
+        checks = {text: found for text in config.checks if (found := reference_in(text))}
+        paths = {path for path in program if own.parent in path.parents}
+        for path in (own, *(reference.path for reference in checks.values())):
+            paths |= {path, *_imported_from_its_folder(path)}
+        course = Path(current_course().folder).resolve()
+        return cls(
+            {path: path.read_bytes() for path in paths},
+            own if config.exercises.is_file() else own.parent,
+            checks,
+            "" if course == Path(ORIGINALS).resolve() else str(course),
+            directory=None if _makes_data(config) else Path.cwd(),
+        )
+
+    @contextlib.contextmanager
+    def unpacked(self) -> Iterator[Places]:
+        """Context manager: work with the files, or with copies of them. Raises `UsageError`."""
+        if self.version != __version__:
+            raise UsageError(f"it has version {__version__} of the framework, not {self.version}")
+        with contextlib.ExitStack() as stack:
+            if self.course:
+                stack.enter_context(using_course(self.course))
+            copies = None if self._is_here() else stack.enter_context(temporary_folder("bundle-"))
+            places = Places(self, copies)
+            if copies is not None:
+                self._write(places)
+            if self.directory is not None:
+                stack.callback(os.chdir, os.getcwd())
+                os.chdir(places.of(self.directory))
+            yield places
+
+    def _is_here(self) -> bool:
+        """Return whether this machine has all files in the same places, as far as is known."""
+        try:
+            is_same = all(path.read_bytes() == content for path, content in self.files.items())
+        except OSError:
+            return False
+        return is_same and not self.added and (self.directory is None or self.directory.is_dir())
+
+    def _write(self, places: Places) -> None:
+        parents = (path.parent for path in self.files)
+        for folder in filter(None, {*self.folders, *parents, self.directory}):
+            places.of(folder).mkdir(parents=True, exist_ok=True)
+        for path, content in self.files.items():
+            places.of(path).write_bytes(content)
+
+
+class Sender:
+    """Keeps the `bundle` of a configuration, and adds the files that workers turn out to lack.
+
+    `uses` are the files with which it begins; a worker may have them in memory, and not open them.
+    """
+
+    def __init__(self, config: RunConfig) -> None:
+        self.bundle = bundle = FileBundle.packed(config)
+        named = [exercise_file(config).resolve(), *(path for path, _ in bundle.checks.values())]
+        self._roots = {Path.cwd(), Path(current_course().folder), *(path.parent for path in named)}
+        self._fingerprint = cache(fingerprint)
+        self.uses = [(str(path), self._fingerprint(str(path))) for path in bundle.files]
+        self._warn = cache(warn)
+
+    def accepts(self, sent: FileBundle, uses: Iterable[Use]) -> bool:
+        """Return whether a job with a bundle has had the files of this machine, as far as possible.
+
+        If not, it must be done again with the present `bundle`. Raises `UsageError`.
+        """
+        differing = [*map(Path, changed(uses, self._fingerprint))]
+        lacking = {path for path in differing if not self._roots.isdisjoint([path, *path.parents])}
+        if lacking - sent.added:
+            self._add(lacking - self.bundle.added)
+            return False
+        for path in differing:
+            is_template = path.suffix == ".py" and path.parent.name == "exercises"
+            if path.is_file() and not is_template:
+                self._warn(f"{shown_path(str(path))} differs on a worker; copy it there")
+        return True
+
+    def _add(self, paths: set[Path]) -> None:
+        bundle = self.bundle
+        try:
+            listed = (inner for path in paths if path.is_dir() for inner in path.iterdir())
+            wanted = {*paths, *listed}
+            files = {*bundle.files, *filter(Path.is_file, wanted)}
+            size = sum(file.stat().st_size for file in files)
+            input_limits.at_most(size, input_limits.BUNDLE_BYTES, "bytes to send to the workers")
+            contents = {file: file.read_bytes() for file in files - bundle.files.keys()}
+        except OSError as error:
+            raise UsageError(f"cannot read {error.filename}: {error.strerror}") from None
+        self.bundle = replace(
+            bundle,
+            files={**bundle.files, **contents},
+            folders=bundle.folders.union(filter(Path.is_dir, wanted)),
+            added=bundle.added | paths,
+        )
+
+
+def _makes_data(config: RunConfig) -> bool:
+    course = current_course()
+    return config.lecture in course and course[config.lecture].prepare is not None
+
+
+def _imported_from_its_folder(file: Path) -> Iterator[Path]:
+    """Return what a file imports, even if only in a function: a failed import opens no file."""
+    with contextlib.suppress(UsageError):  # a syntax error is told by the run that meets it
+        for imported in all_imports_of(file.name, file, [file.parent]):
+            yield imported.file
+
+
+@dataclass(frozen=True)
+class Places:
+    """Where the files of a `bundle` are for a worker: below a folder of `copies`, if it has one."""
+
+    bundle: FileBundle = field(default_factory=FileBundle)
+    copies: Path | None = None
+
+    def of(self, path: Path) -> Path:
+        """Return the place of one of the sender's paths."""
+        return path if self.copies is None else self.copies.joinpath(*path.parts[1:])
+
+    def config(self, config: RunConfig) -> RunConfig:
+        """Return a configuration that uses these places."""
+        if not self.bundle.files:
+            return config
+        checks = tuple(self._checks.get(text, text) for text in config.checks)
+        return replace(config, exercises=self.of(self.bundle.exercises), checks=checks)
+
+    def prepare(self, config: RunConfig) -> None:
+        """Make the data of a lecture, if this is another machine."""
+        if self.bundle.files:
+            current_course().prepare(config.lecture, config.settings)
+
+    def name_at_home(self, name: str) -> str:
+        """Return the name that a property has for the sender."""
+        return next((text for text, here in self._checks.items() if here == name), name)
+
+    def uses_at_home(self, uses: Iterable[Use]) -> list[Use]:
+        """Return the files that a job has used by the paths that they have for the sender."""
+        return [(str(self._at_home(Path(path))), then) for path, then in uses]
+
+    def _at_home(self, path: Path) -> Path:
+        if self.copies is None or not path.is_relative_to(self.copies):
+            return path
+        return Path(self.bundle.exercises.anchor, path.relative_to(self.copies))
+
+    @property
+    def _checks(self) -> dict[str, str]:
+        checks = self.bundle.checks.items()
+        return {text: f"{self.of(path)}:{name}" for text, (path, name) in checks}
