@@ -91,7 +91,7 @@ def temporary_folder(prefix: str = "run-") -> Iterator[Path]:
                 stdout=subprocess.DEVNULL,
                 stderr=subprocess.DEVNULL,
                 start_new_session=True,
-                creationflags=getattr(subprocess, "DETACHED_PROCESS", 0),
+                creationflags=getattr(subprocess, "CREATE_NO_WINDOW", 0),  # a hidden console
             )
             cleaners.enter_context(cleaner)
             cleaners.callback(cleaner.kill)

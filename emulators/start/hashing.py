@@ -2,7 +2,8 @@
 
 Python draws the hashes anew in each process; a program that walks over a set of names would then
 do something else each time. A run restarts Python once, before anything is imported, with hashes
-that are fixed. Not here: `hash()` as exercise files call it, which is in stdlib/loader.py.
+that are fixed, and with UTF-8 as the encoding of text files. Not here: `hash()` as exercise files
+call it, which is in stdlib/loader.py.
 """
 
 import os
@@ -23,11 +24,11 @@ def fix_hashes() -> None:
         print("python -E and -I: sets of text have another order in each run", file=sys.stderr)
         return
     command = [sys.executable, *sys.orig_argv[1:]]
-    environment = {**os.environ, "PYTHONHASHSEED": "0"}
+    environment = {"PYTHONUTF8": "1", **os.environ, "PYTHONHASHSEED": "0"}
     if sys.stdout is not None:
         sys.stdout.flush()
     if os.name == "nt":
-        from emulators.start.virtualenv import restart
+        from emulators.start.restart import restart
 
         restart(command, environment)
     import signal

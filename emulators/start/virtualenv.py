@@ -17,7 +17,6 @@ import sysconfig
 import time
 from collections.abc import Iterator
 from pathlib import Path
-from typing import NoReturn
 
 from emulators.start import obstacles
 from emulators.start.file_locations import INSTALLED, SCRIPT, command_line, one_after_another
@@ -34,7 +33,7 @@ from emulators.start.required_packages import (
     missing,
     say,
 )
-from emulators.start.status_line import hidden
+from emulators.start.restart import restart
 
 VENV = Path(ROOT, ".venv")
 PYTHON = VENV / obstacles.PYTHON_IN_VENV
@@ -332,19 +331,3 @@ def shown(path: Path) -> str:
     with contextlib.suppress(ValueError):
         return str(path.relative_to(Path.cwd()))
     return str(path)
-
-
-# -- starting again
-
-
-def restart(command: list[str], environment: dict[str, str]) -> NoReturn:
-    """Replace this process by another command; on Windows, run it and exit with its status."""
-    print(end="", flush=True)  # also where there is no standard output
-    with hidden():
-        if os.name != "nt":
-            os.execve(command[0], command, {**os.environ, **environment})
-        process = subprocess.Popen(command, env={**os.environ, **environment})
-        while process.poll() is None:
-            with contextlib.suppress(KeyboardInterrupt):  # the command has got it too
-                process.wait()
-    sys.exit(process.returncode)

@@ -33,6 +33,7 @@ from emulators.stdlib import FROM_SOURCE, UNAVAILABLE, StandInModules
 from emulators.stdlib.generated_code import generated_code_kept
 from emulators.stdlib.given_programs import give_stand_ins
 from emulators.stdlib.namesakes import joined_module
+from emulators.stdlib.text_files import default_to_utf8
 from emulators.stdlib.wide_hash import wide_hash
 
 PROJECT = Path(place.PROJECT).resolve()
@@ -64,6 +65,7 @@ class Loader:
         self.folder = folder.resolve() if folder else self._others[0]
         self._stand_ins = StandInModules()
         self._loaded: dict[Path, ModuleType] = {}
+        default_to_utf8()
         self._builtins = dict(vars(builtins))
         self._builtins["__import__"] = self._import
         self._builtins["__lazy_import__"] = self._import_lazily

@@ -10,6 +10,7 @@ from __future__ import annotations
 import contextlib
 import os
 import re
+import stat
 from codecs import BOM_UTF8
 from collections.abc import Callable, Iterable, Iterator
 from enum import Enum
@@ -182,7 +183,8 @@ class Recorder(Observer):
 def why_missing(file: BinaryIO) -> str:
     """Return an error if a file was deleted while it was written, else an empty text."""
     with contextlib.suppress(OSError, ValueError):  # it is no file of the system
-        if os.fstat(file.fileno()).st_nlink == 0:
+        status = os.fstat(file.fileno())
+        if stat.S_ISREG(status.st_mode) and status.st_nlink == 0:
             return "the file was deleted meanwhile"
     return ""
 
