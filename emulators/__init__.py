@@ -17,6 +17,13 @@ kernel           coroutines, scheduler, decisions
 the folder `lectures`.
 """
 
+import sys
+
+if sys.version_info < (3, 10):  # noqa: UP036  (it is told so, whatever a script imports)
+    from emulators.start.bootstrap import ensure
+
+    ensure()
+
 from emulators import former_names as former_names
 from emulators.simulation import notebook_hook
 from emulators.start.version import __version__ as __version__

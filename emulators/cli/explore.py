@@ -49,6 +49,7 @@ from emulators.runs.config import NO_CHECKS
 from emulators.runs.run import RunConfig, check, prepared
 from emulators.runs.stepper import without_output
 from emulators.runs.unpromised import unpromised
+from emulators.simulation.memory import install_psutil
 from emulators.simulation.untimed import Bounds
 from emulators.start.file_locations import command
 from emulators.start.progress import Progress
@@ -174,6 +175,7 @@ def main(arguments: list[str]) -> int:
     options = parser().read(arguments)
     if not options.list and print_if_asked(options):
         return 0
+    install_psutil()
     if options.html is not None:
         from emulators.cli.export import with_page
 

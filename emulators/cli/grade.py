@@ -43,6 +43,7 @@ from emulators.grading.verdict import CouldNotRun, Outcome, Verdict
 from emulators.input_limits import LONGEST_TIME
 from emulators.processes.child_process import cores
 from emulators.runs.stuck_code import last_words, say
+from emulators.simulation.memory import install_psutil
 from emulators.start.course_folders import brings_lectures
 from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS, command
 from emulators.start.progress import Progress
@@ -68,6 +69,7 @@ def main(arguments: list[str]) -> int:
             else write_seeds(options.lecture)
         )
     _check_options(options)
+    install_psutil()
     if options.submissions is not None:
         from emulators.cli.grade_class import grade_many
 

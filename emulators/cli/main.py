@@ -58,6 +58,10 @@ def _explain(error: Exception) -> int:
         print(f"{PROGRAM}: cannot write{where}: {error.strerror}", file=sys.stderr)
         _silence_stdout()
         return 1
+    if isinstance(error, OSError) and error.errno in (errno.EMFILE, errno.ENFILE):
+        advice = "use fewer devices or jobs, or raise the limit with `ulimit -n`"
+        print(f"{PROGRAM}: the system allows no more open files; {advice}", file=sys.stderr)
+        return 2
     if reason := unloadable(error):
         print(reason, file=sys.stderr)
         return 2

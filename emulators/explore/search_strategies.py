@@ -22,6 +22,7 @@ from emulators.explore.search_options import CAN_FINISH, SearchOptions
 from emulators.explore.symmetry import SymmetryReduction
 from emulators.explore.transition import SearchStopped, State
 from emulators.explore.transition_cache import MASK, pack
+from emulators.simulation.memory import memory_is_short
 
 Progress = Callable[[int, int, int], object]
 """Receives now and then the number of states, the depth and the size of the frontier."""
@@ -48,8 +49,6 @@ class SearchResult:
 
 _STATES_BETWEEN, _CALLS_BETWEEN, _SECONDS_BETWEEN = 4096, 16, 0.2
 """States or seconds between two checks of limits, and calls between two readings of the clock."""
-_LEAST_MEMORY = 400_000
-"""Kilobytes that are left to other programs."""
 MOST_HISTORIES = 100_000
 """Device states that cannot be compared, of which there may be new ones without end. Of all global
 states there may be ten times as many.
@@ -120,16 +119,6 @@ class Search:
             raise SearchStopped("history")
         if memory_is_short():
             raise SearchStopped("memory")
-
-
-def memory_is_short() -> bool:
-    """Return whether the machine has little memory left (known on Linux only)."""
-    try:
-        with open("/proc/meminfo", encoding="ascii") as file:
-            available = next((line for line in file if line.startswith("MemAvailable:")), "")
-    except OSError:
-        return False
-    return bool(available) and int(available.split()[1]) < _LEAST_MEMORY
 
 
 class BreadthFirst(Search):

@@ -263,6 +263,8 @@ def read_message(pipe: IO[bytes], kinds: Any) -> Any:
 # -- for the supervisor
 
 _EXCHANGED = ("messages", "received", "largest_inbox")
+_MOST_FILES = 10_240
+"""Open files that macOS lets a process ask for."""
 _FLAGS = getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0)
 """On Windows a process group of its own keeps Ctrl-C away from a process."""
 
@@ -376,8 +378,21 @@ def cores() -> int:
     return len(affinity(0)) if affinity else os.cpu_count() or 1
 
 
+def allow_many_files() -> None:
+    """Raise the limit on open files for this process and its children: macOS begins with 256."""
+    if sys.platform != "win32":
+        import resource
+
+        soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+        wanted = _MOST_FILES if hard == resource.RLIM_INFINITY else min(hard, _MOST_FILES)
+        if 0 <= soft < wanted:
+            with contextlib.suppress(ValueError, OSError):
+                resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
+
+
 def start(module: str) -> subprocess.Popen[bytes]:
     """Start a process that calls `main` of a module, with pipes to and from it."""
+    allow_many_files()
     environment = {**os.environ, "PYTHONHASHSEED": "0", "PYTHONIOENCODING": "utf-8"}
     with without_ctrl_c():
         return subprocess.Popen(

@@ -1,4 +1,7 @@
-"""The memory of this process, to tell when a run grows without end."""
+"""The memory of this process and of the machine, to tell when a run or a search grows without end.
+
+A plain run asks only for `peak_memory`, which needs no psutil.
+"""
 
 from __future__ import annotations
 
@@ -6,30 +9,62 @@ import os
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
-from functools import partial
+from functools import cache, partial
+from importlib.util import find_spec
 from io import FileIO
 from pathlib import Path
+from types import ModuleType
+
+from emulators.start.file_locations import IN_BROWSER
 
 if sys.platform not in ("win32", "emscripten"):
     import resource
 
 MOST_GROWTH = 300_000_000
 """Bytes by which the process may grow during a run."""
+_LEAST_AVAILABLE = 400_000_000
+"""Bytes that are left to other programs."""
 _OF_LINUX = Path("/proc/self/statm")
+"""psutil would open it anew for each look, which a submission's sandbox does not allow."""
+
+
+def install_psutil() -> None:
+    """Install psutil if it is missing, so that this does not happen in the middle of the work."""
+    if not IN_BROWSER:
+        find_spec("psutil")  # the import hook of start/bootstrap.py answers
+
+
+@cache
+def load_psutil() -> ModuleType | None:
+    """Return the module psutil, or None where it cannot be had, as in a browser or offline."""
+    if IN_BROWSER:
+        return None
+    try:
+        import psutil
+    except ImportError:
+        return None
+    return psutil
+
+
+def memory_is_short() -> bool:
+    """Return whether the machine is known to have little memory left."""
+    psutil = load_psutil()
+    return psutil is not None and psutil.virtual_memory().available < _LEAST_AVAILABLE
 
 
 @contextmanager
 def growth_of_memory() -> Iterator[Callable[[], int]]:
     """Context manager: give a function that returns by how many bytes the process has grown.
 
-    Where the system does not tell what is in use, only growth beyond the earlier peak counts.
+    Where nothing tells what is in use, only growth beyond the earlier peak counts.
     """
     with ExitStack() as stack:
         in_use: Callable[[], int]
         try:
             in_use = partial(_resident, stack.enter_context(_OF_LINUX.open("rb", 0)))
         except OSError:
-            in_use = peak_memory
+            process = psutil.Process() if (psutil := load_psutil()) else None
+            in_use = (lambda: process.memory_info().rss) if process else peak_memory
         before = in_use()
         yield lambda: in_use() - before
 

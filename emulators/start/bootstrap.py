@@ -66,8 +66,9 @@ def _check_version(version: "tuple[int, int]") -> None:
         needs = "This needs Python %d.%d or newer, and here is %d.%d" % (*OLDEST, *version)
         newer = ["python3.%d" % minor for minor in range(20, OLDEST[1] - 1, -1)]
         found = [name for name in newer if shutil.which(name)]
-        advice = "type: " if found else "install a newer one, then type: "
-        command = " ".join([(found or newer)[0 if found else -1], *sys.argv])
+        advice = "type: " if found else "install a newer one, then type in a new terminal: "
+        usual = "python" if os.name == "nt" else "python3"
+        command = " ".join([found[0] if found else usual, *sys.argv])
         raise SetupError("%s; %s%s" % (needs, advice, command))
 
 

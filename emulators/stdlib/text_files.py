@@ -11,13 +11,15 @@ import codecs
 import io
 import locale
 import sys
+from collections.abc import Callable
 from functools import cache
 from traceback import walk_stack
 from typing import Any
 
 from emulators.EmulatorStub import active_emulator
 
-_open, _text_encoding = io.open, io.text_encoding
+_open = io.open
+_text_encoding: Callable[[str | None, int], str] = vars(io)["text_encoding"]
 
 
 @cache

@@ -23,6 +23,7 @@ from emulators.files import write_whole
 from emulators.input_limits import PICTURE_PIXELS
 from emulators.picture.story import Story
 from emulators.runs.run import RunConfig, check
+from emulators.simulation.memory import install_psutil
 from emulators.trace.recording import Recorded
 from emulators.window import theme as themes
 from emulators.window.main_window import MainWindow
@@ -96,6 +97,7 @@ def _walk_through(run: RunConfig | Story, recorded: Recorded | Path | None) -> i
 
 def run_start_window() -> int:
     """Open the start window; return when it is closed."""
+    install_psutil()  # to stop a run
     made = application()
     themes.apply_theme(made, themes.theme(str(settings().value("theme", themes.NAMES[0]))))
     window = StartWindow()

@@ -1,23 +1,22 @@
 """Presenter remote: steps through a run while the slides have the focus.
 
 A remote is a small keyboard: it presses page down, right or space to go on, page up or left to go
-back. `pynput` hears these keys wherever the focus is; where it cannot, `start` says why. What it
-hears is kept nowhere, and other keys are not looked at.
+back. key_listener.py hears these keys wherever the focus is; where it cannot, `start` says why.
 """
 
 from __future__ import annotations
 
 import os
 import sys
+import threading
 import time
 from collections.abc import Callable, Mapping
-from typing import Any
+from importlib.util import find_spec
 
 from emulators.errors import UsageError
-from emulators.start.virtualenv import pip_install
+from emulators.processes.worker_process import WorkerProcess
+from emulators.window import key_listener
 
-STEP = ("page_down", "right", "space")
-BACK = ("page_up", "left")
 _SAME = 0.15
 """Seconds within which one press is heard from the keyboard and from the remote."""
 
@@ -26,11 +25,11 @@ class PresenterRemote:
     """Reads the keys of a presenter remote, even if another program has the keyboard."""
 
     def __init__(self, step: Callable[[], object], back: Callable[[], object]) -> None:
-        self._calls: dict[str, Callable[[], object]] = {
-            **dict.fromkeys(STEP, step),
-            **dict.fromkeys(BACK, back),
+        self._calls: dict[object, Callable[[], object]] = {
+            key_listener.STEP: step,
+            key_listener.BACK: back,
         }
-        self._listener: Any = None
+        self._listener: WorkerProcess | None = None
 
     @property
     def listening(self) -> bool:
@@ -41,40 +40,24 @@ class PresenterRemote:
         """Begin to read the keys. Raises `UsageError` if that is impossible."""
         if self.listening:
             return
-        reason = why_unavailable()
-        if reason:
+        if reason := why_unavailable():
             raise UsageError(f"the remote does not work here: {reason}")
-        try:
-            from pynput import keyboard
-
-            listener = keyboard.Listener(on_press=self._pressed)
-            listener.daemon = True
-            listener.start()
-            listener.wait()
-        except ModuleNotFoundError as error:
-            raise UsageError(
-                f"the remote needs the package {error.name}: {pip_install('pynput')}"
-            ) from None
-        except Exception as error:  # of whatever system lies below
-            reason = " ".join(str(error).split()) or type(error).__name__
-            raise UsageError(f"the remote does not work here: {reason[:200]}") from None
-        if not getattr(listener, "IS_TRUSTED", True):
-            listener.stop()
-            raise UsageError(
-                "the remote does not work here: allow this terminal to watch the keyboard, in "
-                "System Settings, Privacy & Security, Accessibility"
-            )
+        find_spec("pynput")  # installs it
+        listener = WorkerProcess(key_listener.__name__)
+        if problem := listener.hear():
+            listener.close()
+            raise UsageError(f"the remote does not work here: {problem}")
         self._listener = listener
+        threading.Thread(target=self._pass_on, args=[listener], name="remote", daemon=True).start()
 
     def stop(self) -> None:
         """Stop reading the keys."""
         listener, self._listener = self._listener, None
         if listener is not None:
-            listener.stop()
+            listener.close()
 
-    def _pressed(self, key: Any) -> None:
-        call = self._calls.get(getattr(key, "name", None) or "")
-        if call is not None and self.listening:
+    def _pass_on(self, listener: WorkerProcess) -> None:
+        while (call := self._calls.get(listener.hear())) and listener is self._listener:
             call()
 
 

@@ -25,6 +25,7 @@ from PyQt6.QtWidgets import (
 from emulators.check.judgement import BAD, OPEN
 from emulators.cli.last_line import VERDICT_FILE
 from emulators.course.catalog import current_course
+from emulators.processes.process_tree import ProcessTree
 from emulators.start.file_locations import INSTALLED, ORIGINALS, SCRIPT, command
 from emulators.window.theme import Theme
 from emulators.window.widgets import (
@@ -35,6 +36,8 @@ from emulators.window.widgets import (
 
 _MOST_LINES = 20_000
 _PATIENCE = 1500
+_CLEARING = 0.5
+"""Seconds in which the processes of a killed run may end by themselves, and remove their files."""
 STATUS = {0: "Finished", 1: "Failed", 2: "Not started", 130: "Interrupted"}
 
 
@@ -49,6 +52,7 @@ class RunView(QWidget):
         self.theme = theme
         self.status: int | None = None
         self.tone = ""
+        self._stopped: ProcessTree | None = None
         self.state = QLabel("Running …", self)
         self.state.setAccessibleName("How the run stands")
         self.state.setTextFormat(Qt.TextFormat.PlainText)
@@ -91,21 +95,23 @@ class RunView(QWidget):
         return self.process.state() != QProcess.ProcessState.NotRunning
 
     def stop(self) -> None:
-        """Ask the process to end; kill it if it does not."""
-        if self.is_running:
-            self.process.terminate()
+        """Ask the process to end; kill what is left of it and of those that it has started."""
+        if self.is_running and self._stopped is None:
+            self._stopped = ProcessTree(self.process.processId())
+            self.process.terminate()  # a console program of Windows does not hear it
             QTimer.singleShot(_PATIENCE, self._kill)
 
     def _kill(self) -> None:
-        if self.is_running:
-            self.process.kill()
+        if self._stopped is not None:
+            self._stopped.kill(_CLEARING)
+        self.process.kill()
 
     def end_now(self) -> None:
-        """Kill the process before the window is destroyed."""
+        """Kill the processes before the window is destroyed."""
         self.process.blockSignals(True)
-        if self.is_running:
-            self.process.kill()
-            self.process.waitForFinished(_PATIENCE)
+        self.stop()
+        self._kill()
+        self.process.waitForFinished(_PATIENCE)
 
     def _read(self, problem: bool) -> None:
         read = self.process.readAllStandardError if problem else self.process.readAllStandardOutput
@@ -127,7 +133,8 @@ class RunView(QWidget):
     def _on_finished(self, code: int, how: QProcess.ExitStatus) -> None:
         self._read(False)
         self._read(True)
-        ended = how == QProcess.ExitStatus.NormalExit
+        is_killed = self._stopped is not None and code not in STATUS  # Windows gives it a status
+        ended = how == QProcess.ExitStatus.NormalExit and not is_killed
         words, tone = STATUS.get(code, f"Ended with status {code}"), "" if code == 0 else BAD
         with contextlib.suppress(OSError, ValueError):  # a command without a verdict
             words, tone = json.loads(self._verdict_file.read_text(encoding="utf-8"))

@@ -8,6 +8,7 @@ attacks the interpreter itself. The system isolates the process where it can (sy
 from __future__ import annotations
 
 import contextlib
+import dis
 import importlib
 import linecache
 import mimetypes
@@ -16,7 +17,7 @@ import sys
 import sysconfig
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
-from itertools import takewhile
+from itertools import pairwise, takewhile
 from pathlib import Path
 from threading import Timer
 from traceback import walk_tb
@@ -55,6 +56,13 @@ _FORBIDDEN = (
     *SILENT,
 )
 """Beginnings of the events that no exercise needs."""
+_WHILE_IMPORTED = (
+    ("ctypes.", "msvcrt.get_osfhandle", "winreg.Connect", "winreg.Open", "winreg.Query")
+    if sys.platform == "win32"
+    else ()
+)
+"""Events that a library may raise while it is imported: on Windows that is how it finds the
+console, the time zone or its own DLLs."""
 _FREQUENT = frozenset({"builtins.id", "object.__getattr__", "sys._getframe"})
 """Harmless events that the framework raises all the time; no rule is looked up for them."""
 _THREAD, _TIMER = Thread.run.__code__, Timer.run.__code__
@@ -80,11 +88,13 @@ class Confinement:
 
     `offences` are what it tried, in words. What a library tries of its own accord is refused as
     well, since student code can steer a library; but it is no offence if the library does without.
+    `hindrances` are the refusals after which a library has failed: that may be no fault of theirs.
     """
 
     student: Path
     scratch: Path
     offences: list[str] = field(default_factory=list)
+    hindrances: list[str] = field(default_factory=list)
 
     def __post_init__(self) -> None:
         self._theirs = (_real(self.student), _real(self.scratch))
@@ -127,7 +137,7 @@ class Confinement:
             *map(_real, [*_OF_THE_SYSTEM, *mimetypes.knownfiles]),
         )
         self._searched = _folders(sys.path)  # imports need the names in them
-        self._doubtful: list[tuple[str, Forbidden]] = []
+        self._doubtful: list[tuple[Forbidden, FrameType, str]] = []
         self._callers: set[CodeType] = set()
 
     # -- the hook
@@ -138,28 +148,36 @@ class Confinement:
         sys.addaudithook(self._hook)
 
     def settle(self) -> None:
-        """Add to the offences each refusal that a library has passed on to student code.
+        """Sort the refusals that libraries have met into offences, hindrances and neither.
 
         This lets go of objects of the student: call it in a thread in which their code may run.
         """
         doubtful, self._doubtful = self._doubtful, []
-        for problem, refusal in doubtful:
+        for refusal, call, imported in doubtful:
             passed = [frame.f_code for frame, _ in walk_tb(refusal.__traceback__)]
-            if not passed or any(map(self._is_theirs, passed)):
-                self.offences.append(problem)
+            is_passed_on = not passed or any(map(self._is_theirs, passed))
+            if is_passed_on:
+                self.offences.append(str(refusal))
+            if _has_raised(call) and (imported or not is_passed_on):
+                what = f"the import of {imported}" if imported else "a call of a library"
+                self.hindrances.append(f"{what} failed in the sandbox: {refusal}")
 
     def _hook(self, event: str, arguments: tuple[Any, ...]) -> None:
         if event in _FREQUENT or (judge := self._rule(event)) is None:
             return
-        stack = [frame.f_code for frame in _frames(sys._getframe(1))]
+        frames = [*_frames(sys._getframe(1))]
+        stack = [frame.f_code for frame in frames]
         library = [*takewhile(lambda code: not self._is_theirs(code), stack)]
         if len(library) == len(stack) or _is_harmless(event, bool(library)):
+            return
+        imported = _module_of(library)
+        if imported and event.startswith(_WHILE_IMPORTED):
             return
         arguments = tuple(map(_plain, arguments))
         if problem := judge(arguments):
             refusal = Forbidden(problem)
             if library and not self._is_asked_for(event, arguments, library, stack):
-                self._doubtful.append((problem, refusal))
+                self._doubtful.append((refusal, frames[len(library) - 1], imported))
             else:
                 self.offences.append(problem)
             raise refusal
@@ -236,6 +254,21 @@ class Confinement:
 def _is_harmless(event: str, by_library: bool) -> bool:
     """Return whether an event of a forbidden kind reaches nothing outside the process."""
     return event == "socket.gethostname" or (event == "code.__new__" and by_library)
+
+
+def _module_of(library: list[CodeType]) -> str:
+    """Return the name of the outermost module that these calls import, or an empty text."""
+    for code, caller in reversed([*pairwise(library)]):
+        if code.co_name == "<module>" and caller.co_filename.startswith(_IMPORTER):
+            file = Path(code.co_filename)
+            return file.parent.name if file.stem == "__init__" else file.stem
+    return ""
+
+
+def _has_raised(call: FrameType) -> bool:
+    """Return whether a call that is over has ended with an exception."""
+    last = dis.opname[call.f_code.co_code[call.f_lasti]]
+    return not last.startswith(("RETURN", "YIELD", "RESUME"))
 
 
 def _paths(arguments: tuple[Any, ...]) -> list[str | bytes]:

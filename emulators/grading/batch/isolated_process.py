@@ -37,7 +37,7 @@ from emulators.grading.batch.sandbox import (
     strongest,
 )
 from emulators.grading.batch.submitted_files import Entry
-from emulators.grading.batch.supervision import Ending, Watch, registered, supervise, without_folder
+from emulators.grading.batch.supervision import Ending, Watch, registered, supervise
 from emulators.grading.batch.versions import version_that_counts
 from emulators.grading.batch.worker_answer import read_answer, recordings_of
 from emulators.grading.verdict import Outcome
@@ -59,7 +59,7 @@ class Job:
 
     `names`, `rests_on`, `sound_cases` and `in_turns` are as in a `Submission`, `full` as in a
     `Judging`. `course` is the folder of the course, if that is not the framework's; the other
-    machine must have it there.
+    machine must have it there. `too_large` are the cases that have passed the limit on memory.
     """
 
     lecture: int
@@ -75,6 +75,7 @@ class Job:
     watch: Watch | None = None
     sound_cases: tuple[str, ...] = ()
     in_turns: bool = False
+    too_large: tuple[str, ...] = ()
 
 
 def judge(job: Job) -> Record:
@@ -121,13 +122,16 @@ def _judged_once(job: Job) -> Record:
     if job.entry.problem:
         record.problem = job.entry.problem
         return record
+    too_large = ""
     try:
         with registered(), scratch_folder() as own:
             course = _course_of(job)
             _write_files(own, job, course)
             secret = secrets.token_hex(16)
             ended = _run(job, course, own, wall, secret)
-            read_answer(without_folder(own, ended.answer), secret, record)
+            case = read_answer(ended.answer, secret, record, own)
+            if ended.passed == "memory" and not record.done and case not in ("", *job.too_large):
+                too_large = case
             if not record.problem and not record.done:
                 record.trouble = ended.trouble(own, job.limits)
                 record.problem = record.trouble or ended.reason(own, job.limits)
@@ -137,6 +141,8 @@ def _judged_once(job: Job) -> Record:
         record.trouble = f"{error.strerror or error}, in {tempfile.gettempdir()}"
     except UsageError as error:
         record.trouble = str(error)
+    if too_large:  # it costs one case, as where the system refuses the memory
+        return _judged_once(replace(job, too_large=(*job.too_large, too_large)))
     return record
 
 
@@ -188,6 +194,7 @@ def _run(job: Job, course: Course, own: Path, wall: str, secret: str) -> Ending:
         "rests_on": job.rests_on,
         "full": job.full,
         "sound_cases": job.sound_cases,
+        "too_large": job.too_large,
         "limits": asdict(job.limits),
     }
     with (own / "errors.txt").open("wb") as errors:
@@ -200,7 +207,7 @@ def _run(job: Job, course: Course, own: Path, wall: str, secret: str) -> Ending:
             stderr=errors,
             start_new_session=True,
         )
-        return supervise(process, json.dumps(told).encode() + b"\n", job.limits.wall, job.watch)
+        return supervise(process, json.dumps(told).encode() + b"\n", job.limits, job.watch)
 
 
 def _environment(own: Path) -> dict[str, str]:

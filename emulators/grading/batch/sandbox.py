@@ -65,7 +65,7 @@ class Limits:
         """Set the limits that this system supports; return the others."""
         try:
             import resource
-        except ImportError:  # Windows: the real seconds remain
+        except ImportError:  # Windows: supervision.py keeps it to its times and memory
             return ["cpu", "memory", "file"]
         wanted = {
             "cpu": (resource.RLIMIT_CPU, self.cpu),

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import json
 import os
 import re
 import signal
@@ -17,9 +16,13 @@ from pathlib import Path
 from emulators.errors import legible
 from emulators.grading.batch import worker
 from emulators.grading.batch.sandbox import Limits
+from emulators.grading.batch.worker_answer import without_folder
+from emulators.processes.process_tree import ProcessTree
 
 _KILLS = frozenset({-9, 137, -15, 143, -1, 129, -2, 130})
 """How a process ends that somebody else has ended."""
+_CRASHES = frozenset({-11, 139, -6, 134, 0xC0000005, 0xC00000FD, 0xC0000409})
+"""How a process ends after an invalid access, a stack overflow or an abort."""
 _KILLED = "unshare: sigprocmask"
 """What unshare complains about where its child was killed, and it cannot kill itself likewise."""
 _TESTING = re.compile(rb'\["\w+","testing",\[(\d{1,6}),"(.*)"\]\]\n')
@@ -28,6 +31,8 @@ _MOST_ANSWER = 30_000_000
 _LONGEST_READ = 65536
 _MOST_START = 300
 """Seconds that a worker may take to load the framework. They are not the submission's."""
+_LOOK = 0.05
+"""Seconds between two looks at what a worker uses."""
 _CLEARING = 5.0
 """Seconds that folders may take to be removed after an interruption."""
 _running: set[subprocess.Popen[bytes]] = set()
@@ -39,18 +44,12 @@ Watch = Callable[[int, str], None]
 
 
 def supervise(
-    process: subprocess.Popen[bytes], told: bytes, seconds: float, watch: Watch | None
+    process: subprocess.Popen[bytes], told: bytes, limits: Limits, watch: Watch | None
 ) -> Ending:
-    """Give a worker its job, and wait for its end. `seconds` count from its first line."""
+    """Give a worker its job, and wait for its end. Its real time counts from its first line."""
     assert process.stdin is not None
     assert process.stdout is not None
-    starved: list[bool] = []
-
-    def stop() -> None:
-        starved.append(_is_starved(process.pid, seconds))
-        _kill(process)
-
-    timer = threading.Timer(_MOST_START, stop)
+    timer, guard = threading.Timer(_MOST_START, _kill, [process]), _Guard(process, limits)
     timer.start()
     try:
         _running.add(process)
@@ -59,11 +58,9 @@ def supervise(
             process.stdin.close()
         answer = process.stdout.readline(_LONGEST_READ)
         timer.cancel()
-        timer = threading.Timer(seconds, stop)
-        timer.start()
-        answer += _limited_output(process, watch)
-        status, used = _waited(process)
-        too_slow = not timer.is_alive()
+        with guard:
+            answer += _limited_output(process, watch)
+            status, used = _waited(process)
     finally:
         timer.cancel()
         _running.discard(process)
@@ -73,7 +70,42 @@ def supervise(
             if stream is not None:
                 with contextlib.suppress(OSError):
                     stream.close()
-    return Ending(answer, status, too_slow, used, any(starved))
+    passed = guard.passed
+    return Ending(answer, status, passed == "wall", used, guard.starved, passed)
+
+
+class _Guard:
+    """Context manager: a thread that kills a worker which passes a limit.
+
+    Only Linux keeps a process to its processor time and memory. `passed` names the limit.
+    """
+
+    def __init__(self, process: subprocess.Popen[bytes], limits: Limits) -> None:
+        self.passed, self.starved = "", False
+        self._process, self._limits = process, limits
+        self._over = threading.Event()
+        self._thread = threading.Thread(target=self._watch, name="guard", daemon=True)
+
+    def __enter__(self) -> None:
+        self._thread.start()
+
+    def __exit__(self, *error: object) -> None:
+        self._over.set()
+        self._thread.join()
+
+    def _watch(self) -> None:
+        limits, end = self._limits, time.monotonic() + self._limits.wall
+        tree = ProcessTree(self._process.pid)
+        while not self.passed and not self._over.wait(_LOOK):
+            usage = tree.usage()
+            if usage.memory > limits.memory * 2**20:
+                self.passed = "memory"
+            elif usage.seconds > limits.cpu:
+                self.passed = "cpu"
+            elif time.monotonic() > end:
+                self.passed, self.starved = "wall", _is_starved(self._process.pid, limits.wall)
+        if self.passed:
+            _kill(self._process)
 
 
 def _is_starved(session: int, seconds: float) -> bool:
@@ -126,7 +158,8 @@ def _kill(process: subprocess.Popen[bytes]) -> None:
     with contextlib.suppress(ProcessLookupError, PermissionError):
         if hasattr(os, "killpg"):
             os.killpg(process.pid, signal.SIGKILL)
-        else:
+        elif process.poll() is None:
+            ProcessTree(process.pid).kill()
             process.kill()
 
 
@@ -152,13 +185,17 @@ def end_all() -> None:
 
 @dataclass(frozen=True)
 class Ending:
-    """How a grading process has ended. `starved`: others had the processor."""
+    """How a grading process has ended. `starved`: others had the processor.
+
+    `passed` names the field of `Limits` for which its supervisor has killed it.
+    """
 
     answer: bytes
     status: int
     too_slow: bool
     used: float
     starved: bool
+    passed: str = ""
 
     def trouble(self, own: Path, limits: Limits) -> str:
         """Return what the machine did to the process, such as a full disk; else an empty text."""
@@ -168,7 +205,7 @@ class Ending:
         if self.starved:
             return f"it was not done after {limits.wall} s, because other programs were at work"
         killed = self.status in _KILLS or last.startswith(_KILLED)
-        if killed and not self.too_slow and self.used < limits.cpu - 1:
+        if killed and not self.passed and self.used < limits.cpu - 1:
             return f"the system killed its process after {self.used:.0f} s (too little memory?)"
         return ""
 
@@ -176,12 +213,14 @@ class Ending:
         """Return in words why a process ended too early."""
         if self.too_slow:
             return f"it was not done after {limits.wall} s"
+        if self.passed == "memory":
+            return f"it needs more than {limits.memory} MB of memory"
         if self.status == 0:
             return "it ended the process in which it was graded (os._exit?)"
         lines = _last_lines(own)
-        if self.status in (-9, 137, -24, 152) or lines[-1].startswith(_KILLED):
+        if self.passed or self.status in (-9, 137, -24, 152) or lines[-1].startswith(_KILLED):
             return f"it was ended by the system: more than {limits.cpu} s of processor time?"
-        if self.status in (-11, 139, -6, 134):
+        if self.status in _CRASHES:
             return "the interpreter crashed (too deep a recursion, too little memory?)"
         if lines[0].startswith("Timeout"):
             place = next((one for one in lines if "submission" in one), "")
@@ -195,14 +234,6 @@ def _last_lines(own: Path) -> list[str]:
     """Return the last lines that a process wrote to standard error."""
     with contextlib.suppress(OSError), (own / "errors.txt").open("rb") as file:
         file.seek(max(0, file.seek(0, os.SEEK_END) - 20_000))
-        return without_folder(own, file.read()).decode("utf-8", "replace").strip().splitlines() or [
-            ""
-        ]
+        text = without_folder(own, file.read().decode("utf-8", "replace"))
+        return text.strip().splitlines() or [""]
     return [""]
-
-
-def without_folder(own: Path, answer: bytes) -> bytes:
-    """Remove the name of the temporary folder from a result, so that equal runs give equal ones."""
-    for written in (str(own), json.dumps(str(own))[1:-1]):
-        answer = answer.replace(f"{written}{os.sep}".encode(), b"")
-    return answer

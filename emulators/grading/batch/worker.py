@@ -29,6 +29,7 @@ from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.property_registry import properties_of
 from emulators.grading.batch import tamper_detection as integrity
 from emulators.grading.batch.sandbox import Confinement, Limits, close
+from emulators.grading.error_verdicts import verdict_of_error
 from emulators.grading.grader import Judging, judged
 from emulators.grading.reports.text_and_json import as_case
 from emulators.grading.submission import Submission
@@ -83,13 +84,15 @@ def main() -> int:
 
     def judge(case: Case, submission: Submission) -> Verdict:
         tell("testing", [len(done), case.name])
+        if case.name in job["too_large"]:
+            return verdict_of_error(case, submission, MemoryError(), bool)
         verdict = _in_a_thread(case, submission, confinement)
         # A package that patches Python does so once, at its import; student code does it again.
         return _in_a_thread(case, submission, confinement) if restore() else verdict
 
     confinement.begin()
     tell("begun", None)
-    told = 0
+    told, hindrances = 0, []
     judging = Judging(cases, submission, judge, job["full"])
     tell("remark", judging.submission.remark)
     tell("template", judging.template)
@@ -102,6 +105,11 @@ def main() -> int:
         told = len(confinement.offences)
         tell("verdict", {**as_case(verdict), "seconds": verdict.seconds, **_played(verdict)})
         done.append(verdict.case.name)
+        if verdict.outcome in (Outcome.FAILED, Outcome.COULD_NOT_RUN):
+            hindrances += confinement.hindrances
+        confinement.hindrances.clear()
+    if hindrances:
+        tell("hindered", hindrances[-1])
     tell("done", None)
     answer.flush()
     os._exit(0)  # what the submission has registered for the end is not asked

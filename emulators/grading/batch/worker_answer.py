@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable, Iterator
-from pathlib import Path
+from functools import lru_cache
+from pathlib import Path, PurePath
 from typing import Any
 
 from emulators.errors import legible
@@ -12,10 +14,16 @@ from emulators.grading.batch.record import Record
 from emulators.grading.verdict import Outcome
 
 _MOST_RECORDING = 20_000_000
+_SLASHES = r"[\\/]+"
+"""What is between the names of a path; `repr` doubles a backslash."""
 
 
-def read_answer(answer: bytes, secret: str, record: Record) -> None:
-    """Read the result from the output of a process; reject lines without the secret."""
+def read_answer(answer: bytes, secret: str, record: Record, own: Path) -> str:
+    """Read the result from the output of a process; reject lines without the secret.
+
+    `own` is the folder of the process. Returns the name of the last case that it has begun.
+    """
+    case = ""
     for line in answer.splitlines():
         try:
             given, kind, value = json.loads(line)
@@ -23,8 +31,35 @@ def read_answer(answer: bytes, secret: str, record: Record) -> None:
             given = None
         if given != secret:
             record.problem = "it wrote into the answer of the grader"
-            return
-        _TAKE[kind](record, value)
+            break
+        _TAKE[kind](record, without_folder(own, value))
+        case = value[1] if kind == "testing" else case
+    return case
+
+
+def without_folder(folder: PurePath, value: Any) -> Any:
+    """Return plain data in whose texts the paths below a folder are relative, with slashes.
+
+    So equal runs give equal results, in whichever temporary folder and on whichever system.
+    """
+    if isinstance(value, str):
+        return _paths_below(folder).sub(lambda path: re.sub(_SLASHES, "/", path[1]), value)
+    if isinstance(value, list):
+        return [without_folder(folder, part) for part in value]
+    if isinstance(value, dict):
+        return {without_folder(folder, key): without_folder(folder, value[key]) for key in value}
+    return value
+
+
+@lru_cache(maxsize=64)
+def _paths_below(folder: PurePath) -> re.Pattern[str]:
+    """Return the pattern of a path below a folder, however Python has written or quoted it."""
+    spellings = ({name, repr(name)[1:-1], ascii(name)[1:-1]} for name in folder.parts[1:])
+    names = [f"(?:{'|'.join(map(re.escape, written))})" for written in spellings]
+    if not folder.drive:
+        return re.compile(f"/{'/'.join(names)}/()")
+    drive = _SLASHES.join(map(re.escape, re.split(_SLASHES, folder.drive)))
+    return re.compile(_SLASHES.join([drive, *names, rf"((?:[\w.-]+{_SLASHES})*)"]), re.IGNORECASE)
 
 
 def _verdict(record: Record, value: dict[str, Any]) -> None:
@@ -42,6 +77,12 @@ def _offences(record: Record, value: list[str]) -> None:
 def _tampered(record: Record, value: list[str]) -> None:
     record.problem = f"it changes what it is graded with: {', '.join(value)}"
     record.verdicts.clear()
+
+
+def _hindered(record: Record, value: str) -> None:
+    """Leave the grade to a person: the program may be right where there is no sandbox."""
+    if not record.problem:
+        record.problem, record.undecided = value, True
 
 
 def _remark(record: Record, value: str) -> None:
@@ -70,6 +111,7 @@ _TAKE: dict[str, Callable[[Record, Any], None]] = {
     "verdict": _verdict,
     "offences": _offences,
     "tampered": _tampered,
+    "hindered": _hindered,
     "remark": _remark,
     "template": _template,
     "done": _done,

@@ -1,5 +1,6 @@
 """What carries frames: in order, from whom they say they are, and nothing from strangers."""
 
+import shutil
 import socket
 import sys
 import threading
@@ -12,6 +13,7 @@ import zmq
 from emulators.errors import UsageError
 from emulators.processes import unix_sockets as sockets
 from emulators.processes import zeromq
+from emulators.processes.child_process import make_socket_folder
 from emulators.processes.unix_sockets import SocketTransport
 from emulators.processes.zeromq import CurveKeys, ZeroMQTransport, is_loopback
 
@@ -33,14 +35,23 @@ def made():
 
 
 @pytest.fixture
-def unix(made, tmp_path):
+def folder():
+    """A folder for sockets that are files, with a path that is short enough for macOS."""
+    made = None if sys.platform == "win32" else make_socket_folder("darwin")
+    yield made
+    if made:
+        shutil.rmtree(made)
+
+
+@pytest.fixture
+def unix(folder, made):
     """Make ends with the sockets that this system is given."""
-    folder = None if sys.platform == "linux" else tmp_path
-    return lambda index, keep=made: keep(SocketTransport(index, SECRET, folder))
+    given = None if sys.platform == "linux" else folder
+    return lambda index, keep=made: keep(SocketTransport(index, SECRET, given))
 
 
 @pytest.fixture(params=["sockets", "files", "loopback", "zeromq"])
-def pair(request, made, unix, tmp_path, monkeypatch):
+def pair(request, folder, made, unix, monkeypatch):
     """Two ends that know each other."""
     if request.param == "files" and sys.platform == "win32":
         pytest.skip("Windows has no sockets that are files")
@@ -49,7 +60,7 @@ def pair(request, made, unix, tmp_path, monkeypatch):
         monkeypatch.setattr(sockets, "_listener", lambda *where: plain(*where, platform="none"))
     kinds = {
         "sockets": unix,
-        "files": lambda index: made(SocketTransport(index, SECRET, tmp_path)),
+        "files": lambda index: made(SocketTransport(index, SECRET, folder)),
         "loopback": lambda index: made(SocketTransport(index, SECRET, None)),
         "zeromq": lambda index: made(ZeroMQTransport(index, "tcp://127.0.0.1:*")),
     }

@@ -1,12 +1,17 @@
 """The presenter remote: what it hears, when it listens, and what it says where it cannot."""
 
+import queue
 import sys
+from importlib.machinery import ModuleSpec
 from types import ModuleType, SimpleNamespace
 from typing import ClassVar
 
 import pytest
+from PyQt6.QtCore import QCoreApplication
 
 from emulators.errors import UsageError
+from emulators.processes.worker_process import WorkerProcess
+from emulators.window import key_listener
 from emulators.window import presenter_remote as remote
 from emulators.window.presenter_remote import PresenterRemote, why_unavailable
 from tests.framework.window.walking import Heard, settled
@@ -22,14 +27,29 @@ class Listener:
         self.on_press = on_press
 
     def start(self):
-        self.listening = True
         self.made.append(self)
 
     def wait(self):
         pass
 
-    def stop(self):
-        self.listening = False
+
+class InThisProcess:
+    """Stands for the process of the listener; `last` is the one that was started last."""
+
+    def __init__(self, module):
+        InThisProcess.last, self.is_closed, self.is_busy = self, False, False
+        self.reports = queue.Queue()
+        key_listener.listen(self.reports.put)
+
+    def hear(self):
+        if self.is_busy:
+            self.reports.task_done()
+        self.is_busy = True
+        return self.reports.get()
+
+    def close(self):
+        self.is_closed = True
+        self.reports.put("a process has ended")
 
 
 @pytest.fixture(autouse=True)
@@ -37,15 +57,20 @@ def keyboard(monkeypatch):
     """A system where a remote works."""
     package, keyboard = ModuleType("pynput"), ModuleType("pynput.keyboard")
     package.keyboard, keyboard.Listener = keyboard, Listener
+    package.__spec__ = ModuleSpec("pynput", None)
     monkeypatch.setattr(remote, "why_unavailable", lambda: "")
+    monkeypatch.setattr(remote, "WorkerProcess", InThisProcess)
     monkeypatch.setitem(sys.modules, "pynput", package)
     monkeypatch.setitem(sys.modules, "pynput.keyboard", keyboard)
     monkeypatch.setattr(Listener, "made", [])
 
 
 def press(*names):
+    """Press keys, and wait until the remote has passed them on."""
     for name in names:
         Listener.made[-1].on_press(SimpleNamespace(name=name) if name else object())
+    if not InThisProcess.last.is_closed:
+        InThisProcess.last.reports.join()
 
 
 def test_it_hears_the_keys_of_a_remote_while_it_is_switched_on():
@@ -63,9 +88,10 @@ def test_it_hears_the_keys_of_a_remote_while_it_is_switched_on():
     made.stop()
     press("space")
     assert len(calls) == 5
-    assert not Listener.made[0].listening
+    assert InThisProcess.last.is_closed
     made.start()
     press("space")
+    made.stop()
     assert len(calls) == 6
 
 
@@ -84,7 +110,7 @@ def test_where_it_does_not_work_one_line_says_why(monkeypatch):
 
     monkeypatch.setattr(Listener, "IS_TRUSTED", False)
     assert "Accessibility" in refused()
-    assert not Listener.made[0].listening
+    assert InThisProcess.last.is_closed
     monkeypatch.setattr(Listener, "start", fail)
     assert refused() == "the remote does not work here: no keyboard"
     monkeypatch.delattr(sys.modules["pynput"], "keyboard")
@@ -93,6 +119,29 @@ def test_where_it_does_not_work_one_line_says_why(monkeypatch):
     assert "pip install pynput" in refused()
     monkeypatch.setattr(remote, "why_unavailable", lambda: "there is no X display")
     assert refused() == "the remote does not work here: there is no X display"
+
+
+PRESSING = """import threading, time, types
+class Listener(threading.Thread):
+    def __init__(self, on_press): super().__init__(); self.on_press = on_press
+    def wait(self): pass
+    def run(self):
+        while not time.sleep(0.01): self.on_press(types.SimpleNamespace(name="left"))
+keyboard = types.SimpleNamespace(Listener=Listener)"""
+
+
+@pytest.mark.slow
+def test_the_keys_are_heard_in_another_process_whose_crash_is_only_reported(monkeypatch, tmp_path):
+    monkeypatch.setattr(remote, "WorkerProcess", WorkerProcess)
+    monkeypatch.setenv("PYTHONPATH", str(tmp_path))
+    (tmp_path / "pynput.py").write_text(PRESSING)
+    heard = queue.SimpleQueue()
+    made = PresenterRemote(list, lambda: heard.put("back"))
+    made.start()
+    assert heard.get() == "back"
+    made.stop()
+    (tmp_path / "pynput.py").write_text("import os; os._exit(7)")
+    assert refused() == "the remote does not work here: a process has ended with status 7"
 
 
 @pytest.mark.parametrize(
@@ -116,6 +165,7 @@ def test_a_key_that_window_and_remote_both_hear_steps_once_while_it_is_listened_
     changed = Heard(session.remote_changed)
     session.set_remote(True)
     press("space")
+    QCoreApplication.processEvents()  # the key comes from another thread
     session.step()
     session.set_remote(False)
     press("page_down")

@@ -3,6 +3,7 @@
 import gc
 from pathlib import Path
 
+import psutil
 import pytest
 from PyQt6 import sip
 from PyQt6.QtCore import QObject, QSettings, Qt, QTimer
@@ -130,9 +131,12 @@ def test_a_run_can_be_stopped(own, tmp_path):
     own.options.setText("--max-rounds 1000000000 --max-messages 1000000000")
     view = own.start()
     wait(lambda: "ROUND 3" in view.output.toPlainText(), view.output.textChanged)
+    first = psutil.Process(view.process.processId())
+    processes = [first, *first.children(recursive=True)]
     view.stop()
     wait(lambda: view.status is not None, view.ended)
     assert view.state.text() == "Interrupted"
+    assert psutil.wait_procs(processes, timeout=30)[1] == []
 
 
 def test_themes_can_be_changed(app, start):

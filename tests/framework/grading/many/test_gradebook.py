@@ -14,7 +14,7 @@ import zipfile
 
 import pytest
 
-from emulators.grading.batch import isolated_process
+from emulators.grading.batch import isolated_process, supervision
 from emulators.grading.batch.gradebook import Class, table
 from emulators.grading.batch.record import Record
 from emulators.grading.batch.submitted_files import Entry
@@ -160,7 +160,7 @@ def test_a_process_that_the_system_kills_is_judged_again_and_nothing_is_kept_of_
     def disturbed(process, *more):
         attempts.append(process)
         if len(attempts) <= times:
-            os.killpg(process.pid, signal.SIGKILL)
+            supervision._kill(process)
         return supervise(process, *more)
 
     monkeypatch.setattr(isolated_process, "supervise", disturbed)
