@@ -9,6 +9,7 @@ from pathlib import Path
 
 from emulators.cli.class_input import ClassInput
 from emulators.errors import legible, listed
+from emulators.grading.downloads.file_names import portable
 from emulators.grading.gradebook.table import write_gradebook
 from emulators.grading.grades import Grade, Status, System
 from emulators.grading.sheets import Filled, write_feedback
@@ -29,7 +30,7 @@ def write_output(
         is_whole = is_whole and filled.is_complete
     if options.feedback:
         students = (grade.student for grade in grades if grade.total is not None)
-        pages = ((student, page_of(student.submission)) for student in students)
+        pages = ((student, page_of(portable(student.submission))) for student in students)
         _say(*write_feedback(options.feedback, (pair for pair in pages if pair[1].is_file())))
     if undecided := _with_status(grades, Status.NEEDS_A_LOOK):
         _say(

@@ -81,7 +81,7 @@ class _Grading:
             job = self._class.job(hand_in)
             if not self._options.cluster:
                 _install_for(job.entry)
-            if job.entry.name in self._given.again:
+            if hand_in.student.submission in self._given.again:
                 self._class.forget(job)
             if self._class.stored(job) is None:
                 yield hand_in
@@ -113,7 +113,7 @@ class _Grading:
     def _shown(self, hand_in: HandIn, job: Job, record: Record, overview: Overview) -> Grade:
         """Return the grade of a student, write their page, and add them to the instructor's."""
         report = self._class.report(record, self._given.cases)
-        decision = self._given.decisions.students.get(record.name)
+        decision = self._given.decisions.students.get(hand_in.student.submission)
         grade = grade_of(hand_in.student, record, report, decision)
         page, link = self._class.page(record.name), ""
         if record.trouble:

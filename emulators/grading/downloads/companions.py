@@ -5,12 +5,13 @@ from __future__ import annotations
 import contextlib
 import re
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import PurePosixPath
 
 from emulators.grading.batch import submitted_files as limits
 from emulators.grading.batch.submitted_files import Unreadable
 from emulators.grading.downloads.contents import Contents
+from emulators.grading.downloads.file_names import REPEATED, earlier_names
 from emulators.grading.downloads.programs import Program
 from emulators.start.required_packages import PACKAGES
 
@@ -26,29 +27,62 @@ _RENAMED_IMPORTS = (
 )
 
 
-def files_beside(program: Program, contents: Contents) -> dict[str, bytes]:
+def is_for_people(path: PurePosixPath) -> bool:
+    """Return whether a file is a document or a video, which no program of a lecture reads."""
+    return bool(_FOR_PEOPLE.fullmatch(path.suffix))
+
+
+def paths_beside(program: Program, contents: Contents) -> dict[str, PurePosixPath]:
     """Return the files in a program's folder, and in the packages above that it imports.
 
-    Python comes first, and as many follow as may be.
+    Python comes first, and as many follow as may be. What the program's own notebook writes takes
+    the place of a file that was handed in; what another one writes does not.
     """
-    home = program.path.parent
-    names = {path: path.relative_to(home) for path in contents.files if home in path.parents}
+    own = contents.origin(program.path)
+    ranked = sorted(
+        contents.files,
+        key=lambda path: (contents.origin(path) == own, contents.origin(path) == path),
+    )
+    places = {contents.place(path): path for path in ranked}
+    home = contents.place(program.path).parent
+    names = {place: place.relative_to(home) for place in places if home in place.parents}
     for above in home.parents:
         packages = {above / module for module in program.imports - _INSTALLED} - {home}
-        inside = (path for path in contents.files if not packages.isdisjoint(path.parents))
-        names = {path: path.relative_to(above) for path in inside} | names
-    sizes = {path: contents.files[path].size for path in names}
-    files: dict[str, bytes] = {}
+        inside = (place for place in places if not packages.isdisjoint(place.parents))
+        names = {place: place.relative_to(above) for place in inside} | names
+    sizes = {place: contents.files[places[place]].size for place in names}
+    paths: dict[str, PurePosixPath] = {}
     room = limits.MOST_BYTES
-    for path in sorted(
-        names, key=lambda path: (path.suffix != ".py", len(path.parts), sizes[path])
+    for place in sorted(
+        names, key=lambda place: (place.suffix != ".py", len(place.parts), sizes[place])
     ):
-        fits = sizes[path] <= room and len(files) < limits.MOST_FILES
-        if fits and not _FOR_PEOPLE.fullmatch(path.suffix):
+        if sizes[place] <= room and len(paths) < limits.MOST_FILES and not is_for_people(place):
             with contextlib.suppress(Unreadable):  # an obstacle, if it is Python
-                files[names[path].as_posix()] = contents.read(path)
-                room -= sizes[path]
-    return files
+                contents.read(places[place])
+                paths[names[place].as_posix()] = places[place]
+                room -= sizes[place]
+    return paths
+
+
+def renamed_data(
+    paths: Mapping[str, PurePosixPath], programs: Sequence[Program], contents: Contents
+) -> dict[str, PurePosixPath]:
+    """Return the data files that were uploaded again, by the earlier names that programs have."""
+    found: dict[str, PurePosixPath] = {}
+    current = {name: path for name, path in paths.items() if not contents.files[path].is_old}
+    for name in sorted(current, key=_uploads):
+        for earlier in earlier_names(name)[1:] if "/" not in name else ():
+            is_free = earlier not in current and not earlier.endswith(".py")
+            if is_free and any(earlier in program.text for program in programs):
+                found[earlier] = current[name]
+    return found
+
+
+def _uploads(name: str) -> tuple[int, ...]:
+    """Return a value that is greater for the name of a later upload. A UUID follows the numbers."""
+    endings = re.findall(REPEATED, name)
+    numbers = (ending.strip(" -()") for ending in endings)
+    return tuple(int(number) if number.isdecimal() else sys.maxsize for number in numbers)
 
 
 def in_place_of(template: Program, program: Program, files: dict[str, bytes]) -> dict[str, bytes]:
@@ -72,21 +106,23 @@ def in_place_of(template: Program, program: Program, files: dict[str, bytes]) ->
 def helpers_of(program: Program, others: Sequence[Program]) -> Iterator[tuple[str, Program]]:
     """Return the modules that a program imports, directly or not, each with the file that is meant.
 
-    A system or a browser may have put something before its name, or a number after it.
+    A system or a browser may have put something before its name, or endings after it.
     """
     waiting, seen = [program], {program.path.stem, *_INSTALLED}
     while waiting:
         for module in sorted(waiting.pop().imports - seen):
             seen.add(module)
-            name = re.compile(rf"(.*[ _-])?{module}(?: ?\((\d+)\)|-(\d+))?\.(py|py\.txt|ipynb)")
+            name = re.compile(rf"(.*[ _-])?{module}(?:{REPEATED})*\.(py|py\.txt|ipynb)")
             fitting = [other for other in others if name.fullmatch(other.path.name)]
             if fitting := [other for other in fitting if other is not program]:
-                helper = min(fitting, key=lambda other: _rank(other, module, program.path.parent))
+                fitting.sort(key=lambda other: _uploads(other.path.name), reverse=True)
+                helper = min(fitting, key=lambda other: _rank(other, module, program.path))
                 waiting.append(helper)
                 yield f"{module}.py", helper
 
 
-def _rank(helper: Program, module: str, home: PurePosixPath) -> tuple[int, ...]:
-    numbers = re.findall(r"\d+", helper.path.name.rpartition(module)[2])
-    is_renamed = helper.path.name != f"{module}.py"
-    return helper.is_old, helper.path.parent != home, is_renamed, -int(next(iter(numbers), 0))
+def _rank(helper: Program, module: str, user: PurePosixPath) -> tuple[bool, ...]:
+    """Return a value that is lower for a better helper. A notebook's own files come first."""
+    name, folder = helper.path.name, helper.path.parent
+    has_prefix = not earlier_names(name)[-1].startswith(f"{module}.")
+    return helper.is_old, folder != user, folder != user.parent, has_prefix, name != f"{module}.py"

@@ -39,13 +39,15 @@ _OF_PROJECT = frozenset({"tests", "lectures", "docs", "benchmarks", "site", "pla
 class Contents:
     """The files of a submission by their paths, the uppermost first; an archive is a folder.
 
-    `obstacles` are sentences about what could not be read. The files can be read until `opened` is
-    closed.
+    `obstacles` are sentences about what could not be read. `is_plain`: nothing was unpacked or
+    skipped. The files can be read until `opened` is closed.
     """
 
     def __init__(self, items: Sequence[Item], opened: contextlib.ExitStack) -> None:
         self.files: dict[PurePosixPath, File] = {}
         self.obstacles: list[str] = []
+        self.is_plain = True
+        self._notebooks: dict[PurePosixPath, PurePosixPath] = {}
         self._opened = opened
         self._archives = 0
         self._read: dict[PurePosixPath, bytes] = {}
@@ -56,7 +58,10 @@ class Contents:
             is_whole = item is only_archive  # its name would only make all paths longer
             path = folder if is_whole else self._free(folder / item.name)
             try:
-                waiting.extend((path, inner) for inner in _own(self._inside(path, item)))
+                inside = self._inside(path, item)
+                own = _own(inside)
+                self.is_plain &= len(own) == len(inside) and not self._archives
+                waiting.extend((path, inner) for inner in own)
             except Unreadable as error:
                 self.obstacles.append(f"{path if path.name else item.name} {error}")
         if waiting:
@@ -84,6 +89,21 @@ class Contents:
         if self._archives > MOST_ARCHIVES:
             raise Unreadable(f"was not opened: there are more than {MOST_ARCHIVES} archives")
         return unpacked(item, self._opened)
+
+    def add_written(self, notebook: PurePosixPath, name: PurePosixPath, content: bytes) -> None:
+        """Add a file that a cell writes. Its path is below that of the notebook."""
+        is_old = self.files[notebook].is_old
+        self.files[notebook / name] = replace(File.of(name.name, content), is_old=is_old)
+        self._notebooks[notebook / name] = notebook
+
+    def origin(self, path: PurePosixPath) -> PurePosixPath:
+        """Return the file that was handed in: the notebook that writes a file, or else itself."""
+        return self._notebooks.get(path, path)
+
+    def place(self, path: PurePosixPath) -> PurePosixPath:
+        """Return where a file is, once all notebooks have written theirs."""
+        origin = self.origin(path)
+        return path if origin == path else origin.parent / path.relative_to(origin)
 
     def read(self, path: PurePosixPath) -> bytes:
         """Return the content of a file. Raises `Unreadable`."""

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import os
 import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
@@ -32,7 +31,7 @@ _LEVELS = 3
 _FEW = 3
 _OF_ONE_STUDENT = re.compile(r"(?i)exercises|src|exercise(_runner|[ _-]?\d+)\.(py|ipynb)")
 _OF_SYSTEMS = frozenset({gradescope.METADATA, "index.html", "scores.csv"})
-_NO_FILE_NAME = re.compile(r'[\x00-\x1f/\\:*?"<>|]' if os.name == "nt" else r"[\x00-\x1f/]|^\.")
+_NOT_IN_NAMES = re.compile(r"[\x00-\x1f/]|^\.")
 _LONGEST_NAME = 200
 """Bytes; most file systems allow 255."""
 
@@ -164,10 +163,10 @@ def _of_a_class(items: list[Item], is_unpacked: bool, levels: int = _LEVELS) -> 
 
 
 def _unique(found: Iterable[HandIn]) -> Iterator[HandIn]:
-    """Give each submission a name that a file can have, and that no other has in any case."""
+    """Give each submission a name that is no path, and that no other has in any case."""
     taken: set[str] = set()
     for hand_in in found:
-        name = _NO_FILE_NAME.sub("_", hand_in.student.submission)
+        name = _NOT_IN_NAMES.sub("_", hand_in.student.submission)
         name = first = name.encode()[:_LONGEST_NAME].decode(errors="ignore")
         number = 1
         while name.casefold() in taken:

@@ -38,6 +38,9 @@ def is_blank(content: bytes) -> bool:
 
 def programs_in(contents: Contents, template: Template) -> Iterator[Program]:
     """Return Python files, and texts that are a program with a device class. Note obstacles."""
+    for path in [path for path in contents.files if _is_notebook(path)][:_MOST_READ]:
+        with contextlib.suppress(Unreadable):  # noted below
+            _add_written(contents, path)
     paths = [path for path in contents.files if is_python(path)]
     if len(paths) > _MOST_READ:
         paths.sort(key=lambda path: not NUMBERED.search(path.name))
@@ -45,13 +48,30 @@ def programs_in(contents: Contents, template: Template) -> Iterator[Program]:
     texts = [path for path in _texts(contents) if path.suffix.lower() in _MAYBE_PYTHON]
     for path in (*paths[:_MOST_READ], *texts):
         try:
-            found = [*_programs_of(contents, path, template)]
+            program = _program_of(contents, path, template)
         except Unreadable as error:
             contents.obstacles.append(f"{path} {error}")
             continue
-        for program in found:
-            if not is_blank(program.source) and (is_python(path) or _is_program(program, template)):
-                yield program
+        if not is_blank(program.source) and (is_python(path) or _is_program(program, template)):
+            yield program
+        elif _is_notebook(path) and not is_blank(contents.read(path)):
+            written = (other for other in contents.files if contents.origin(other) == path != other)
+            if not any(written):
+                contents.obstacles.append(f"no program was found in the cells of {path}")
+
+
+def _is_notebook(path: PurePosixPath) -> bool:
+    return path.suffix.lower() == ".ipynb"
+
+
+def _add_written(contents: Contents, notebook: PurePosixPath) -> None:
+    def existing(name: PurePosixPath) -> bytes:
+        path = notebook.parent / name
+        return _source(contents, path) if path in contents.files else b""
+
+    cells = notebooks.cells_of(_source(contents, notebook))
+    for name, content in notebooks.written_files(cells, existing).items():
+        contents.add_written(notebook, name, content)
 
 
 def _is_program(program: Program, template: Template) -> bool:
@@ -65,16 +85,18 @@ def _texts(contents: Contents) -> list[PurePosixPath]:
     return [path for path in small if not is_python(path)][:_MOST_READ]
 
 
-def _programs_of(contents: Contents, path: PurePosixPath, template: Template) -> Iterator[Program]:
-    file, is_notebook = contents.files[path], path.suffix.lower() == ".ipynb"
-    most = _MOST_WITH_PICTURES if is_notebook else TEXT_BYTES
-    if file.size > most:
+def _program_of(contents: Contents, path: PurePosixPath, template: Template) -> Program:
+    source, left_out = _source(contents, path), list[str]()
+    if _is_notebook(path) and not is_blank(source):
+        source, left_out = notebooks.program_of(notebooks.cells_of(source), template)
+    return Program(path, source, contents.files[path].is_old, tuple(left_out))
+
+
+def _source(contents: Contents, path: PurePosixPath) -> bytes:
+    most = _MOST_WITH_PICTURES if _is_notebook(path) else TEXT_BYTES
+    if contents.files[path].size > most:
         raise Unreadable(f"has more than {most // 1_000_000} MB")
-    source = _text(path, contents.read(path))
-    if is_notebook and not is_blank(source):
-        source, written = notebooks.programs_of(source, template)
-        yield from (Program(path / name, text, file.is_old) for name, text in written.items())
-    yield Program(path, source, file.is_old)
+    return _text(path, contents.read(path))
 
 
 def _text(path: PurePosixPath, content: bytes) -> bytes:

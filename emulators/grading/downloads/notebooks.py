@@ -1,102 +1,128 @@
-"""The program in a notebook: its device classes and what they need, without the trials."""
+"""A notebook as Python: its device classes with what they need, and the files that it writes."""
 
 from __future__ import annotations
 
 import ast
 import json
 import re
-from collections.abc import Iterator
+import shlex
+import textwrap
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import PurePosixPath
 
 from emulators.grading.batch.submitted_files import Unreadable
+from emulators.grading.downloads.needed_statements import needed_statements
 from emulators.grading.downloads.programs import Template
 from emulators.grading.downloads.sources import parsed
 
-_MAGIC = re.compile(
-    r"^([ \t]*)(?:\w+ *= *(?=[%!]))?(?:%[a-z]\w*(?=\s|$)|!(?!=)|pip install ).*", re.MULTILINE
+_LINE_MAGIC = re.compile(
+    r"^([ \t]*)(?:%time (?=\S)(.*)|"
+    r"(?:\w+ *= *(?=[%!]))?(?:%[a-z]\w*(?=\s|$)|!(?!=)|pip install ).*|[\w.]+\?\??$)",
+    re.MULTILINE,
 )
-_WRITES = re.compile(r"\s*%%(?:write)?file +(?:-a +)?(?:\S*/)?(\w[\w-]*\.py) *\n")
-_OF_PYTHON = ("%%time", "%%capture")
-"""Magic commands whose cell is Python all the same."""
+_CELL_MAGIC = re.compile(r"(?:[ \t]*(?:#.*)?\n)*([ \t]*)%%(\w+)(.*)\n")
+_OF_PYTHON = ("time", "capture", "prun")
+"""Magic commands whose cell is run all the same."""
+_WRITING = ("writefile", "file")
+_APPEND = re.compile(r"-a|--a(p(p(e(nd?)?)?)?)?")
 
 
-def programs_of(content: bytes, template: Template) -> tuple[bytes, dict[str, bytes]]:
-    """Return the program of a notebook, and the files that its cells write. Raises `Unreadable`.
-
-    What only tries the classes out is left out: it would run whenever the file is loaded.
-    """
+def cells_of(content: bytes) -> list[str]:
+    """Return the cells of code in a notebook, from the top. Raises `Unreadable`."""
     try:
         code = [cell for cell in json.loads(content)["cells"] if cell["cell_type"] == "code"]
-        cells = ["".join(cell["source"]).replace("\r\n", "\n") for cell in code]
+        cells = [re.sub(r"\r\n?", "\n", "".join(cell["source"])) for cell in code]
     except (ValueError, LookupError, TypeError, RecursionError):
         raise Unreadable("is a damaged notebook") from None
-    writing = filter(None, map(_WRITES.match, cells))
-    files = {found[1]: found.string[found.end() :].encode(errors="replace") for found in writing}
-    return _program([*map(_python_of, cells)], template).encode(errors="replace"), files
+    return [cell.removesuffix("\n").encode(errors="replace").decode() + "\n" for cell in cells]
 
 
-def _python_of(cell: str) -> str:
-    """Return a cell without magic commands; an empty text for one in another language."""
-    if cell.lstrip().startswith("%%"):
-        first, _, cell = cell.lstrip().partition("\n")
-        if not first.startswith(_OF_PYTHON):
-            return ""
-    return cell if parsed(cell) else _MAGIC.sub(r"\1pass", cell)
+def written_files(
+    cells: Sequence[str], existing: Callable[[PurePosixPath], bytes]
+) -> dict[PurePosixPath, bytes]:
+    """Return the files that ``%%writefile`` leaves, when all cells are run from the top.
+
+    `existing` returns a file that was handed in beside the notebook, to which a cell may append.
+    """
+    files: dict[PurePosixPath, bytes] = {}
+    for magic, line, body in map(_split, cells):
+        words = _words(line) if magic in _WRITING else []
+        names = [word for word in words if not _APPEND.fullmatch(word)]
+        if len(names) != 1 or not (path := _path(names[0])).name:
+            continue
+        before = files.get(path) if len(words) > 1 else b""
+        if before is None:  # if the cell was run, the file has its text already
+            before = existing(path).replace(b"\r\n", b"\n").partition(body.encode() or b"\0")[0]
+        files[path] = before + body.encode()
+    return files
 
 
-def _program(cells: list[str], template: Template) -> str:
-    """Join cells. One with a syntax error counts only if no other has its device classes."""
-    devices = template.devices_in("\n".join(filter(parsed, cells)))
-    kept = (cell for cell in cells if parsed(cell) or template.devices_in(cell) - devices)
-    source = "\n\n".join(kept) + "\n"
+def _split(cell: str) -> tuple[str, str, str]:
+    """Return the magic command of a cell, or an empty text; the rest of its line; and its body."""
+    while found := _CELL_MAGIC.match(cell):
+        cell = re.sub(rf"(?m)^{found[1]}", "", cell[found.end() :])
+        if found[2] not in _OF_PYTHON:
+            return found[2], found[3], cell
+    return "", "", cell
+
+
+def _words(line: str) -> list[str]:
+    try:
+        return [word for word in shlex.split(line, posix=False) if word != "--"]
+    except ValueError:
+        return []
+
+
+def _path(word: str) -> PurePosixPath:
+    """Return the path of a written file, without its quotes and what leads out of the folder."""
+    name = word[1:-1] if word[0] == word[-1] and word[0] in "'\"" else word
+    parts = re.split(r"[/\\]", name)
+    return PurePosixPath(*(part for part in parts if not re.fullmatch(r"\.*|~|\w:", part)))
+
+
+def program_of(cells: Sequence[str], template: Template) -> tuple[bytes, list[str]]:
+    """Return the program of a notebook, and the first line of each statement that is left out.
+
+    What only tries the classes out is left out: it would run whenever the file is loaded. A cell
+    with a syntax error counts only if no other has its device classes.
+    """
+    code = [_python(body) for magic, _, body in map(_split, cells) if not magic]
+    devices = template.devices_in("\n".join(filter(parsed, code)))
+    broken = [cell for cell in code if not (parsed(cell) or template.devices_in(cell) - devices)]
+    source = "\n".join(cell for cell in code if cell not in broken)
     tree, lines = parsed(source), source.split("\n")
     if tree is None:
-        return source
-    needed = _needed(tree.body, {*devices, *template.names})
-    parts = {(_start(part), part.end_lineno): None for part in needed}
-    return "\n\n".join("\n".join(lines[start:end]) for start, end in parts) + "\n"
+        return source.encode(), []
+    try:
+        needed, perhaps = needed_statements(tree.body, devices, template.names)
+        parts = [*_texts(tree.body, lines, needed, perhaps)]
+    except RecursionError:
+        raise Unreadable("has a statement that is nested too deeply") from None
+    idle = (ast.Pass, ast.Import, ast.ImportFrom)
+    left = (part for part in tree.body if part not in needed and part not in perhaps)
+    firsts = [lines[part.lineno - 1] for part in left if not isinstance(part, idle)]
+    firsts += [cell.strip().partition("\n")[0] for cell in broken]
+    return "\n\n".join(parts).encode() + b"\n", firsts
 
 
-def _start(statement: ast.stmt) -> int:
-    decorators: list[ast.expr] = getattr(statement, "decorator_list", [])
-    return (decorators[0] if decorators else statement).lineno - 1
+def _python(cell: str) -> str:
+    """Return a cell without magic commands, and without an indentation of the whole."""
+    if parsed(cell):
+        return cell
+    return _LINE_MAGIC.sub(lambda found: found[1] + (found[2] or "pass"), textwrap.dedent(cell))
 
 
-def _needed(statements: list[ast.stmt], names: set[str]) -> list[ast.stmt]:
-    """Return the statements that set or change some names, or a name which those read."""
-    sets = {statement: set(_names_set(statement)) for statement in statements}
-    wanted = {"*", "annotations", *names}
-    kept: set[ast.stmt] = set()
-    while new := {statement for statement in statements if sets[statement] & wanted} - kept:
-        kept |= new
-        wanted.update(name for statement in new for name in _names_read(statement))
-    first = [part for part in statements if getattr(part, "module", "") == "__future__"]
-    return [*first, *(statement for statement in statements if statement in kept)]
-
-
-def _names_set(node: ast.AST) -> Iterator[str]:
-    match node:
-        case ast.ClassDef(name=name) | ast.FunctionDef(name=name) | ast.Name(name, ast.Store()):
-            yield name
-        case ast.alias(name, own):
-            yield (own or name).partition(".")[0]
-        case (
-            ast.Attribute(ast.Name(name), ctx=ast.Store())
-            | ast.Subscript(ast.Name(name), ctx=ast.Store())
-            | ast.Expr(ast.Call(ast.Attribute(ast.Name(name), "append" | "update" | "add")))
-        ):
-            yield name
-        case _:
-            yield from (name for part in ast.iter_child_nodes(node) for name in _names_set(part))
-
-
-def _names_read(node: ast.AST) -> set[str]:
-    """Return the names that a statement reads, except for the variables of its functions."""
-    names = {name for part in ast.iter_child_nodes(node) for name in _names_read(part)}
-    if isinstance(node, ast.FunctionDef):
-        parts = [*ast.walk(node)]
-        own = {part.arg for part in parts if isinstance(part, ast.arg)}
-        stored = (part for part in parts if isinstance(getattr(part, "ctx", None), ast.Store))
-        own |= {part.id for part in stored if isinstance(part, ast.Name)}
-        shared = {name for part in parts if isinstance(part, ast.Global) for name in part.names}
-        return names - (own - shared)
-    return {node.id} if isinstance(node, ast.Name) else names
+def _texts(
+    statements: list[ast.stmt], lines: list[str], needed: set[ast.stmt], perhaps: set[ast.stmt]
+) -> Iterator[str]:
+    """Return the source of statements. As in a notebook, one that is perhaps needed may fail."""
+    shared = {part.lineno for part in statements if part.col_offset}
+    for part in sorted(statements, key=lambda part: getattr(part, "module", "") != "__future__"):
+        if part in perhaps:
+            ignored = ast.ExceptHandler(ast.Name("Exception", ast.Load()), None, [ast.Pass()])
+            yield ast.unparse(ast.Try([part], [ignored], [], []))
+        elif part in needed and shared & {part.lineno, part.end_lineno}:
+            yield ast.unparse(part)
+        elif part in needed:
+            first = min(node.lineno for node in (part, *getattr(part, "decorator_list", ())))
+            yield "\n".join(lines[first - 1 : part.end_lineno])

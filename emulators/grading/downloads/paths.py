@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 
 from emulators.errors import UsageError
@@ -35,4 +36,5 @@ def read(path: Path, file: str) -> Entry:
     """Return what is to be graded of one folder, archive or file."""
     if not path.exists():
         return Entry(name_of(path), problem=f"there is no {path.name}")
-    return work_of(HandIn(Student(name_of(path)), [named(on_disk(path), "")]), file)
+    hand_in = HandIn(Student(name_of(path)), [named(on_disk(path), "")])
+    return replace(work_of(hand_in, file), name=name_of(path))

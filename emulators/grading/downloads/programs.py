@@ -38,11 +38,15 @@ class Fit(IntEnum):
 
 @dataclass(frozen=True)
 class Program:
-    """A file of a submission as Python source. `is_old`: it was uploaded again later."""
+    """A file of a submission as Python source. `is_old`: it was uploaded again later.
+
+    `left_out` has the first line of each statement of a notebook that is not in the source.
+    """
 
     path: PurePosixPath
     source: bytes
     is_old: bool = False
+    left_out: tuple[str, ...] = ()
 
     @cached_property
     def text(self) -> str:

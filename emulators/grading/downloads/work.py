@@ -8,14 +8,20 @@ from __future__ import annotations
 
 import contextlib
 import textwrap
-from collections.abc import Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from pathlib import PurePosixPath
 
 from emulators.errors import listed
 from emulators.grading.batch.submitted_files import Entry, Unreadable
 from emulators.grading.downloads.archives import Item
-from emulators.grading.downloads.companions import files_beside, helpers_of, in_place_of
+from emulators.grading.downloads.companions import (
+    helpers_of,
+    in_place_of,
+    is_for_people,
+    paths_beside,
+    renamed_data,
+)
 from emulators.grading.downloads.contents import Contents
 from emulators.grading.downloads.extraction import (
     PAGES,
@@ -26,9 +32,11 @@ from emulators.grading.downloads.extraction import (
     programs_in,
     quoting_files,
 )
+from emulators.grading.downloads.file_names import portable
 from emulators.grading.downloads.hand_in import HandIn
 from emulators.grading.downloads.programs import Fit, Program, Template, template_named
-from emulators.grading.downloads.sources import of_page
+from emulators.grading.downloads.renaming import with_portable_names
+from emulators.grading.downloads.sources import of_page, parsed
 
 MOST_VERSIONS = 4
 _KINDS = {
@@ -46,8 +54,9 @@ def work_of(hand_in: HandIn, file: str, chosen: str = "") -> Entry:
     """Return what is to be graded of a student's newest attempt.
 
     `file` is the name of the lecture's exercise file; `chosen` is one that a person has named.
+    The name of the entry is that of the student's files among the results.
     """
-    name = hand_in.student.submission
+    name = portable(hand_in.student.submission)
     *earlier, newest = hand_in.attempts
     entry = _work_in(name, newest, file, chosen)
     if entry.files:
@@ -162,23 +171,61 @@ class _Search:
         return "a copy" if program.shape in shapes else "no class of this lecture"
 
     def _entry(self, program: Program, remark: str = "") -> Entry:
-        file, home = self._template.path.name, program.path.parent
-        files = files_beside(program, self._contents)
-        remarks = [remark, *self._contents.obstacles[:3]]
-        for name, helper in helpers_of(program, self._programs):
-            files[name] = helper.source
-            remarks += [f"{helper.path} was taken for {name}"] * (helper.path != home / name)
+        file, contents = self._template.path.name, self._contents
+        helpers = dict(helpers_of(program, self._programs))
+        paths = paths_beside(program, contents)
+        taken = renamed_data(paths, [program, *helpers.values()], contents)
+        files = {name: contents.read(path) for name, path in (paths | taken).items()}
+        files |= {name: helper.source for name, helper in helpers.items()}
+        taken |= {name: helper.path for name, helper in helpers.items()}
         if program.path.suffix == ".py":
             files[program.path.name] = program.source
+        files, renamed = with_portable_names(in_place_of(self._template, program, files))
+        remarks = [
+            remark,
+            *contents.obstacles[:3],
+            *(
+                f"{path} was taken for {name}"
+                for name, path in taken.items()
+                if contents.place(path) != contents.place(program.path).parent / name
+            ),
+            *map(_left_out, (program, *helpers.values())),
+            f"renamed, since Windows does not allow it: {listed(renamed)}" * bool(renamed),
+        ]
         return Entry(
             self._name,
-            tuple(sorted(in_place_of(self._template, program, files).items())),
+            tuple(sorted(files.items())),
             remark="; ".join(filter(None, remarks)),
             file=str(program.path),
             taken_for="" if program.path.name == file else file,
             claim=self._rank(program),
-            is_extract=program.path.suffix.lower() in (".ipynb", *PAGES),
+            is_extract=not self._is_as_handed_in(program, files, helpers.values()),
             is_guess=self._fits[program.path] >= Fit.PERHAPS and not remark,
+        )
+
+    def _is_as_handed_in(
+        self, program: Program, files: Mapping[str, bytes], helpers: Collection[Program]
+    ) -> bool:
+        """Return whether nothing that was chosen, changed or left out can keep work from loading.
+
+        If not, and it does not load, it needs a look: batch/versions.py.
+        """
+        contents, home = self._contents, program.path.parent
+        is_same = contents.origin(program.path) == program.path and (
+            files[self._template.path.name] == contents.read(program.path)
+        )
+        unused = (other for other in self._programs if other not in (program, *helpers))
+        was_chosen = any(self._fits[other.path] is not Fit.NONE for other in unused)
+        if self._fits[program.path] is not Fit.NAME or not is_same or was_chosen:
+            return False
+        if parsed(program.source) is None:  # whatever is around it
+            return True
+        handed_in = {path for path in contents.files if not is_for_people(path)}
+        return (
+            contents.is_plain
+            and not contents.obstacles
+            and handed_in == {home / name for name in files}
+            and all(contents.read(home / name) == content for name, content in files.items())
         )
 
     def _undecided(self, problem: str) -> Entry:
@@ -218,6 +265,14 @@ class _Search:
                 return f"{path} is typed text without a program: “{words}”"
         unknown = "no text, whatever its name says" if is_python(path) else "no Python file"
         return f"{path} is {_KINDS.get(path.suffix.lower(), unknown)}"
+
+
+def _left_out(program: Program) -> str:
+    """Return in words which statements of a notebook are not run, or an empty text."""
+    lines = (textwrap.shorten(line, 40, placeholder=" …") for line in program.left_out[:3])
+    more = f" and {len(program.left_out) - 3} more" * (len(program.left_out) > 3)
+    quoted = ", ".join(f"`{line}`" for line in lines)
+    return quoted and f"left out of {program.path}: {quoted}{more}"
 
 
 def _kind_of(path: PurePosixPath) -> str:

@@ -7,13 +7,13 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from emulators.grading.downloads.archives import File, Item
+from emulators.grading.downloads.file_names import earlier_names
 from emulators.grading.downloads.hand_in import Upload
 from emulators.grading.grades import Student, System
 
 _OWN = r"(?:(?P<id>\d+)_(?P<own>.+)|(?P<typed>text|link)\.html)"
 _AFTER_NAME = re.compile(rf"_(?P<late>LATE_|late_)?(?P<number>[1-9]\d*)_{_OWN}")
 _ANONYMOUS = re.compile(rf"(?P<late>LATE_)?(?P<name>anon_[^_]+)(?P<number>)_{_OWN}")
-_REPEATED = re.compile(r"-\d+(?=\.\w+$)")
 _NO_USER = re.compile(r"\d\d?|20\d\d")
 """What is rather the number of an exercise or a year, if all files have it."""
 _MOST_OF_ONE = 8
@@ -32,7 +32,7 @@ def uploads(items: Sequence[Item]) -> Iterator[Upload]:
     for file, told in sorted(known, key=lambda pair: -int(pair[1]["id"] or 0)):
         key = "_".join(filter(None, (told["name"], told["number"])))
         own = told["own"] or f"{told['typed']}.html"
-        first_name = key, _REPEATED.sub("", own)
+        first_name = key, earlier_names(own)[-1]
         late = "yes" if told["late"] else "no"
         student = Student(key, System.CANVAS, told["name"], told["number"], late=late)
         yield Upload(file.name, student, [replace(file, name=own, is_old=first_name in seen)])

@@ -11,7 +11,7 @@ from emulators.grading.downloads.hand_in import Upload, named, text_of
 from emulators.grading.grades import Student
 from emulators.grading.named_rows import named_rows_of_csv
 
-_OF_INSTRUCTOR = (".csv", ".tsv", ".xls", ".xlsx", ".toml", ".json", ".yml", ".partial")
+_OF_INSTRUCTOR = (".csv", ".tsv", ".xls", ".xlsx", ".xlsm", ".toml", ".json", ".yml", ".partial")
 _TEXTS = (".txt", ".md", ".html", ".log")
 """Endings of files that are notes of the instructor or of a system, unless they have a program."""
 _CLASS = re.compile(r"^\s*class \w+\(", re.MULTILINE)

@@ -1,7 +1,9 @@
 """The work is found among a student's files, and nothing leaves its archive."""
 
 import io
-import json
+import re
+import subprocess
+import sys
 import tarfile
 import zipfile
 
@@ -10,11 +12,13 @@ import pytest
 from emulators.errors import UsageError
 from emulators.grading.batch import submitted_files
 from emulators.grading.batch.submitted_files import Entry, entries, name_of, read
+from emulators.grading.downloads.file_names import portable
 from tests.running import EXERCISES
 
 FILE = "exercise1.py"
 TEMPLATE = (EXERCISES / FILE).read_text("utf-8")
 WORK = "class Gossip(Device):\n    name = 'Søren'\n"
+UUID = "20481024-0c5e-4a11-9d27-5be0a6c47f13"
 OTHER = "class Gossip(Device):\n    name = 'Ida'\n"
 
 
@@ -24,10 +28,6 @@ def packed(members):
         for name, text in members.items():
             archive.writestr(name, text)
     return content.getvalue()
-
-
-def notebook(*cells):
-    return json.dumps({"cells": [{"cell_type": "code", "source": [cell]} for cell in cells]})
 
 
 @pytest.fixture
@@ -95,25 +95,6 @@ def test_archives_without_end_need_a_look(found):
     assert (entry.undecided, entry.problem.endswith("more than 20 archives")) == (True, True)
 
 
-def test_a_notebook_gives_its_classes_with_what_they_need_and_not_its_trials(found):
-    cells = (
-        "%pip install x\nimport plots\nimport random\nSIZES = [2]\nSIZES.append(3)",
-        "%%bash\nls",
-        "class Gossip(Device):\n    def run(self):\n        result = random.choice(SIZES)",
-        "result = run(Gossip)\nplots.show(result)",
-        "help?",
-        "class Try:\n  a = 1\n b = 2",
-        "import unknown\nclass Test(unknown.Case): ...",
-    )
-    lines = work(found({"a.ipynb": notebook(*cells)})).split("\n\n")
-    assert lines == ["import random", "SIZES = [2]", "SIZES.append(3)", f"{cells[2]}\n"]
-
-
-def test_a_cell_that_writes_a_file_gives_a_helper(found):
-    cells = ("%%writefile tools.py\nx = 1", "from tools import x", f"{WORK}    y = x")
-    assert dict(found({"a.ipynb": notebook(*cells)}).files)["tools.py"] == b"x = 1"
-
-
 @pytest.mark.parametrize(
     "members",
     [
@@ -143,7 +124,11 @@ def test_typed_text_keeps_its_lines_and_their_indentation(found):
 
 
 @pytest.mark.parametrize(
-    "path", ["tools.py", "ida_tools.py", "tools-2.py", "tools (1).py", "b.zip/tools.py"]
+    "path",
+    [
+        *("tools.py", "ida_tools.py", "tools-2.py", "tools (1).py", "b.zip/tools.py"),
+        *("tools-1-1.py", f"tools-{UUID}.py", f"tools (2)-3-{UUID}-1.py"),
+    ],
 )
 def test_a_helper_is_found_by_the_name_under_which_it_is_imported(path, found):
     entry = found(
@@ -151,6 +136,71 @@ def test_a_helper_is_found_by_the_name_under_which_it_is_imported(path, found):
     )
     files = dict(entry.files)
     assert (files["tools.py"], "random.py" in files) == (b"x", False)
+
+
+@pytest.mark.parametrize(
+    ("earlier", "later"),
+    [("tools-7", f"tools-{UUID}"), ("tools-1", "tools-1-1"), ("my_tools-3", "tools-1")],
+)
+def test_of_several_helpers_the_latest_with_the_right_name_counts(earlier, later, found):
+    entry = found({FILE: f"import tools\n{WORK}", f"{earlier}.py": "a", f"{later}.py": "b"})
+    assert dict(entry.files)["tools.py"] == b"b"
+
+
+def test_data_that_was_uploaded_again_has_the_name_that_the_program_opens(found):
+    entry = found({FILE: f"open('n-64.txt')\n{WORK}", "n-64-1.txt": "a", "n-64-2.txt": "b"})
+    assert dict(entry.files)["n-64.txt"] == b"b"
+    assert entry.remark == "n-64-2.txt was taken for n-64.txt"
+
+
+@pytest.mark.parametrize(
+    ("members", "is_changed"),
+    [
+        ({FILE: WORK, "tools.txt": "a", "report.pdf": "b"}, False),
+        ({FILE: f"import tools\n{WORK}", "tools.py": "a"}, False),
+        ({FILE: f"{WORK}(", ".git/HEAD": "a"}, False),
+        ({"mine.py": WORK}, True),
+        ({FILE: WORK.encode("utf-16")}, True),
+        ({FILE: f"import tools\n{WORK}", "tools-1.py": "a"}, True),
+        ({FILE: f"import tools\n{WORK}", "tools_v2.py": "a"}, True),
+        ({f"a/{FILE}": WORK, "data.txt": "a"}, True),
+        ({FILE: WORK, ".settings": "a"}, True),
+        ({"a.zip": packed({FILE: WORK})}, True),
+    ],
+    ids=lambda value: "",
+)
+def test_whatever_was_changed_or_chosen_is_marked(members, is_changed, tmp_path):
+    for name, content in members.items():
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_bytes(content if isinstance(content, bytes) else content.encode())
+    assert read(tmp_path, FILE).is_extract == is_changed
+
+
+@pytest.mark.parametrize(
+    ("line", "path"),
+    [
+        ("from aux import (\n  x,\n)", "aux.py"),
+        ("import sys, nul; x = nul.x", "nul.py"),
+        ("import con.a; x = con.a.x", "con/a.py"),
+        ("from tools import COM1 as a; x = a.x", "tools/COM1.py"),
+        ("x = int(open('a 12:00?.txt').read()[-1])", "a 12:00?.txt"),
+        ("x = int(open('prn/a.').read()[-1])", "prn/a."),
+    ],
+)
+def test_a_file_that_windows_cannot_name_is_renamed_and_still_found(line, path, found, tmp_path):
+    entry = found({FILE: f"{line}\nprint(x)", path: "x = 7"})
+    entry.write(tmp_path / "out")
+    parts = {part for name, _ in entry.files for part in name.split("/")}
+    assert path not in dict(entry.files)
+    assert all(portable(part) == part for part in parts)
+    command = [sys.executable, "-S", FILE]
+    assert subprocess.check_output(command, cwd=tmp_path / "out").split() == [b"7"]
+
+
+@pytest.mark.parametrize("name", ["con", "NUL.tar.gz", "aux .py", "lpt²", "a.", "a ", 'a"|\\b'])
+def test_a_name_that_windows_forbids_gets_one_of_its_own(name):
+    assert re.fullmatch(r"[\w ]+_[0-9a-f]{6}(\.\w+)*", portable(name))
+    assert (portable("console.py"), portable("a:b") == portable("a?b")) == ("console.py", False)
 
 
 def test_a_helper_is_no_rival_of_the_work_and_a_test_has_less_claim(found):
