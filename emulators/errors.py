@@ -72,6 +72,10 @@ class StudentError(RuntimeError):
         self.place = place
 
 
+class Refusal(StudentError):
+    """Raised by a function of Python that a run cannot have; it counts even if it is caught."""
+
+
 class NotInitialised(StudentError):
     """Raised if the class of a device or message does not call ``super().__init__``."""
 

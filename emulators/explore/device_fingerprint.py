@@ -292,6 +292,10 @@ def _put_medium(encoder: Encoder, value: Any) -> None:
     encoder.tokens += ("medium", value._id)
 
 
+def _put_logger(encoder: Encoder, value: Any) -> None:
+    encoder.tokens += ("logging", value.name)
+
+
 def _put_task(encoder: Encoder, value: Any) -> None:
     encoder.tokens += ("task", value.number, value.alive)
 
@@ -390,6 +394,8 @@ def _writer_of(kind: Any, value: Any) -> Writer:
         found = _put_member
     elif issubclass(kind, Medium):
         found = _put_medium
+    elif is_of_logging(kind):
+        found = _put_logger
     elif issubclass(kind, Scheduler):
         found = _put_type_only
     elif all(base in _BASES or _is_python(base) for base in kind.__mro__):
@@ -399,6 +405,15 @@ def _writer_of(kind: Any, value: Any) -> Writer:
     if not _is_local_class(kind):
         _WRITERS[kind] = found
     return found
+
+
+def is_of_logging(kind: type) -> bool:
+    """Return whether a class is a logger, or one of Python's handlers: they only write.
+
+    Each program has a ``logging`` of its own, so there is no class to compare with.
+    """
+    names = {base.__name__ for base in kind.__mro__ if base.__module__ == "logging"}
+    return "Logger" in names or ("Handler" in names and kind.__module__.startswith("logging"))
 
 
 def _is_local_class(kind: type) -> bool:

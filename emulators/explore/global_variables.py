@@ -13,7 +13,6 @@ import copyreg
 import dis
 import enum
 import functools
-import logging
 import re
 from collections.abc import Hashable, Iterable, Iterator
 from operator import is_
@@ -21,7 +20,7 @@ from random import Random
 from types import BuiltinFunctionType, CodeType, FunctionType, ModuleType
 from typing import Any
 
-from emulators.explore.device_fingerprint import Fingerprint, fingerprint
+from emulators.explore.device_fingerprint import Fingerprint, fingerprint, is_of_logging
 from emulators.explore.suspended_frame import NotComparable
 from emulators.explore.transition import CannotTell
 from emulators.trace.copies import IMMUTABLE
@@ -37,7 +36,7 @@ class UnsupportedSharing(CannotTell):
 _HARMLESS = (
     *(type, ModuleType, FunctionType, BuiltinFunctionType, staticmethod, classmethod, property),
     *(functools._lru_cache_wrapper, functools.cached_property, enum.Enum, re.Pattern),
-    *(logging.Logger, type(list[int]), type(int | str)),
+    *(type(list[int]), type(int | str)),
 )
 """Types of values that devices do not change."""
 
@@ -82,7 +81,7 @@ class SharedVariables:
             self._variables.append((holder, name))
         if isinstance(value, ModuleType) and isinstance(vars(value).get("_inst"), Random):
             value = value._inst  # the generator behind ``random``, which has a state after `seed`
-        if type(value) in IMMUTABLE or isinstance(value, _HARMLESS):
+        if type(value) in IMMUTABLE or isinstance(value, _HARMLESS) or is_of_logging(type(value)):
             return
         where = f"{holder.__name__}.{name}"
         try:

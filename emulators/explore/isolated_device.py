@@ -196,7 +196,7 @@ class IsolatedDevice(EmulatorStub):
         self._may_restart, self._beginning = program.may_restart(index), life
         if life is not None:
             _, self.done_work, self.sent, self.scheduler.time = life
-        self.scheduler.on_task_end = self._task_ended
+        self.scheduler.on_task_end, self.scheduler.on_refusal = self._task_ended, self._fail
         self.medium = program.medium(index, self)
         lies, choices = program.liars.get(index), self.scheduler.choices
         self.liar = None if lies is None else lies.liar(index, program.devices, choices)
@@ -336,18 +336,18 @@ class IsolatedDevice(EmulatorStub):
             return
         if error is not None and is_ours(error):
             raise FrameworkFault(fault(error))
-        if error is not None:
-            error = explain_missing_init(error)
-            subject = Failed(
-                describe(error), errors.location_of_error(error), getattr(error, "hint", "")
-            )
-            self.tell("fail", subject)
+        if error is not None and not isinstance(error, errors.Refusal):  # told when it was raised
+            self._fail(explain_missing_init(error))
         if task is self.main:
             self.requests.clear()  # nobody asks its threads and timers any more
             self.scheduler.alarms.clear()
             if error is None:
                 self.device._finished = True
                 self.tell("end")
+
+    def _fail(self, error: BaseException) -> None:
+        hint = getattr(error, "hint", "")
+        self.tell("fail", Failed(describe(error), errors.location_of_error(error), hint))
 
     def tell(self, kind: str, subject: Any = None) -> None:
         """Record an event of the device, such as a send, for the search."""
@@ -661,6 +661,10 @@ class IsolatedScheduler(Scheduler):
     @now.setter
     def now(self, time: int) -> None:
         self.time = time
+
+    def time_stamp(self) -> int:
+        """Return the local time, without making it a part of the state."""
+        return self.time
 
     def pause(self, duration: int) -> None:
         """Suspend the task for some time; the search decides when it continues."""

@@ -27,6 +27,7 @@ from emulators.kernel.time_units import NEVER, ticks
 
 _new = object.__new__
 _MOST_KILLS = 3
+_MOST_WAITS_WHILE_ENDING = 10
 _RANKS = 1 << 41
 _begun: set[Coroutine | None] = set()
 """What has begun and not ended, of runs that are thrown away as well, and what swallows every exit.
@@ -49,6 +50,15 @@ class Resumable(Protocol):
 
 def _nothing() -> None:
     """Do nothing: replaces `resume` of a task or timer that has ended."""
+
+
+def _insist_on_end(coroutine: Coroutine) -> None:
+    """End a coroutine that swallows `Killed`: the handlers of a loaded file let it pass now."""
+    before, in_this_thread.insists_on_end = in_this_thread.insists_on_end, True
+    try:
+        any(coroutine.kill() for _ in range(_MOST_WAITS_WHILE_ENDING))
+    finally:
+        in_this_thread.insists_on_end = before
 
 
 class Task:
@@ -109,7 +119,8 @@ class Scheduler:
     `on_idle` is called when no task is ready, before the clock moves; it returns True if it made
     one ready. `on_task_end` is called for every task that ended, with its error or None. Tasks that
     are spawned outside every task belong to `callback_owner`. All in `after_step` are called with
-    each task or timer that has run, and with None before the first.
+    each task or timer that has run, and with None before the first. `on_refusal` is told of an
+    error that the running code is about to get, and that counts even if that code catches it.
     """
 
     clock_read_duration = ticks(0.001)
@@ -141,6 +152,9 @@ class Scheduler:
         self._firsts = 0
         self.on_idle: Callable[[], bool] | None = None
         self.on_task_end: Callable[[Task, BaseException | None], None] = lambda task, error: None
+        self.on_refusal: Callable[[Exception], None] = lambda error: None
+        self.numbered: dict[Any, int] = {}
+        """By owner: how many objects have got a number as their hash."""
         self.after_step: list[Callable[[Resumable | None], None]] = []
         self.stopped = ""
         self.interrupted = False
@@ -239,9 +253,8 @@ class Scheduler:
         jumps = self.switch_directly_timed, self.switch_directly_ready
         # A task that waits while it ends must not resume others.
         self.switch_directly_timed = self.switch_directly_ready = False
-        for _ in range(_MOST_KILLS):
-            if coroutine.kill():
-                break
+        if not any(coroutine.kill() for _ in range(_MOST_KILLS)):
+            _insist_on_end(coroutine)
         self.current = before
         self.switch_directly_timed, self.switch_directly_ready = jumps
 
@@ -294,6 +307,10 @@ class Scheduler:
     def local_time(self) -> int:
         """Return the time that the running task reads from its clock."""
         return self.own_clock().reading(self.now) if self.clocks else self.now
+
+    def time_stamp(self) -> int:
+        """Return the same time for a log, on which nothing in the run depends."""
+        return self.local_time()
 
     def own_clock(self) -> DriftingClock:
         """Return the clock of the code that is running."""

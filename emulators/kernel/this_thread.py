@@ -13,6 +13,8 @@ class _Active(threading.local):
     """
 
     active: tuple[Any, Any, Any] = (None, None, {})
+    insists_on_end = False
+    """Whether a task is being ended that has swallowed `Killed` several times."""
 
 
 in_this_thread = _Active()

@@ -52,6 +52,7 @@ class DeviceLifecycle:
         self._running: Port | None = None
         self._timers: dict[Callable[[], object], Timer] = {}
         simulation.scheduler.on_task_end = self._task_ended
+        simulation.scheduler.on_refusal = self._refused
 
     @calls_program
     def construct(self, port: Port) -> None:
@@ -130,6 +131,19 @@ class DeviceLifecycle:
             raise StudentError(problem, _NOT_CALLED, place)
 
         return fail
+
+    def _refused(self, error: Exception) -> None:
+        """Report a refusal at once: an executor or an ``except`` may keep it from ending a task."""
+        simulation = self._simulation
+        task, port = simulation.scheduler.task(), simulation.scheduler.owner()
+        if port is None or simulation.closed or (task is not None and not task.alive):
+            return
+        if port.device is None:
+            simulation.findings.report_error(port, error, "in its constructor")
+        else:
+            where = "" if task is None or task is port.main else f"in its thread {task.name}"
+            begun = location_of_function(type(port.device).run)
+            simulation.findings.report_error(port, error, where, begun)
 
     def _task_ended(self, task: Task, error: BaseException | None) -> None:
         simulation, port = self._simulation, task.owner

@@ -11,6 +11,7 @@ from emulators.errors import (
     Failure,
     IsGiven,
     PollingError,
+    Refusal,
     SourceLocation,
     describe,
     location_of_error,
@@ -50,6 +51,7 @@ class Findings:
         self.todos: list[str] = []
         self.last_sender: tuple[int, SourceLocation | None] | None = None
         self.grace = GRACE
+        self._refusals: set[tuple[Port | None, str]] = set()
         observers.on_fault = self._report_ours
 
     @property
@@ -90,6 +92,10 @@ class Findings:
         `place` is for one that no line of the student's code has raised. One that is a fault of the
         framework stops the run, and no device is blamed.
         """
+        if isinstance(error, Refusal):  # it comes when it is raised, and perhaps again and again
+            if (port, str(error)) in self._refusals:
+                return
+            self._refusals.add((port, str(error)))
         if is_ours(error):
             self._report_ours(fault(error, self.when()))
             self._scheduler.stop("fault")

@@ -7,6 +7,7 @@ depend. Modules that the file imports from its folder are loaded in the same way
 from __future__ import annotations
 
 import builtins
+import importlib
 import io
 import os
 import sys
@@ -22,14 +23,12 @@ from importlib.util import (
 from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Any, TextIO
-from zipimport import zipimporter
 
 from emulators.EmulatorStub import active_emulator
 from emulators.errors import is_library_file
-from emulators.kernel.coroutines import Killed
 from emulators.start import file_locations as place
 from emulators.start.course_folders import homes
-from emulators.stdlib import FROM_SOURCE, UNAVAILABLE, StandInModules
+from emulators.stdlib import UNAVAILABLE, StandInModules, catch_all, from_source, module_with
 from emulators.stdlib.generated_code import generated_code_kept
 from emulators.stdlib.given_programs import give_stand_ins
 from emulators.stdlib.namesakes import joined_module
@@ -66,14 +65,16 @@ class Loader:
         self._stand_ins = StandInModules()
         self._loaded: dict[Path, ModuleType] = {}
         default_to_utf8()
-        self._builtins = dict(vars(builtins))
+        self._builtins = {**vars(builtins), **catch_all.BUILT_IN}
         self._builtins["__import__"] = self._import
         self._builtins["__lazy_import__"] = self._import_lazily
-        self._builtins["hash"] = deterministic_hash
-        self._builtins["input"] = input_or_explain
-        self._builtins["breakpoint"] = debug
+        self._builtins["hash"] = _BuiltIn.hash
+        self._builtins["input"] = _BuiltIn.input
+        self._builtins["breakpoint"] = _BuiltIn.breakpoint
         self._packages: dict[str, ModuleType] = {}
         self._joined: dict[Path, ModuleType] = {}
+        self._libraries: dict[str, str] = {}
+        """The names of the modules of the standard library that were executed, by their files."""
 
     def load(self, name: str) -> ModuleType:
         """Execute the file ``name.py`` in a new namespace and return the module.
@@ -84,11 +85,7 @@ class Loader:
 
     def modules(self) -> list[ModuleType]:
         """Return the exercise files that were loaded for this run, as modules."""
-        return [
-            module
-            for module in self._loaded.values()
-            if module.__name__ not in FROM_SOURCE and not module.__name__.startswith("concurrent.")
-        ]
+        return [module for path, module in self._loaded.items() if str(path) not in self._libraries]
 
     def in_sys_modules(self) -> ShownModules:
         """Return a context manager for code that needs the exercise files in ``sys.modules``."""
@@ -100,7 +97,7 @@ class Loader:
         if path in self._loaded:
             return self._loaded[path]
         if path not in self._program:
-            self._program[path] = compile_file(path)
+            self._program[path] = compile_file(path, catch_all.compile_program)
         code = self._program[path]
         if on_load is not None:
             on_load(code)
@@ -126,23 +123,26 @@ class Loader:
     def _import(
         self,
         name: str,
-        names: dict[str, Any] | None = None,
-        inner_names: dict[str, Any] | None = None,
+        globals: dict[str, Any] | None = None,  # noqa: A002
+        locals: dict[str, Any] | None = None,  # noqa: A002
         fromlist: Any = (),
         level: int = 0,
     ) -> ModuleType:
         if level:
-            package = (names or {}).get("__package__") or ""
+            package = (globals or {}).get("__package__") or ""
             name = resolve_name("." * level + name, package)
-        importer = (names or {}).get("__file__", "")
+        importer = (globals or {}).get("__file__", "")
         module = self._find(name, importer)
         if module is None:
-            module = builtins.__import__(name, names, inner_names, fromlist, 0)
+            module = builtins.__import__(name, globals, locals, fromlist, 0)
+            if "." in name and not fromlist:  # `import os.path` assigns `os`
+                module = self._stand_in(name.partition(".")[0]) or module
             if name.startswith(_DECLARATIONS):
                 for imported in (name, *(f"{name}.{part}" for part in fromlist or ())):
                     give_stand_ins(sys.modules.get(imported))
         elif fromlist:
-            for part in fromlist:
+            listed = vars(module).get("__all__", ()) if "__path__" in vars(module) else ()
+            for part in listed if "*" in fromlist else fromlist:
                 self._attach(module, name, part, importer)
         else:
             module = self._top(name, module, importer)
@@ -169,14 +169,15 @@ class Loader:
         call = {"lazily": _lazily, "arguments": (name, names, names, fromlist, level)}
         return eval("lazily(*arguments)", {"__builtins__": self._builtins, **call})
 
+    def _import_module(self, name: str, package: str | None = None) -> ModuleType:
+        """Replacement for ``importlib.import_module``."""
+        name = resolve_name(name, package)
+        importer = sys._getframe(1).f_globals.get("__file__", "")
+        return self._find(name, importer) or importlib.import_module(name)
+
     def _top(self, name: str, module: ModuleType, importer: str) -> ModuleType:
         """Return the module that ``import a.b.c`` assigns: `a`, which contains `b` and `c`."""
-        while "." in name:
-            name, _, child = name.rpartition(".")
-            parent = self._find(name, importer) or self._package(name)
-            setattr(parent, child, module)
-            module = parent
-        return module
+        return self._find(name.partition(".")[0], importer) or module
 
     def _exercises(self) -> ModuleType:
         """Return the package ``exercises`` of this run, which contains the imported modules."""
@@ -185,32 +186,51 @@ class Loader:
             package.__path__ = [str(self.folder), *map(str, self._others)]
         return self._packages[_PACKAGE]
 
-    def _package(self, name: str) -> ModuleType:
-        if name not in self._packages:
-            real = sys.modules.get(name)
-            package = ModuleType(name)
-            package.__dict__.update(vars(real) if real else {})
-            self._packages[name] = package
-        return self._packages[name]
-
     def _attach(self, module: ModuleType, name: str, part: str, importer: str) -> None:
-        if part != "*" and not hasattr(module, part):
-            child = self._find(f"{name}.{part}", importer)
-            if child is not None:
-                setattr(module, part, child)
+        """Import a part of a module if it is a module, as ``from name import part`` does."""
+        if self._stand_in(name) is module:
+            builtins.__import__(name, fromlist=[part])
+        elif not hasattr(module, part):
+            self._find(f"{name}.{part}", importer)
 
     def _find(self, name: str, importer: str) -> ModuleType | None:
-        """Return the replacement or exercise module for a name, or None if Python shall import
-        it.
+        """Return the replacement or exercise module for a name, or None if Python shall import it.
+
+        As in Python, a module of a package is imported after the package, and is kept in it.
         """
         if name == _PACKAGE:
             return self._exercises()
+        if importer in self._libraries:
+            private = from_source.private_imports(self._libraries[importer])
+            if name in private:
+                return private[name]
         path = self._student_file(name, importer)
-        if (library := self.library(name)) is not None:
+        package, _, child = name.rpartition(".")
+        is_own = path is not None or from_source.is_from_source(name)
+        folder = None if is_own else self._student_folder(name, importer)
+        parent = self._find(package, importer) if package and (is_own or folder) else None
+        module = self._module(name, path) if folder is None else self._namespace(folder, name)
+        if parent is not None and module is not None:
+            vars(parent).setdefault(child, module)
+        return module
+
+    def _module(self, name: str, path: Path | None) -> ModuleType | None:
+        library = self._stand_in(name) or self.library(name)
+        if library is not None:
             return library if path is None else self._with_names_of(path, library)
         if path is None and name in UNAVAILABLE:
             raise ImportError(f"{name} knows only real threads", name=name)
         return None if path is None else self._student_module(path, name)
+
+    def _stand_in(self, name: str) -> ModuleType | None:
+        """Return a module that is Python's own but for some names, or None."""
+        if name in self._stand_ins:
+            return self._stand_ins[name]
+        if name != "importlib":
+            return None
+        if name not in self._packages:
+            self._packages[name] = module_with(importlib, {"import_module": self._import_module})
+        return self._packages[name]
 
     def _with_names_of(self, path: Path, library: ModuleType) -> ModuleType:
         if path not in self._joined:
@@ -224,41 +244,60 @@ class Loader:
             return self._stand_ins[name]
         if name == "pdb" and place.IN_BROWSER:
             debugger = ModuleType(name)
-            vars(debugger).update(set_trace=debug)
+            vars(debugger).update(set_trace=_BuiltIn.breakpoint)
             return debugger
-        if name not in FROM_SOURCE and not name.startswith("concurrent.futures."):
-            return None
-        spec = find_spec(name)
-        if spec is None or spec.origin is None or not spec.origin.endswith(".py"):
-            return None
-        package = spec.submodule_search_locations is not None
-        path = Path(spec.origin)
-        source: object = spec.loader
-        if isinstance(source, zipimporter):  # as in a browser
-            self._program.setdefault(path, _unzipped(source, name))
-        module = self._load(path, name, package)
-        if name == "concurrent.futures._base":
-            module.LOGGER.addFilter(_is_worth_logging)
-        if name == "concurrent":
-            module.futures = self.library("concurrent.futures")  # type: ignore[attr-defined]
-        return module
+        return self._from_source(name) if from_source.is_from_source(name) else None
 
-    def _student_file(self, name: str, importer: str) -> Path | None:
-        """Return the file of the student that an import means, or None.
+    def _from_source(self, name: str) -> ModuleType | None:
+        found = from_source.code_of(name)
+        if found is None:
+            return None
+        path, code, is_package = found
+        if path not in self._loaded:
+            self._libraries[str(path)] = name
+            self._program.setdefault(path, code)
+            from_source.adjust(self._load(path, name, is_package))
+            if name == "concurrent":
+                self._find("concurrent.futures", str(path))
+        return self._loaded[path]
+
+    def _places(self, name: str, importer: str) -> list[str]:
+        """Return the paths, without a suffix, at which an import looks for the student's files.
 
         The framework and the lectures are never the student's, even if they lie in the same folder.
         """
-        is_given = name == _FRAMEWORK or name.startswith((f"{_FRAMEWORK}.", _DECLARATIONS))
-        if is_given or is_library_file(importer):
-            return None
+        if f"{name}.".startswith((f"{_FRAMEWORK}.", _DECLARATIONS)) or is_library_file(importer):
+            return []
         inside = name.removeprefix(f"{_PACKAGE}.")
         relative = os.path.join(*inside.split("."))  # a `Path` takes longer than the search
-        for folder in [self.folder, *(self._others if name != inside else [])]:
-            stem = os.path.join(folder, relative)
+        folders = [self.folder, *(self._others if name != inside else [])]
+        return [os.path.join(folder, relative) for folder in folders]
+
+    def _student_file(self, name: str, importer: str) -> Path | None:
+        """Return the file of the student that an import means, or None."""
+        for stem in self._places(name, importer):
             for file in (f"{stem}.py", os.path.join(stem, "__init__.py")):
-                if os.path.isfile(file) and file != importer:
+                if os.path.isfile(file) and f"{stem}.py" != importer:
                     return Path(file)
         return None
+
+    def _student_folder(self, name: str, importer: str) -> str | None:
+        """Return the folder without ``__init__.py`` that an import means, or None.
+
+        As in Python, an installed module of the same name comes first.
+        """
+        folder = next(filter(os.path.isdir, self._places(name, importer)), None)
+        if folder is None or os.path.isfile(os.path.join(folder, "__init__.py")):
+            return None
+        top = name.partition(".")[0]
+        is_own = top == _PACKAGE or self._student_file(top, importer) or not _is_installed(top)
+        return folder if is_own else None
+
+    def _namespace(self, folder: str, name: str) -> ModuleType:
+        if folder not in self._packages:
+            package = self._packages[folder] = ModuleType(name)
+            package.__package__, package.__path__ = name, [folder]
+        return self._packages[folder]
 
     def _student_module(self, path: Path, name: str) -> ModuleType:
         """Load a student's file; in ``sys.modules`` it never takes the place of Python's own."""
@@ -273,9 +312,17 @@ def _exercise_folders(folders: tuple[str, ...]) -> list[Path]:
     return [Path(folder).resolve() / _PACKAGE for folder in folders]
 
 
-def _is_worth_logging(record: Any) -> bool:
-    """Return False for log records about threads that were ended with the run."""
-    return not (record.exc_info and isinstance(record.exc_info[1], Killed))
+def _is_installed(name: str) -> bool:
+    """Return whether Python has a module of this name that is more than a folder of the user's."""
+    try:
+        spec = find_spec(name)
+    except ValueError:  # imported, and made without a file
+        return True
+    if spec is None:
+        return name in sys.stdlib_module_names
+    return spec.origin is not None or any(
+        map(is_library_file, spec.submodule_search_locations or ())
+    )
 
 
 _shown: dict[str, list[ModuleType | None]] = {}
@@ -327,20 +374,21 @@ def _hide(module: ModuleType) -> None:
         sys.modules[name] = rest
 
 
-def compile_file(path: Path) -> CodeType:
+def _compile(source: bytes, file: str) -> CodeType:
+    return compile(source, file, "exec", dont_inherit=True)
+
+
+def compile_file(path: Path, compiler: Callable[[bytes, str], CodeType] = _compile) -> CodeType:
     """Return the compiled code of a source file, from a cache if the file has not changed."""
     status = path.stat()
-    return _compiled(path, status.st_mtime_ns, status.st_size)
+    return _compiled(path, status.st_mtime_ns, status.st_size, compiler)
 
 
 @lru_cache(maxsize=256)
-def _compiled(path: Path, changed: int, size: int) -> CodeType:
-    return compile(path.read_bytes(), str(path), "exec", dont_inherit=True)
-
-
-@cache
-def _unzipped(archive: zipimporter, name: str) -> CodeType:
-    return archive.get_code(name)
+def _compiled(
+    path: Path, changed: int, size: int, compiler: Callable[[bytes, str], CodeType]
+) -> CodeType:
+    return compiler(path.read_bytes(), str(path))
 
 
 # -- built-in functions that exercise files get
@@ -353,43 +401,67 @@ def _device() -> Any:
     return None if scheduler is None else getattr(scheduler.owner(), "index", None)
 
 
-def debug(*arguments: Any, **options: Any) -> None:
-    """Replacement for ``breakpoint``: its prompt names the device, and ``q`` ends the run.
-
-    Where nobody can answer, as in a search, it does nothing. Debuggers of editors are left alone.
-    """
-    if isinstance(sys.stdin, io.StringIO):
-        return
-    if sys.breakpointhook is not sys.__breakpointhook__ or os.environ.get("PYTHONBREAKPOINT"):
-        breakpoint(*arguments, **options)  # noqa: T100
-        return
-    import pdb  # noqa: T100
-
-    class Debugger(pdb.Pdb):
-        def interaction(self, *arguments: Any) -> None:
-            device = _device()
-            self.prompt = f"({'file' if device is None else f'device {device}'}) "
-            super().interaction(*arguments)
-            if self.quitting:
-                sys.settrace(None)
-                raise KeyboardInterrupt
-
-    Debugger(skip=["emulators.*", "greenlet"]).set_trace(sys._getframe(1))
+_HASH_OF_NONE = 0xFCA86420
+"""That of Python since 3.12; before, it was an address."""
 
 
-def input_or_explain(prompt: object = "", /) -> str:
-    """Replacement for ``input`` that explains the EOFError in a device without a terminal.
+class _BuiltIn:
+    """Replacements for built-in functions. Like those, they get no `self` if a class keeps them."""
 
-    Outside a device, as while a file is loaded, it returns an empty text instead of that error.
-    """
-    try:
-        return builtins.input(prompt)
-    except (EOFError, ValueError):  # nobody, or a closed stream
-        if _device() is None:
-            return ""
-        raise EOFError(
-            "input() does not work inside a device: write the value into the file"
-        ) from None
+    @classmethod
+    def breakpoint(cls, *arguments: Any, **options: Any) -> None:
+        """Replacement for ``breakpoint``: its prompt names the device, and ``q`` ends the run.
+
+        Where nobody can answer, as in a search, it does nothing. An editor's debugger is kept.
+        """
+        if isinstance(sys.stdin, io.StringIO):
+            return
+        if sys.breakpointhook is not sys.__breakpointhook__ or os.environ.get("PYTHONBREAKPOINT"):
+            builtins.breakpoint(*arguments, **options)  # noqa: T100
+            return
+        import pdb  # noqa: T100
+
+        class Debugger(pdb.Pdb):
+            def interaction(self, *arguments: Any) -> None:
+                device = _device()
+                self.prompt = f"({'file' if device is None else f'device {device}'}) "
+                super().interaction(*arguments)
+                if self.quitting:
+                    sys.settrace(None)
+                    raise KeyboardInterrupt
+
+        Debugger(skip=["emulators.*", "greenlet"]).set_trace(sys._getframe(1))
+
+    @classmethod
+    def input(cls, prompt: object = "", /) -> str:
+        """Replacement for ``input`` that explains the EOFError in a device without a terminal.
+
+        Outside a device, as while a file is loaded, it returns an empty text instead of that error.
+        """
+        try:
+            return builtins.input(prompt)
+        except (EOFError, ValueError):  # nobody, or a closed stream
+            if _device() is None:
+                return ""
+            raise EOFError(
+                "input() does not work inside a device: write the value into the file"
+            ) from None
+
+    @classmethod
+    def hash(cls, value: Any, /) -> int:
+        """Replacement for ``hash``: text, bytes and None have the same hash in every process."""
+        if value is None:
+            return _HASH_OF_NONE
+        if type(value) is str:
+            value = value.encode("utf-8", "surrogatepass")
+        if type(value) is bytes:
+            from hashlib import blake2b
+
+            digest = blake2b(value, digest_size=8).digest()
+            return wide_hash(int.from_bytes(digest, "big", signed=True))
+        if type(value) in (tuple, frozenset):
+            return wide_hash(type(value)(map(cls.hash, value)))
+        return wide_hash(value)
 
 
 @cache
@@ -436,23 +508,3 @@ def capture_output(output: TextCapture | None = None) -> Iterator[TextCapture]:
             yield output
     finally:
         sys.stdin = before
-
-
-_HASH_OF_NONE = 0xFCA86420
-"""That of Python since 3.12; before, it was an address."""
-
-
-def deterministic_hash(value: Any) -> int:
-    """Replacement for ``hash``: text, bytes and None have the same hash in every process."""
-    if value is None:
-        return _HASH_OF_NONE
-    if type(value) is str:
-        value = value.encode("utf-8", "surrogatepass")
-    if type(value) is bytes:
-        from hashlib import blake2b
-
-        digest = blake2b(value, digest_size=8).digest()
-        return wide_hash(int.from_bytes(digest, "big", signed=True))
-    if type(value) in (tuple, frozenset):
-        return wide_hash(type(value)(map(deterministic_hash, value)))
-    return wide_hash(value)

@@ -11,6 +11,7 @@ import os
 import queue
 import sys
 import threading
+import time
 from collections.abc import Iterable, Iterator
 from contextlib import AbstractContextManager, suppress
 from functools import partial
@@ -21,8 +22,10 @@ from emulators.EmulatorStub import EmulatorStub, set_active_emulator
 from emulators.errors import is_framework_file, is_library_file
 from emulators.kernel.scheduler import Scheduler, set_active_scheduler
 from emulators.stdlib import replaced_objects
+from emulators.stdlib.from_source import private_imports
 from emulators.stdlib.given_programs import give_stand_ins
 from emulators.stdlib.loader import Loader
+from emulators.stdlib.time_and_random_numbers import EPOCH
 
 _REPLACED_TYPES: dict[type, tuple[str, str, tuple[str, ...]]] = {
     type(threading.Lock()): ("threading", "Lock", ()),
@@ -59,7 +62,7 @@ class StandIns:
     def of(self, value: Any) -> Any:
         """Return the replacement for the value of a global name, or the value itself."""
         if isinstance(value, ModuleType):
-            real = value is sys.modules.get(value.__name__)
+            real = value is sys.modules.get(value.__name__) and not _is_logging(value)
             return (self._loader.library(value.__name__) if real else None) or value
         if type(value) in _REPLACED_TYPES:
             return self.of_lock(value)
@@ -78,6 +81,11 @@ class StandIns:
                 made.put(item)
             self._made[id(value)] = (made, value)  # keeps the value alive, and so its id unique
         return self._made[id(value)][0]
+
+
+def _is_logging(module: ModuleType) -> bool:
+    """Return whether a module belongs to ``logging``, with which a file has made its loggers."""
+    return module.__name__.partition(".")[0] == "logging"
 
 
 def _items(value: Any) -> list[Any]:
@@ -147,6 +155,20 @@ def _replacements(kinds: Iterable[Any], stand_ins: StandIns) -> Iterator[list[An
             replacement = stand_ins.of(value)
             if replacement is not value:
                 yield [module, name, replacement]
+    logging = sys.modules.get("logging")
+    if logging and any(
+        _source_of(value) is logging for module in seen for _, value in _contents(module)
+    ):
+        yield from _clock_of(logging)
+
+
+def _clock_of(logging: Any) -> Iterator[list[Any]]:
+    """Return the names by which the logging of the process shows the time of the run."""
+    stamps = private_imports("logging")["time"]
+    yield [logging, "time", stamps]
+    yield [logging, "_startTime", EPOCH * (10**9 if isinstance(logging._startTime, int) else 1.0)]
+    if logging.Formatter.converter is time.localtime:
+        yield [logging.Formatter, "converter", stamps.localtime]
 
 
 def _in_class(cls: type, stand_ins: StandIns) -> Iterator[list[Any]]:

@@ -28,6 +28,7 @@ class _Waiter:
 
 
 Waiters = deque[_Waiter]
+_NO_TIMEOUT = "can't specify a timeout for a non-blocking call"
 
 
 def _scheduler() -> Scheduler:
@@ -97,6 +98,8 @@ class Lock:
 
     def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
         """Acquire the lock, waiting if necessary; return whether it was acquired."""
+        if timeout != -1 and (timeout < 0 or not blocking):
+            raise ValueError(_NO_TIMEOUT if timeout >= 0 else "timeout value must be positive")
         if not self._locked:
             self._locked = True
             return True
@@ -113,6 +116,8 @@ class Lock:
     def locked(self) -> bool:
         """Return whether a task holds the lock."""
         return self._locked
+
+    acquire_lock, release_lock, locked_lock = acquire, release, locked  # as Python's have them
 
     def _at_fork_reinit(self) -> None:
         self._locked = False
@@ -189,6 +194,8 @@ class Semaphore:
 
     def acquire(self, blocking: bool = True, timeout: float | None = None) -> bool:
         """Take a place, if necessary after waiting for it; return whether it was taken."""
+        if not blocking and timeout is not None:
+            raise ValueError(_NO_TIMEOUT)
         if self._value > 0:
             self._value -= 1
             return True
@@ -196,6 +203,8 @@ class Semaphore:
 
     def release(self, n: int = 1) -> None:
         """Give `n` places to the next tasks that wait, or make them free."""
+        if n < 1:
+            raise ValueError("n must be one or more")
         for _ in range(n):
             if not release(self._waiters):
                 self._value += 1
@@ -212,17 +221,44 @@ class BoundedSemaphore(Semaphore):
 
     def __init__(self, value: int = 1) -> None:
         super().__init__(value)
-        self._most = value
+        self._initial_value = value
 
     def release(self, n: int = 1) -> None:
         """Give `n` places back; raises ValueError if that is more than were taken."""
-        if self._value + n > self._most:
+        if self._value + n > self._initial_value:
             raise ValueError("Semaphore released too many times")
         super().release(n)
 
 
-class Thread:
-    """Thread of a device: a task of the scheduler. Outside a run it is a real thread."""
+class Numbered:
+    """Object whose hash is a serial number and no address: a set has the same order in each run."""
+
+    _hash_number: int
+
+    def __new__(cls, *args: Any, **kwargs: Any) -> Any:
+        """Return an object with the next number of the device that makes it."""
+        made, scheduler = object.__new__(cls), active_scheduler()
+        number = id(made)
+        if scheduler is not None:
+            owner = scheduler.owner()
+            number = scheduler.numbered[owner] = scheduler.numbered.get(owner, 0) + 1
+        vars(made)["_hash_number"] = number
+        return made
+
+    def __hash__(self) -> int:
+        return self._hash_number
+
+
+class Thread(Numbered):
+    """Thread of a device: a task of the scheduler. Outside a run it is a real thread.
+
+    Subclasses have attributes of their own, so it uses no name that Python's class leaves free.
+    """
+
+    _initialized = False
+    __task: Task | None = None
+    __real: real_threading.Thread | None = None
+    __main: Thread | None = None
 
     def __init__(
         self,
@@ -235,29 +271,42 @@ class Thread:
         daemon: bool | None = None,
         context: Any = None,
     ) -> None:
+        assert group is None, "group argument must be None for now"
         scheduler = active_scheduler()
         number = scheduler.next_serial() if scheduler is not None else 0
-        self.name = str(name) if name is not None else f"Thread-{number}"
-        self.daemon = bool(daemon)
+        self._name = str(name) if name is not None else f"Thread-{number}"
+        if daemon is None:
+            daemon = getattr(_by_task.get(_current_task()), "_daemonic", False)
+        self._daemonic = daemon
         self._target = target
         self._args = tuple(args)
         self._kwargs = dict(kwargs or {})
-        self._task: Task | None = None
-        self._device: Any = None
-        self._real: real_threading.Thread | None = None
+        self._initialized = True
+
+    @classmethod
+    def _of_task(cls, task: Task | None) -> Thread:
+        """Return a thread for a task that no `Thread` has started, as the ``run()`` of a device."""
+        thread = cls(name=_MAIN if task is None else task.name)
+        thread.__task = task
+        return thread
+
+    def _main_of_device(self) -> Thread:
+        return self.__main or self
 
     def start(self) -> None:
         """Start the thread."""
-        if self._task is not None or self._real is not None:
+        if not self._initialized:
+            raise RuntimeError("thread.__init__() not called")
+        if self.__task is not None or self.__real is not None:
             raise RuntimeError("threads can only be started once")
         scheduler = active_scheduler()
         if scheduler is None:
-            self._real = real_threading.Thread(target=self.run, name=self.name, daemon=True)
-            self._real.start()
+            self.__real = real_threading.Thread(target=self.run, name=self.name, daemon=True)
+            self.__real.start()
             return
-        self._device = main_thread()
-        self._task = scheduler.spawn(self.run, self.name, _owner(scheduler))
-        _by_task[self._task] = self
+        self.__main = main_thread()
+        self.__task = scheduler.spawn(self.run, self.name, _owner(scheduler))
+        _by_task[self.__task] = self
 
     def run(self) -> None:
         """Call the target; a subclass may override this method."""
@@ -266,29 +315,51 @@ class Thread:
 
     def join(self, timeout: float | None = None) -> None:
         """Wait until the thread has ended."""
-        if self._real is not None:
-            return self._real.join(timeout)
-        if self._task is None:
+        if self.__real is not None:
+            return self.__real.join(timeout)
+        if self.__task is None:
             raise RuntimeError("cannot join thread before it is started")
-        if self._task is _current_task():
+        if self.__task is _current_task():
             raise RuntimeError("cannot join current thread")
-        if self._task.alive:
+        if self.__task.alive:
             waiters: Waiters = deque()
-            self._task.at_end.append(lambda: release(waiters))
+            self.__task.at_end.append(lambda: release(waiters))
             block(waiters, timeout, f"the end of thread {self.name}")
 
     def is_alive(self) -> bool:
         """Return whether the thread has started and not ended."""
-        if self._real is not None:
-            return self._real.is_alive()
-        return self._task is not None and self._task.alive
+        if self.__real is not None:
+            return self.__real.is_alive()
+        return self.__task is not None and self.__task.alive
 
     @property
     def ident(self) -> int | None:
         """Number of the thread, or None before it has started."""
-        return None if self._task is None else self._task.number
+        if self.__real is not None:
+            return self.__real.ident
+        return None if self.__task is None else self.__task.number
 
     native_id = ident
+
+    @property
+    def name(self) -> str:
+        """Name of the thread."""
+        return self._name
+
+    @name.setter
+    def name(self, name: str) -> None:
+        self._name = str(name)
+
+    @property
+    def daemon(self) -> bool:
+        """Whether it is a daemon; that has no effect, as all threads end with the run."""
+        return self._daemonic
+
+    @daemon.setter
+    def daemon(self, daemon: bool) -> None:
+        if self.__task is not None or self.__real is not None:
+            raise RuntimeError("cannot set daemon status of active thread")
+        self._daemonic = daemon
 
     def getName(self) -> str:  # noqa: N802
         """Return the name."""
@@ -302,44 +373,55 @@ class Thread:
         """Return whether it is a daemon."""
         return self.daemon
 
-    def setDaemon(self, daemon: bool) -> None:  # noqa: N802
-        """Set whether it is a daemon; that has no effect, as all threads end with the run."""
-        self.daemon = daemon
+    def setDaemon(self, daemonic: bool) -> None:  # noqa: N802
+        """Set whether it is a daemon."""
+        self.daemon = daemonic
 
     def __repr__(self) -> str:
         return f"<Thread({self.name})>"
 
 
-class _ThreadsByTask(dict[Task, Thread]):
+class _ThreadsByTask(dict[Any, Thread]):
     """Dictionary of threads by task; a task that ends removes itself."""
 
     def __setitem__(self, task: Task, thread: Thread) -> None:
         super().__setitem__(task, thread)
-        task.at_end.append(lambda: self.pop(task, None))
+        if task.alive:
+            task.at_end.append(lambda: self.pop(task, None))
+        else:  # it asks while it is being ended
+            del self[task]
 
 
 _by_task = _ThreadsByTask()
+_MAIN = "MainThread"
 
 
-class _MainThread(Thread):
-    """Thread object for a task that no `Thread` has started, as the ``run()`` of a device."""
+class _ThreadOutsideTasks(Thread):
+    """Thread object for code that runs outside every task, as a constructor does."""
 
     def is_alive(self) -> bool:
         return True
 
     @property
     def ident(self) -> int | None:
-        """The number of the running task."""
-        return get_ident()
+        """The number that `get_ident` has there."""
+        return 0
 
 
-def get_ident() -> int:
-    """Return the number of the running task."""
-    scheduler = active_scheduler()
-    if scheduler is None:
-        return real_threading.get_ident()
-    task = scheduler.task()
-    return 0 if task is None else task.number
+class _BuiltIn:
+    """A function that Python has built in: kept in a class, it gets no `self`."""
+
+    @classmethod
+    def get_ident(cls) -> int:
+        """Return the number of the running task."""
+        scheduler = active_scheduler()
+        if scheduler is None:
+            return real_threading.get_ident()
+        task = scheduler.task()
+        return 0 if task is None else task.number
+
+
+get_ident = _BuiltIn.get_ident
 
 
 def current_thread() -> Any:
@@ -349,18 +431,26 @@ def current_thread() -> Any:
         return real_threading.current_thread()
     task = scheduler.task()
     if task is None:
-        return _MainThread(name="MainThread")
-    if task not in _by_task:
-        _by_task[task] = _MainThread(name=task.name)
-    return _by_task[task]
+        return _ThreadOutsideTasks._of_task(None)
+    thread = _by_task.get(task)
+    if thread is None:
+        thread = _by_task[task] = Thread._of_task(task)
+    return thread
+
+
+def current_name() -> str:
+    """Return the name of `current_thread`, and take no serial number of the run as that may."""
+    if active_scheduler() is None:
+        return real_threading.current_thread().name
+    task = _current_task()
+    return getattr(_by_task.get(task, task), "name", _MAIN)
 
 
 def main_thread() -> Any:
     """Return the thread in which ``run()`` of the calling device runs."""
     if active_scheduler() is None:
         return real_threading.main_thread()
-    thread = current_thread()
-    return getattr(thread, "_device", None) or thread
+    return current_thread()._main_of_device()
 
 
 def active_threads() -> list[Any]:
@@ -389,6 +479,8 @@ class local:  # noqa: N801
 
     def __new__(cls, *args: Any, **kwargs: Any) -> Any:
         """Return an object whose ``__init__`` is called again in each thread that uses it."""
+        if (args or kwargs) and cls.__init__ is object.__init__:
+            raise TypeError("Initialization arguments are not supported")
         made = super().__new__(cls)
         object.__setattr__(made, "__values", {get_ident(): {}})
         object.__setattr__(made, "__begin", lambda: made.__init__(*args, **kwargs))  # type: ignore[misc]
@@ -403,13 +495,17 @@ class local:  # noqa: N801
             return object.__getattribute__(self, name)
 
     def __setattr__(self, name: str, value: Any) -> None:
-        _values_of(self)[name] = value
+        values = _values_of(self)
+        if hasattr(getattr(type(self), name, None), "__set__"):  # a property or a slot
+            object.__setattr__(self, name, value)
+        else:
+            values[name] = value
 
     def __delattr__(self, name: str) -> None:
         try:
             del _values_of(self)[name]
         except KeyError:
-            raise AttributeError(name) from None
+            object.__delattr__(self, name)
 
 
 def _values_of(holder: local) -> dict[str, Any]:

@@ -15,6 +15,7 @@ from emulators.AsyncEmulator import AsyncEmulator
 from emulators.stdlib.loader import Loader
 from tests.framework.commands import PING, process
 from tests.framework.making import both, loaded, run
+from tests.framework.stdlib.within import program
 
 REAL = {"time": time, "threading": threading, "random": random, "queue": queue}
 HEAD = """
@@ -52,9 +53,7 @@ def taken(request, tmp_path, imported):
 
 
 def device_that(*lines, above=""):
-    """Return an exercise file whose only device does this."""
-    body = "\n".join(f"        {line}" for line in lines)
-    return f"{HEAD}{above}\nclass Kind(Device):\n    def run(self):\n{body}\n"
+    return program(*lines, above=HEAD + above)
 
 
 SLEEPER = device_that("time.sleep(50)")
@@ -246,6 +245,54 @@ def test_helpers_beside_the_exercise_are_found_and_have_stand_ins(tmp_path, stat
     assert hasattr(module.found, "__virtual__")
 
 
+IN_FOLDERS = {
+    "from lib import helper": "helper",
+    "import lib.helper": "lib.helper",
+    "import lib.helper as helper": "helper",
+    "import lib, lib.helper": "lib.helper",
+    "import lib\nfrom lib.helper import time": "lib.helper",
+    "from lib.deep import er": "er.helper",
+    "import lib.deep.er": "lib.deep.er.helper",
+    "from lib import deep\nimport lib.deep.er": "deep.er.helper",
+    "from .lib import helper": "helper",
+    "from . import lib\nfrom .lib.deep import er": "lib.deep.er.helper",
+    "from exercises.lib import helper": "helper",
+    "from package.bare import inner": "inner",
+    "from package import *": "listed",
+    "import package": "package.first",
+    "import importlib.util": "importlib.import_module('lib.helper')",
+    "from importlib import import_module, resources": "import_module('.er', 'lib.deep').helper",
+    "import tests.helper": "tests.helper",
+}
+
+
+@pytest.fixture
+def with_folders(tmp_path):
+    plain = ["lib/helper", "tests/helper", "json/helper", "package/bare/inner"]
+    sources = dict.fromkeys([*plain, "package/first", "package/listed"], "import time")
+    sources["lib/deep/er"] = "from .. import helper"
+    sources["package/__init__"] = "from . import first\n__all__ = ['listed']"
+    for name, source in sources.items():
+        file = tmp_path / f"{name}.py"
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(source, encoding="utf-8")
+    return lambda source: loaded(tmp_path, exercise1=source)
+
+
+@pytest.mark.parametrize(("statement", "value"), IN_FOLDERS.items(), ids=list(IN_FOLDERS))
+def test_a_helper_in_a_folder_is_found_as_python_finds_it(with_folders, statement, value):
+    assert hasattr(with_folders(f"{statement}\nfound = {value}").found.time, "__virtual__")
+
+
+def test_a_folder_without_init_does_not_hide_a_module_of_python(with_folders):
+    assert with_folders("import json").json is sys.modules["json"]
+
+
+def test_what_a_folder_does_not_have_is_an_import_error(with_folders):
+    with pytest.raises(ImportError, match="cannot import name 'missing' from 'lib'"):
+        with_folders("from lib import missing")
+
+
 def test_a_helper_is_fresh_in_each_run_and_the_same_within_one(tmp_path):
     sources = {
         "helper": "import other\nvalues = []",
@@ -266,7 +313,7 @@ def test_a_file_of_ones_own_comes_before_the_template_and_the_library_before_its
         string=f"{own}\nimport string, sys, os.path\nvalue = string.digits",
     )
     assert (module.Bully.mine, module.PingPong.__name__) == (True, "PingPong")
-    assert (module.value, module.sys, module.os) == ("0123456789", sys, os)
+    assert (module.value, module.sys, module.os.path) == ("0123456789", sys, os.path)
 
 
 @since_3_15

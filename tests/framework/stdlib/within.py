@@ -25,6 +25,13 @@ def of(function: Callable[[], Any], devices: int = 1, seed: int = 1) -> Any:
     return ran.devices[0].result
 
 
+def program(*lines: str, above: str = "") -> str:
+    """Return an exercise file whose device, `Kind`, does this."""
+    head = "from emulators.Device import Device\nfrom emulators.MessageStub import MessageStub\n"
+    body = "\n".join(f"        {line}" for line in lines)
+    return f"{head}{above}\nclass Kind(Device):\n    def run(self):\n{body}\n"
+
+
 def gives(expected: Any) -> Callable[[Callable[..., Any]], Callable[..., None]]:
     """Return a decorator that makes a test of a function: within a run it returns this."""
 

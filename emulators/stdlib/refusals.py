@@ -1,0 +1,71 @@
+"""Refusals: functions and classes of the standard library that cannot be used during a run."""
+
+from __future__ import annotations
+
+import inspect
+import os
+import sys
+from types import ModuleType
+from typing import Any
+
+from emulators.errors import Refusal, is_library_file, location_of_frame
+from emulators.kernel.scheduler import active_scheduler
+
+REFUSED = {
+    "os": (
+        ("_exit", "abort"),
+        "os.{}() would end all devices at once, without a result",
+        "return from run(), or call sys.exit(): that ends one device",
+    ),
+    "asyncio": (
+        (
+            *("run", "Runner", "get_event_loop", "new_event_loop", "get_event_loop_policy"),
+            *("EventLoop", "SelectorEventLoop", "ProactorEventLoop"),
+        ),
+        "an event loop of asyncio waits for the real clock, which is no part of a run",
+        "write run() without async and await; docs/device.md shows what takes their place",
+    ),
+    "multiprocessing": (
+        (
+            *("Process", "Pool", "Queue", "SimpleQueue", "JoinableQueue", "Pipe", "Manager"),
+            *("Lock", "RLock", "Condition", "Event", "Semaphore", "BoundedSemaphore", "Barrier"),
+            *("Value", "Array", "get_context"),
+        ),
+        "multiprocessing makes real processes, which are no part of a run",
+        "use threading.Thread and queue.Queue instead: in a run they are deterministic",
+    ),
+}
+"""By module: its refused names, the reason, and what to try instead."""
+
+
+def refused_names(real: ModuleType) -> dict[str, Any]:
+    """Return the classes that replace the refused names of a module."""
+    names, problem, hint = REFUSED[real.__name__]
+    return {
+        name: _refusing(name, getattr(real, name), problem.format(name), hint)
+        for name in names
+        if hasattr(real, name)
+    }
+
+
+def _refusing(name: str, real: Any, problem: str, hint: str) -> type:
+    """Return a class that raises `Refusal` when it is called in a run, and else calls `real`.
+
+    The run hears of it first, because an executor or an ``except`` may keep the exception.
+    """
+
+    class Refusing:
+        def __new__(cls, *args: Any, **kwargs: Any) -> Any:
+            scheduler = active_scheduler()
+            if scheduler is None:
+                return real(*args, **kwargs)
+            for coroutine in filter(inspect.iscoroutine, args):
+                coroutine.close()
+            place = location_of_frame(sys._getframe())
+            is_own = place is not None and not is_library_file(os.path.abspath(place.file))
+            refusal = Refusal(problem, hint, place if is_own else None)
+            scheduler.on_refusal(refusal)
+            raise refusal
+
+    Refusing.__name__ = name
+    return Refusing
