@@ -39,7 +39,7 @@ class ClassInput:
     def __init__(self, options: argparse.Namespace, opened: contextlib.ExitStack) -> None:
         self._options = options
         self._questions: list[str] = []
-        self._suite = suite(options.lecture)
+        self._suite = suite(options.lecture, warns=True)
         self.places = places(options.lecture, self._suite, options.gradebook, options.results)
         self.decisions_file: Path = options.decisions or self.places.decisions
         self.filled: Path | None = options.fill and (options.to or _filled_name(options.fill))

@@ -14,6 +14,7 @@ from emulators.cli.chosen_lectures import add_lectures, chosen_lectures, in_word
 from emulators.cli.option_types import path
 from emulators.cli.parser import Parser, confirm, simple_parser
 from emulators.files import temporary_folder
+from emulators.handout.missing_files import missing_files
 from emulators.handout.site_content import content_files
 from emulators.handout.site_edition import check_folder, edition_files, page_files, write_edition
 from emulators.handout.site_python import python_files
@@ -55,7 +56,7 @@ def write_site(folder: Path, numbers: Sequence[int] | None = None) -> int:
     course, content = content_files(numbers, given)
     files = edition_files(course, python_files(given) | page_files(given) | content)
     write_edition(folder, files)
-    for warning in warnings:
+    for warning in (*warnings, *missing_files(numbers, given)):
         warn(warning)
     return sum(map(len, files.values()))
 

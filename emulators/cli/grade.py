@@ -38,7 +38,7 @@ from emulators.grading.grader import Judging, Report, prepare_data
 from emulators.grading.reports import text_and_json as terminal
 from emulators.grading.reports.course_platforms import FOR_OTHERS, FORMS, write
 from emulators.grading.submission import Submission
-from emulators.grading.suites import Case, known_suites, names_for, suite
+from emulators.grading.suites import Case, check_imports, known_suites, names_for, suite
 from emulators.grading.verdict import CouldNotRun, Outcome, Verdict
 from emulators.input_limits import LONGEST_TIME
 from emulators.processes.child_process import cores
@@ -153,7 +153,7 @@ def _files(options: argparse.Namespace) -> dict[str, Path]:
 
 def grade(options: argparse.Namespace) -> Report:
     """Test a submission, and print the verdict of each case at once."""
-    cases, lecture = suite(options.lecture), current_course()[options.lecture]
+    cases, lecture = suite(options.lecture, warns=True), current_course()[options.lecture]
     submission = Submission(
         options.lecture,
         options.exercises,
@@ -230,7 +230,8 @@ def grade_apart(options: argparse.Namespace) -> Report:
     from emulators.grading.downloads.paths import read
     from emulators.grading.gradebook.rows import note
 
-    cases = suite(options.lecture)
+    cases = suite(options.lecture, warns=True)
+    check_imports(options.lecture)
     entry = read(options.exercises, current_course().template(options.lecture).name)
     names = asked(options, cases, [])
     limits = Limits(options.cpu, options.budget, options.memory)

@@ -9,6 +9,7 @@ from emulators.cli.option_types import path
 from emulators.cli.parser import Parser, confirm, simple_parser
 from emulators.handout.folder import changes_in, write_handout
 from emulators.handout.front_pages import is_for_a_grader
+from emulators.handout.missing_files import missing_files
 from emulators.handout.student_files import student_files
 from emulators.handout.template_points import solved_templates
 from emulators.start.file_locations import command
@@ -29,7 +30,7 @@ def main(arguments: list[str]) -> int:
         changes = changes_in(folder, files)
         if options.with_hidden_cases:
             _check_not_for_students(folder)
-        warnings += solved_templates(numbers)
+        warnings += [*solved_templates(numbers), *missing_files(numbers, files)]
         write_handout(folder, files, changes)
     except OSError as error:
         raise UsageError(f"cannot write {error.filename or folder}: {error.strerror}") from None

@@ -9,6 +9,11 @@ from emulators.errors import describe, shown_path
 from emulators.start.course_folders import DECLARATIONS, SUITES, homes
 
 _PARTS = {SUITES: "suite", DECLARATIONS: "declaration"}
+SOLUTIONS = ("tests/solutions/", "tests/mutants/")
+NO_SOLUTIONS = (
+    "a suite runs in one process with the submission, so not even a hidden case can import "
+    "from the solutions; put what it needs into a module in tests/lectures"
+)
 
 
 def mistake_in_course(error: BaseException, suite: str = "") -> str:
@@ -20,6 +25,8 @@ def mistake_in_course(error: BaseException, suite: str = "") -> str:
     if isinstance(error, SyntaxError):
         lines.append((error.filename or "", error.lineno or 0))
         what = error.msg
+    if isinstance(error, ImportError) and f"{error.name}/".replace(".", "/").startswith(SOLUTIONS):
+        what = NO_SOLUTIONS
     for file, line in reversed(lines):
         if part := "suite" if suite and file == suite else part_of_course(file):
             return located(part, file, line, what)

@@ -12,6 +12,7 @@ import os
 import sys
 from collections.abc import Callable, Iterable, Sequence
 from importlib.util import source_from_cache
+from traceback import walk_stack
 from typing import Any
 
 from emulators.errors import is_library_file
@@ -51,17 +52,19 @@ def changed(uses: Iterable[Use], now: Callable[[str], str] = fingerprint) -> lis
 class UsedFiles:
     """The files that this process uses from now on, also those that it looks for in vain.
 
-    Left out are Python, its packages, the framework, the `ignored` folders, and what the process
-    writes itself. The hook stays until the process ends, so this is for worker processes.
+    Left out are Python, its packages, the framework, the `ignored` folders, what the process
+    writes itself, and what code in the folder of a `submission` opens. The hook stays until the
+    process ends, so this is for worker processes.
     """
 
-    def __init__(self, ignored: Sequence[str] = ()) -> None:
+    def __init__(self, ignored: Sequence[str] = (), submission: str = "") -> None:
         folders = (PACKAGE, *_OF_THE_SYSTEM, *ignored)
         self._ignored = tuple(
             os.path.join(spelled(folder), "")
             for folder in folders
             for spelled in (os.path.abspath, os.path.realpath)
         )
+        self._submission = submission and os.path.realpath(submission) + os.sep
         self._fingerprints: dict[str, str | None] = {}  # None for what does not count
 
         def hook(event: str, arguments: tuple[Any, ...]) -> None:
@@ -81,8 +84,11 @@ class UsedFiles:
     def _note(self, event: str, arguments: tuple[Any, ...]) -> None:
         if event != "open" and "importlib" in str(sys._getframe(2).f_globals.get("__name__")):
             return  # an import looks into every folder of the search path
+        files = (frame.f_code.co_filename for frame, _ in walk_stack(sys._getframe(2)))
+        if self._submission and any(file.startswith(self._submission) for file in files):
+            return
         with contextlib.suppress(OSError, TypeError, ValueError):  # the call itself will say so
-            path = os.path.abspath(os.fsdecode(arguments[0] or os.curdir))
+            path = str.__str__(os.path.abspath(os.fsdecode(arguments[0] or os.curdir)))
             if event == "open" and arguments[2] & _WRITING:
                 self._fingerprints |= dict.fromkeys([path, os.path.dirname(path)])
                 return

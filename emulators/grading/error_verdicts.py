@@ -63,6 +63,15 @@ def verdict_of_error(
     return verdict
 
 
+def verdict_of_pytest_call(case: Case, submission: Submission, error: BaseException) -> Verdict:
+    """Return the verdict on a case that ``pytest.skip``, ``pytest.fail`` or the like has ended."""
+    if is_theirs(submission, error):
+        return Verdict(case, Outcome.FAILED, describe(error), case.sentence)
+    advice = "raise Failed to fail a case, or leave it out with @pytest.mark.skip"
+    words = mistake_in_course(error) or describe(error)
+    return Verdict(case, Outcome.SUITE_ERROR, f"{words}; pytest cannot end a case: {advice}")
+
+
 def could_not_tell(case: Case, doubt: CannotTell) -> Verdict:
     """Return the verdict on a case whose judgement cannot decide."""
     return Verdict(case, Outcome.COULD_NOT_RUN, f"{doubt}: {doubt.hint}")

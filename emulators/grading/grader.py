@@ -17,8 +17,14 @@ from emulators.course.template_choice import has_original
 from emulators.course.unfinished import has_given_mistake, is_given
 from emulators.errors import Unresponsive, location_of_error
 from emulators.former_names import moved_names
-from emulators.grading.error_verdicts import could_not_tell, is_theirs, verdict_of_error
+from emulators.grading.error_verdicts import (
+    could_not_tell,
+    is_theirs,
+    verdict_of_error,
+    verdict_of_pytest_call,
+)
 from emulators.grading.given_classes import BriefTest, unchanged_classes
+from emulators.grading.pytest_marks import pytest_outcomes
 from emulators.grading.runs import SENTENCES_OF_ANY_RUN
 from emulators.grading.stand_ins import with_stand_ins
 from emulators.grading.submission import Submission
@@ -283,6 +289,8 @@ def _verdict(case: Case, submission: Submission) -> Verdict:
         place = location_of_error(error) if is_theirs(submission, error) else None
         words = f"{error}" + (f", at {place}" if place else "")
         return Verdict(case, Outcome.FAILED, words, case.sentence, gist=str(error), place=place)
+    except pytest_outcomes() as error:
+        return verdict_of_pytest_call(case, submission, error)
     except Exception as error:
         return verdict_of_error(case, submission, error, partial(_is_sound, case, submission))
     return Verdict(case, Outcome.PASSED)

@@ -8,16 +8,20 @@ import inspect
 import re
 import sys
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.course.catalog import current_course
-from emulators.course.mistakes import located, mistake_in_course
-from emulators.errors import UsageError
+from emulators.course.imported_files import all_imports_of
+from emulators.course.mistakes import NO_SOLUTIONS, SOLUTIONS, located, mistake_in_course
+from emulators.errors import UsageError, shown_path
+from emulators.grading.defined_cases import begin_definition, uncollected
+from emulators.grading.pytest_marks import mark_that_leaves_out
+from emulators.start import course_folders
 from emulators.start.file_locations import ORIGINALS
-from emulators.usage_error import closest_match
+from emulators.usage_error import closest_match, warn
 
 if TYPE_CHECKING:
     from emulators.grading.submission import Submission
@@ -124,7 +128,7 @@ def case(
     `hidden` case counts, but is in no handout and on no site; only hidden ones can need it.
     """
     names = (of,) if isinstance(of, str) else tuple(of)
-    needed = tuple(needs)
+    needed, definition = tuple(needs), begin_definition()
 
     def mark(judge: Judge) -> Judge:
         sentence = inspect.getdoc(judge)
@@ -156,6 +160,7 @@ def case(
             for name in names
         ]
         setattr(judge, _ATTRIBUTE, made)
+        definition.function, definition.cases = judge.__name__, made
         return judge
 
     return mark
@@ -180,13 +185,27 @@ def cases_of(judge: object) -> list[Case]:
 
 
 def cases_in(suite: ModuleType) -> list[Case]:
-    """Return the cases of a suite in the order of its file."""
-    return [
-        made
-        for name, value in vars(suite).items()
-        if name.startswith("test_")
-        for made in cases_of(value)
-    ]
+    """Return the cases of a suite in the order of its file, but for those that a mark leaves out.
+
+    A case that needs such a one needs in its place what that needs.
+    """
+    cases: list[Case] = []
+    instead: dict[str, tuple[str, ...]] = {}
+    for function in _functions_in(suite):
+        is_left_out = bool(mark_that_leaves_out(function, suite))
+        for made in cases_of(function):
+            needs = tuple(other for name in made.needs for other in instead.get(name, (name,)))
+            if is_left_out:
+                instead[made.name] = needs
+            else:
+                cases.append(made if needs == made.needs else replace(made, needs=needs))
+    return cases
+
+
+def _functions_in(suite: ModuleType) -> list[Any]:
+    """Return the test functions of a suite that are cases, each once."""
+    tests = (value for name, value in vars(suite).items() if name.startswith("test_"))
+    return [*{id(value): value for value in tests if cases_of(value)}.values()]
 
 
 SUITES = Path(ORIGINALS, "tests", "lectures")
@@ -213,9 +232,10 @@ def known_suites(folder: Path | None = None) -> str:
     return ", ".join(map(str, numbers))
 
 
-def suite(lecture: int, folder: Path | None = None) -> list[Case]:
+def suite(lecture: int, folder: Path | None = None, *, warns: bool = False) -> list[Case]:
     """Return the cases of a lecture, from the suite of the course or from one in a folder.
 
+    If it `warns`, it names the cases that a mark of pytest leaves out.
     Raises `UsageError` where there is no suite, and for a mistake that keeps it from loading.
     """
     course = current_course()
@@ -225,26 +245,37 @@ def suite(lecture: int, folder: Path | None = None) -> list[Case]:
         raise UsageError(f"there is no suite for lecture {lecture}; there are suites for {known}")
     if folder is None:
         course.lecture(lecture)  # the suite may import from the folder of its declaration
-    cases = cases_in(load_suite(path))
+    module = load_suite(path)
+    cases = cases_in(module)
+    for function in _functions_in(module) if warns else ():
+        if mark := mark_that_leaves_out(function, module):
+            warn(f"{function.__name__} is not graded and has no points, because of {mark}")
     if not cases and (hidden := left_out_of(lecture)).cases:
         raise UsageError(f"only your instructor can grade lecture {lecture}: {hidden}")
     if not cases:
-        what = "it has no case: a function test_… with @case above it"
+        what = "it has no case: a function test_… with @case above it, and not skipped"
         raise UsageError(located("suite", str(path), 1, what))
     return cases
 
 
-def load_suite(path: Path, source: str | None = None) -> ModuleType:
+def load_suite(path: Path, source: str | bytes | None = None) -> ModuleType:
     """Run the file of a suite, or another `source` in its place. Raises `UsageError`."""
     try:
-        return _executed(path, source)
-    except (Exception, SystemExit) as error:
+        module = _executed(path, source)
+    except KeyboardInterrupt:
+        raise
+    except BaseException as error:  # as of sys.exit and pytest.skip
         if not (mistake := mistake_in_course(error)):
             raise
         raise UsageError(mistake) from None
+    collected = [made for function in _functions_in(module) for made in cases_of(function)]
+    text = path.read_bytes() if source is None else source
+    for line, what in sorted(uncollected(module, text, collected, case)):
+        raise UsageError(located("suite", str(path), line, what))
+    return module
 
 
-def _executed(path: Path, source: str | None) -> ModuleType:
+def _executed(path: Path, source: str | bytes | None) -> ModuleType:
     name = f"tests.lectures.{path.stem}"
     spec = importlib.util.spec_from_file_location(name, path)
     assert spec is not None
@@ -261,6 +292,29 @@ def _executed(path: Path, source: str | None) -> ModuleType:
         if before is not None:
             sys.modules[name] = before
     return module
+
+
+def files_beside_suites() -> list[Path]:
+    """Return the files in the course's folders of suites, at any depth, that are no suites."""
+    folders = [Path(home, course_folders.SUITES) for home in current_course().homes]
+    return [
+        file
+        for folder in folders
+        for file in sorted(folder.rglob("*"))
+        if not any(part.startswith((".", "__pycache__")) for part in file.relative_to(folder).parts)
+        and file.is_file()
+        and lecture_of(file) is None
+    ]
+
+
+def check_imports(lecture: int) -> None:
+    """Raise `UsageError` if a suite imports a solution, which a submission could then use."""
+    course = current_course()
+    path, homes = course.suite(lecture), [Path(home) for home in course.homes]
+    for imported in all_imports_of(f"tests/lectures/{path.name}", path, homes):
+        if imported.name.startswith(SOLUTIONS) and not imported.in_passing:
+            where = shown_path(str(path))
+            raise UsageError(f"your suite, {where}, imports {imported.name}: {NO_SOLUTIONS}")
 
 
 def lecture_of(path: Path) -> int | None:

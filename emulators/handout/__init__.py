@@ -2,9 +2,11 @@
 
 student_files     which files go out; everything else stays
 hidden_cases      a suite without its hidden cases
+markdown          the links, anchors and code of a text
 links             texts whose links all lead somewhere
 front_pages       the files that are written for a handout, such as its README
 template_points   whether a template is a solution, of its lecture or of another
+missing_files     files that a lecture uses, and that would stay behind
 task_texts        the tasks in the text of a lecture
 template_lines    where in a template the work on a task begins
 site_tasks        tasks with their cases, for a web site

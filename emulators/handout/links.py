@@ -1,66 +1,57 @@
-"""Links and pictures in the Markdown texts of a handout."""
+"""Links and pictures in the Markdown texts of a handout: where they lead, and which are dead."""
 
 from __future__ import annotations
 
 import posixpath
-import re
 from collections.abc import Iterator, Mapping
-from urllib.parse import unquote
+from urllib.parse import unquote, urlsplit
 
-_CODE = r"^ *(?P<fence>```|~~~).*?^ *(?P=fence)|`[^`\n]+`"
-_LINK = re.compile(
-    rf"{_CODE}"
-    r"|(?P<picture>!?)\[(?P<words>(?:[^\[\]]|\[[^\[\]]*\])*)\]"
-    r"\((?P<target><[^>\n]*>|[^)\s]*)(?: +\"[^\"\n]*\")?\)"
-    r"|<img\b[^>]*?\bsrc=[\"'](?P<source>[^\"']*)[^>]*>"
-    r"|^ {0,3}\[(?P<label>[^\]\n]+)\]: +(?P<defined>\S+)[^\n]*",
-    re.MULTILINE | re.DOTALL,
-)
-_HEADING = re.compile(r"^#+ (.*)$", re.MULTILINE)
-_ELSEWHERE = re.compile(r"[a-zA-Z][\w+.-]*:|/")
+from emulators.handout.markdown import Link, parsed
 
 
 def targets(name: str, content: bytes) -> Iterator[tuple[str, bool]]:
     """Return the paths to which a text refers, each with whether it shows it as a picture."""
-    text = _decoded(content)
-    for link in _LINK.finditer(text):
+    for link in parsed(_decoded(content)).links:
         if path := _target(name, link)[0]:
-            by_label = link["label"] and re.search(
-                rf"!(\[[^\]]*\])?\[{re.escape(link['label'])}\]", text, re.IGNORECASE
-            )
-            yield path, bool(link["picture"] or link["source"] or by_label)
+            yield path, link.is_shown
 
 
 def without_dead_links(name: str, files: Mapping[str, bytes]) -> bytes:
-    """Return a text in which only the words remain of a link that leads to none of the files."""
+    """Return a text in which only the words remain of a link that leads to none of the files.
 
-    def mended(link: re.Match[str]) -> str:
-        path, anchor = _target(name, link)
-        if not path or _exists(path, anchor, files):
-            return link[0]
-        return link["words"] or ""
-
-    return _LINK.sub(mended, _decoded(files[name])).encode(errors="surrogateescape")
+    All other bytes stay as they are.
+    """
+    text = _decoded(files[name])
+    dead = (link for link in parsed(text).links if _is_dead(name, link, files))
+    for start, end in sorted((span for link in dead for span in link.markup), reverse=True):
+        text = text[:start] + text[end:]
+    return text.encode(errors="surrogateescape")
 
 
 def _decoded(content: bytes) -> str:
     return content.decode(errors="surrogateescape")
 
 
-def _target(name: str, link: re.Match[str]) -> tuple[str, str]:
-    """Return the path within the handout and the anchor of a link; no path for other links."""
-    target = (link["target"] or link["source"] or link["defined"] or "").strip("<>")
-    path, _, anchor = target.partition("#")
-    if not path or _ELSEWHERE.match(path):
+def _target(name: str, link: Link) -> tuple[str, str]:
+    """Return the path within the handout and the anchor of a link; no path for other links.
+
+    As on GitHub, a path that begins with a slash begins at the root of the project.
+    """
+    try:
+        address = urlsplit(link.address.strip())
+    except ValueError:
         return "", ""
-    return posixpath.normpath(posixpath.join(posixpath.dirname(name), unquote(path))), anchor
+    if address.scheme or address.netloc or not address.path.strip("/"):
+        return "", ""
+    path = posixpath.join(posixpath.dirname(name), unquote(address.path))
+    return posixpath.normpath(path).lstrip("/"), unquote(address.fragment)
 
 
-def _exists(path: str, anchor: str, files: Mapping[str, bytes]) -> bool:
+def _is_dead(name: str, link: Link, files: Mapping[str, bytes]) -> bool:
+    path, anchor = _target(name, link)
+    if path in ("", "."):
+        return False
     if path not in files:
-        return any(name.startswith(f"{path}/") for name in files)
-    if not anchor or not path.endswith(".md"):
-        return True
-    text = _decoded(files[path])
-    headings = (re.sub(r"[^\w\- ]", "", heading.lower()) for heading in _HEADING.findall(text))
-    return f'="{anchor}"' in text or anchor in {words.replace(" ", "-") for words in headings}
+        return not any(other.startswith(f"{path}/") for other in files)
+    is_section = bool(anchor) and path.endswith(".md")
+    return is_section and anchor.lower() not in parsed(_decoded(files[path])).anchors

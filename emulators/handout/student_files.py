@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import os
 import re
+import sys
 from collections.abc import Iterator, Sequence
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
@@ -16,10 +17,12 @@ from emulators.course.imported_files import Import, imports_of
 from emulators.course.template_choice import TRAITS
 from emulators.course.update.student_folder import records_of_releases
 from emulators.errors import shown_path
-from emulators.grading.suites import cases_in, lecture_of, load_suite
+from emulators.grading.defined_cases import definitions_in
+from emulators.grading.suites import cases_of, lecture_of, load_suite
 from emulators.handout import links
 from emulators.handout.front_pages import INDEX, MANUAL, front_pages
 from emulators.handout.hidden_cases import without_hidden_cases
+from emulators.page.captioned_run import captioned_run
 from emulators.start.course_folders import DECLARATIONS, number_of_declaration
 from emulators.start.file_locations import ORIGINALS, PACKAGE, SCRIPT
 from emulators.usage_error import UsageError
@@ -53,6 +56,7 @@ def student_files(numbers: Sequence[int], with_hidden: bool = False) -> StudentF
         chosen.add_framework()
         for number in numbers:
             chosen.add_lecture(number)
+            chosen.check_captioned_run(number)
         chosen.check_hidden_cases()
     except OSError as error:
         raise UsageError(f"cannot read {error.filename}: {error.strerror}") from None
@@ -117,6 +121,13 @@ class _Selection:
             else:
                 self._add(name, file)
 
+    def check_captioned_run(self, number: int) -> None:
+        """Say so if `watch` would fail for students."""
+        try:
+            captioned_run(self.course[number])
+        except UsageError as error:
+            self.warnings.append(f"students cannot watch {self.course[number]}: {error}")
+
     def _declaration(self, number: int) -> Iterator[tuple[str, Path]]:
         """Return the declaration of a lecture, with the files beside it that students need."""
         path = self.course.declaration(number)
@@ -164,16 +175,22 @@ class _Selection:
         elif not (importer.startswith(DECLARATIONS) and imported.name.startswith(DECLARATIONS)):
             raise UsageError(
                 f"{importer} imports {imported.name}, which students do not get; "
-                "only a hidden case can use it"
+                "put what it needs into a module of its own"
             )
 
     def _add_pictures(self, name: str, text: Path) -> None:
         home = text.parents[len(PurePosixPath(name).parts) - 1]
         for path, is_shown in links.targets(name, self.contents[name]):
-            if is_shown and not path.startswith("../"):
-                file = home / path if (home / path).is_file() else self._find(path)
-                if file.is_file() and not self._is_secret(file):
-                    self._add(path, file)
+            file = home / path if (home / path).is_file() else self._find(path)
+            if not is_shown:
+                continue
+            if path.startswith("../") or self._is_secret(file):
+                reason = "lies outside the course" if path.startswith("../") else "is a solution"
+                self.warnings.append(f"{name} shows {path}, which {reason} and is not handed out")
+            elif file.is_file():
+                self._add(path, file)
+            else:
+                self.warnings.append(f"{name} shows {path}, but there is no such file")
 
     def _check_lecture(self, name: str) -> None:
         """Say so if a file is the template or the suite of a lecture that is not handed out."""
@@ -191,19 +208,21 @@ class _Selection:
 
     def check_hidden_cases(self) -> None:
         """Look for code of hidden cases in files that go out for the sake of other code."""
-        for suite in [] if self.with_hidden else filter(_is_suite, self._sources):
+        if self.with_hidden:
+            return
+        self._check_modules()
+        for suite in filter(_is_suite, self._sources):
             file = self._sources[suite]
             whole = file.read_bytes()
             if whole == self.contents[suite]:
                 continue
             given = {source.resolve() for source in self._sources.values()} - {file.resolve()}
-            for case in cases_in(load_suite(file)):
+            for case in (
+                case for value in vars(load_suite(file)).values() for case in cases_of(value)
+            ):
                 code = getattr(case.judge, "__code__", None)
                 if case.hidden and code and Path(code.co_filename).resolve() in given:
-                    raise UsageError(
-                        f"the hidden case {case.name} lies in {shown_path(code.co_filename)}, "
-                        f"which students get; move it to {suite}"
-                    )
+                    raise _hidden_in(code.co_filename, case.name)
             left = set(imports_of(suite, self.contents[suite], file, self.homes))
             for imported in imports_of(suite, whole, file, self.homes):
                 if imported.name in self._sources and not (imported.in_passing or imported in left):
@@ -212,21 +231,38 @@ class _Selection:
                         "which a hidden case imports"
                     )
 
+    def _check_modules(self) -> None:
+        """Raise `UsageError` for a hidden case in a module that goes out, used or not."""
+        for name, file in self._sources.items():
+            module = sys.modules.get(
+                name.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
+            )
+            if module is None or _is_suite(name) or not file.samefile(module.__file__ or os.curdir):
+                continue
+            for definition in definitions_in(module):
+                if any(case.hidden for case in definition.cases):
+                    raise _hidden_in(str(file), definition.function)
+
     def check_links(self) -> None:
         """Say so if an instructor's text refers to a file that stays behind, except a lecture's."""
         for name, file in self._sources.items():
             if name.endswith(".md") and not file.is_relative_to(ORIGINALS + os.sep + "docs"):
-                for path, _ in links.targets(name, self.contents[name]):
+                for path, is_shown in links.targets(name, self.contents[name]):
                     is_behind = path not in self.contents and self._find(path).is_file()
                     is_expected = path.endswith(".md") and (
                         re.fullmatch(r"docs/lectures/\d+\.md", path)
                         or Path(ORIGINALS, path).exists()
                     )
-                    if is_behind and not is_expected:
+                    if is_behind and not (is_expected or is_shown):
                         self.warnings.append(
                             f"{name} links to {path}, which is not handed out; "
                             "name it in `data` of the lecture's declaration"
                         )
+
+
+def _hidden_in(file: str, case: str) -> UsageError:
+    where = f"{shown_path(file)}, which students get"
+    return UsageError(f"the hidden case {case} lies in {where}; move it to its suite")
 
 
 def _framework() -> Iterator[tuple[str, Path]]:

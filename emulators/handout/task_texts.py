@@ -8,8 +8,10 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from emulators.handout.markdown import parsed
+
 _FLAGS = re.MULTILINE | re.DOTALL
-_FENCE = r"^ *(?P<fence>```+|~~~+).*?^ *(?P=fence)|<pre\b.*?</pre>"
+_HIDING = r"<pre\b.*?</pre>|<!--.*?-->"
 _LABEL = r"(?P<label>\d+[a-z]?)[.:)] +"
 _SECTION = r"^## +Tasks *$"
 _NEXT_SECTION = r"^##? "
@@ -106,6 +108,7 @@ def _parts(start: str, text: str) -> Iterator[tuple[re.Match[str], str]]:
 
 
 def _found(pattern: str, text: str) -> Iterator[re.Match[str]]:
-    """Return the matches of a pattern that do not begin in a block of code."""
-    matches = re.finditer(f"(?P<code>{_FENCE})|{pattern}", text, _FLAGS)
-    return (match for match in matches if not match["code"])
+    """Return the matches of a pattern that do not begin in a block of code, or in a comment."""
+    code, matches = parsed(text).code, re.finditer(f"(?P<hiding>{_HIDING})|{pattern}", text, _FLAGS)
+    shown = (match for match in matches if not match["hiding"])
+    return (match for match in shown if not any(match.start() in block for block in code))

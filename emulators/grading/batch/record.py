@@ -31,7 +31,8 @@ class Record:
     are texts by the names of their files. `trouble` says what the machine did or the grader: such a
     record is no grade. Nor is one that is `undecided`: its problem is a question for a person.
     `file` is the path of the graded file among those handed in; it is empty if there was none.
-    `template` is as in a `Report`.
+    `template` is as in a `Report`. `uses` has the fingerprints of the files that the suite has
+    used, by their paths, which are relative within the course.
     """
 
     name: str
@@ -48,6 +49,7 @@ class Record:
     template: str = ""
     file: str = ""
     undecided: bool = False
+    uses: dict[str, str] = field(default_factory=dict)
 
     def save(self, path: Path, key: str) -> None:
         """Write the result to a file, with the `key` for which it is valid."""

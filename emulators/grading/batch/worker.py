@@ -27,6 +27,7 @@ from emulators.course.catalog import Course, current_course
 from emulators.course.declaration import Lecture
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.property_registry import properties_of
+from emulators.course.used_files import UsedFiles
 from emulators.grading.batch import tamper_detection as integrity
 from emulators.grading.batch.sandbox import Confinement, Limits, close
 from emulators.grading.error_verdicts import verdict_of_error
@@ -37,6 +38,7 @@ from emulators.grading.suites import Case, suite
 from emulators.grading.verdict import Outcome, Verdict
 from emulators.MessageStub import complete_message_classes
 from emulators.simulation import watchdog
+from emulators.start.course_folders import declaration_folders
 from emulators.stdlib.given_programs import give_stand_ins
 from emulators.usage_error import UsageError
 
@@ -64,6 +66,7 @@ def main() -> int:
         answer.flush()
 
     folder = Path(job["folder"])
+    used = UsedFiles([str(folder.parent), *declaration_folders()], job["folder"])
     cases = suite(job["lecture"])
     options = {name: job[name] for name in ("seeds", "in_turns", "rests_on", "sound_cases")}
     submission = Submission(job["lecture"], folder, out=Path(job["out"]), **options)
@@ -83,6 +86,7 @@ def main() -> int:
     done: list[str] = []
 
     def judge(case: Case, submission: Submission) -> Verdict:
+        tell("uses", _within_the_course(used))
         tell("testing", [len(done), case.name])
         if case.name in job["too_large"]:
             return verdict_of_error(case, submission, MemoryError(), bool)
@@ -110,9 +114,17 @@ def main() -> int:
         confinement.hindrances.clear()
     if hindrances:
         tell("hindered", hindrances[-1])
+    tell("uses", _within_the_course(used))
     tell("done", None)
     answer.flush()
     os._exit(0)  # what the submission has registered for the end is not asked
+
+
+def _within_the_course(used: UsedFiles) -> dict[str, str]:
+    """Return the files that were used, by paths that stay right when the course is moved."""
+    course = os.path.join(current_course().folder, "")
+    uses = ((path.removeprefix(course).replace(os.sep, "/"), then) for path, then in used.uses())
+    return {path: then for path, then in uses if path.isprintable()}
 
 
 def _private_output() -> Any:

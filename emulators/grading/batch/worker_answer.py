@@ -93,6 +93,10 @@ def _template(record: Record, value: str) -> None:
     record.template = value
 
 
+def _uses(record: Record, value: dict[str, str]) -> None:
+    record.uses = value
+
+
 def _done(record: Record, value: None) -> None:
     record.done = True
 
@@ -114,6 +118,7 @@ _TAKE: dict[str, Callable[[Record, Any], None]] = {
     "hindered": _hindered,
     "remark": _remark,
     "template": _template,
+    "uses": _uses,
     "done": _done,
 }
 

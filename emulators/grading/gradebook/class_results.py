@@ -8,11 +8,12 @@ import sys
 import sysconfig
 from collections.abc import Callable, Generator, Iterable, Mapping
 from dataclasses import asdict, dataclass, field, replace
-from functools import cached_property
+from functools import cache, cached_property
 from importlib.machinery import PathFinder
 from pathlib import Path
 
 from emulators.course.catalog import current_course
+from emulators.course.used_files import changed, fingerprint
 from emulators.errors import UsageError
 from emulators.files import write_whole
 from emulators.grading.batch.isolated_process import Job, judged
@@ -23,8 +24,8 @@ from emulators.grading.downloads.hand_in import HandIn
 from emulators.grading.downloads.work import work_of
 from emulators.grading.grader import Report
 from emulators.grading.reports import html_page as page
-from emulators.grading.suites import Case, lecture_of, suite
-from emulators.start.course_folders import DECLARATIONS, SUITES
+from emulators.grading.suites import Case, check_imports, files_beside_suites, suite
+from emulators.start.course_folders import DECLARATIONS
 from emulators.start.file_locations import PACKAGE
 from emulators.usage_error import write_text
 
@@ -44,6 +45,10 @@ class Class:
     rests_on: str = ""
     chosen: Mapping[str, str] = field(default_factory=dict)
     private: tuple[Path, ...] = ()
+
+    def __post_init__(self) -> None:
+        if self.lecture in current_course() and current_course().suite(self.lecture).is_file():
+            check_imports(self.lecture)
 
     def job(self, hand_in: HandIn) -> Job:
         """Find the work of a student, and return the order to grade it."""
@@ -76,21 +81,24 @@ class Class:
 
     @cached_property
     def _digest_of_judges(self) -> str:
-        """A hash of the framework and of the course's files on which the grades depend."""
+        """A hash of the framework and of the course's code and data.
+
+        Any other file that grading a submission has used is listed in its result.
+        """
         course = current_course()
         homes = [Path(home) for home in course.homes]
-        beside = [file for home in homes for file in (home / SUITES).glob("*.py")]
         files = {
             *Path(PACKAGE).rglob("*.py"),
             *(file for home in homes for file in (home / DECLARATIONS).rglob("*.*")),
             *(file for home in homes for file in (home / "exercises").glob("*.py")),
-            *(file for file in beside if lecture_of(file) is None),
+            *files_beside_suites(),
             *(course.suite(self.lecture), course.template(self.lecture)),
             *course.data(self.lecture).values(),
         }
         digest = hashlib.sha256(str(self.lecture).encode())
         for file in sorted(files):
             if file.is_file() and "__pycache__" not in file.parts:
+                digest.update(file.name.encode(errors="replace"))
                 digest.update(file.read_bytes().replace(b"\r\n", b"\n"))
         return digest.hexdigest()[:16]
 
@@ -104,7 +112,19 @@ class Class:
 
     def stored(self, job: Job) -> Record | None:
         """Return the stored result of a submission, if there is a valid one."""
-        return loaded(self.kept(job), self.key(job))
+        record = loaded(self.kept(job), self.key(job))
+        if record is None or record.name in self._graded_now:
+            return record
+        return None if changed(record.uses.items(), self._fingerprint) else record
+
+    @cached_property
+    def _fingerprint(self) -> Callable[[str], str]:
+        """Like the key, this sees each file as it was at first: a class is graded in one go."""
+        return cache(lambda path: fingerprint(Path(current_course().folder, path)))
+
+    @cached_property
+    def _graded_now(self) -> set[str]:
+        return set()
 
     def forget(self, job: Job) -> None:
         """Remove the stored result of a submission and its page, which are no longer valid."""
@@ -153,6 +173,7 @@ class Class:
             if record.recordings:
                 job.entry.version(record.file).write(folder / FILES)
             record.save(self.kept(job), self.key(job))
+        self._graded_now.add(record.name)
 
     @contextlib.contextmanager
     def _writing(self) -> Generator[None]:

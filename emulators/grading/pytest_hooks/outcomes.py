@@ -62,6 +62,8 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
         except (UsageError, CouldNotRun) as error:
             grade["cause"] = grade["happened"] = str(error)
             raise pytest.fail.Exception(str(error), pytrace=False) from None
+        if collected.name not in judging.cases and pyfuncitem.get_closest_marker("xfail"):
+            pytest.skip("pytest.mark.xfail leaves it out")
         case = judging.cases.get(collected.name, collected)
         if not judging.is_asked_for(case):
             is_named = bool(judging.submission.names)

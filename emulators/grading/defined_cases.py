@@ -1,0 +1,89 @@
+"""Cases that a module defines, and the first of them that the grader would not collect."""
+
+from __future__ import annotations
+
+import ast
+import sys
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from types import FrameType, ModuleType
+from typing import Any, Protocol
+
+_DEFINED = "__grading_cases__"
+
+
+class _Case(Protocol):
+    @property
+    def name(self) -> str: ...
+
+    @property
+    def hidden(self) -> bool: ...
+
+
+@dataclass
+class Definition:
+    """One use of ``@case`` while a module was loaded, and the `cases` that it has made.
+
+    `lines` are those of the module that were running: the call itself first, the top level last.
+    """
+
+    lines: list[int]
+    function: str = ""
+    cases: Sequence[_Case] = ()
+
+
+def begin_definition() -> Definition:
+    """Return a new definition, which the module that is being loaded will keep."""
+    frames: list[FrameType] = [sys._getframe(1)]
+    while frames[-1].f_code.co_name != "<module>" and frames[-1].f_back is not None:
+        frames.append(frames[-1].f_back)
+    names = frames[-1].f_globals
+    definition = Definition([frame.f_lineno for frame in frames if frame.f_globals is names])
+    if frames[-1].f_code.co_name == "<module>":
+        names.setdefault(_DEFINED, []).append(definition)
+    return definition
+
+
+def definitions_in(module: ModuleType) -> list[Definition]:
+    """Return the uses of ``@case`` that loading a module has run."""
+    return [*vars(module).get(_DEFINED, ())]
+
+
+def uncollected(
+    suite: ModuleType, source: str | bytes, collected: Sequence[_Case], decorator: object
+) -> Iterator[tuple[int, str]]:
+    """Return the line of each case of a suite that would not be graded, and why in words."""
+    first_of_name = {case.name: case for case in reversed(collected)}
+    definitions = definitions_in(suite)
+    for definition in definitions:
+        if any(first_of_name.get(case.name) is not case for case in definition.cases):
+            name = definition.function
+            yield definition.lines[-1], f"{name} is not graded: {_reason(suite, definition)}"
+    lines = {line for definition in definitions for line in definition.lines}
+    for function in ast.walk(ast.parse(source)):
+        for call in getattr(function, "decorator_list", ()):
+            is_case = isinstance(call, ast.Call) and _value(call.func, suite) is decorator
+            if is_case and lines.isdisjoint(range(call.lineno, call.end_lineno + 1)):
+                name = getattr(function, "name", "")
+                yield call.lineno, f"{name} is not graded: its @case never runs; {_TOP}"
+
+
+_TOP = "put it at the top level of the file, or leave it out with @pytest.mark.skip"
+
+
+def _reason(suite: ModuleType, definition: Definition) -> str:
+    name = definition.function
+    if not name.startswith("test_"):
+        return "the name of a case must begin with test_"
+    if sum(other.function == name for other in definitions_in(suite)) > 1:
+        return "another @case has a function of that name; give each its own function and name"
+    if name in vars(suite):
+        return "another function, a decorator or an import has taken its name"
+    return f"the suite has no function of that name; {_TOP}"
+
+
+def _value(node: ast.expr, suite: ModuleType) -> Any:
+    """Return what a name, perhaps with dots, stands for in a suite; None for other expressions."""
+    if isinstance(node, ast.Attribute):
+        return getattr(_value(node.value, suite), node.attr, None)
+    return vars(suite).get(node.id) if isinstance(node, ast.Name) else None

@@ -1,0 +1,102 @@
+"""Files that a lecture uses for the instructor, and that students would not get.
+
+A fresh process loads each suite as students get it, and observes which files are used. A suite that
+is the course's own, or has unknown files beside it, also grades the lecture's solution there.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import pickle
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import IO, NamedTuple
+
+from emulators.course.catalog import current_course
+from emulators.course.used_files import UsedFiles
+from emulators.errors import shown_path
+from emulators.grading.grader import Judging, prepare_data
+from emulators.grading.submission import Submission
+from emulators.grading.suites import cases_in, files_beside_suites, load_suite
+from emulators.processes.worker_process import WorkerProcess, serve, write
+from emulators.start.course_folders import DECLARATIONS, SETTINGS
+from emulators.start.progress import counted
+from emulators.stdlib.loader import capture_output
+from emulators.usage_error import UsageError
+
+
+class _Trial(NamedTuple):
+    """Order to try a lecture with the `source` of its suite; if it `grades`, with all its cases."""
+
+    lecture: int
+    source: bytes
+    grades: bool
+
+
+def missing_files(numbers: Sequence[int], given: Mapping[str, bytes]) -> Iterator[str]:
+    """Return a warning for each file that some lectures use, and that is not among the `given`."""
+    course = current_course()
+    known = {Path(home, name).resolve() for home in course.homes for name in given}
+    of_lectures = {file for lecture in course.usable() for file in _files_of(lecture.number)}
+    has_unknown = any(file.resolve() not in known | of_lectures for file in files_beside_suites())
+    with contextlib.closing(WorkerProcess(__name__)) as worker:
+        for number in counted("Looking for missing files", numbers, "lectures"):
+            source = given.get(f"tests/lectures/test_lecture{number}.py", b"")
+            worker.tell(_Trial(number, source, has_unknown or not course.has_given_suite(number)))
+            if not isinstance(paths := worker.hear(), list):
+                yield f"lecture {number} and later ones were not tried for missing files: {paths}"
+                return
+            for file in sorted({Path(path).resolve() for path in paths} - known):
+                known.add(file)
+                if file.is_file() and not _is_of_the_course(file):
+                    yield (
+                        f"{course[number]} uses {shown_path(str(file))}, which is not handed out; "
+                        "name it in `data` of the lecture's declaration"
+                    )
+
+
+def _files_of(number: int) -> list[Path]:
+    return [file.resolve() for file in current_course().data(number).values()]
+
+
+def _is_of_the_course(file: Path) -> bool:
+    """Return whether the framework reads a file to know the course, or to try its solution."""
+    folders = (DECLARATIONS, "exercises", os.path.join("tests", "solutions"))
+    homes = [Path(home).resolve() for home in current_course().homes]
+    if file.suffix == ".py":
+        return any(file.is_relative_to(home / folder) for home in homes for folder in folders)
+    return any(file == home / SETTINGS for home in homes)
+
+
+class _Work:
+    """What the process does: it answers each trial with the paths that it has used so far."""
+
+    def __init__(self, orders: IO[bytes], reports: IO[bytes]) -> None:
+        self._orders, self._reports, self._used = orders, reports, UsedFiles()
+
+    def listen(self) -> None:
+        """Do nothing: an order comes only after the answer to the last one."""
+
+    def work(self) -> None:
+        """Do one trial after the other."""
+        with contextlib.suppress(EOFError):
+            while trial := pickle.load(self._orders):
+                with capture_output(), contextlib.suppress(UsageError):  # the handout says it
+                    _try(trial)
+                write(self._reports, [path for path, _ in self._used.uses()])
+
+
+def _try(trial: _Trial) -> None:
+    course, number = current_course(), trial.lecture
+    course.lecture(number)
+    cases = cases_in(load_suite(course.suite(number), trial.source))
+    programs = (course.template(number), course.solution(number)) if trial.grades else ()
+    for file in filter(Path.is_file, programs):
+        prepare_data(number)
+        [*Judging(cases, Submission(number, file, seeds=1, evidence=False)).verdicts()]
+
+
+def main() -> None:
+    """Be the process that tries lectures."""
+    serve(_Work)
