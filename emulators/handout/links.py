@@ -35,13 +35,14 @@ def _decoded(content: bytes) -> str:
 def _target(name: str, link: Link) -> tuple[str, str]:
     """Return the path within the handout and the anchor of a link; no path for other links.
 
-    As on GitHub, a path that begins with a slash begins at the root of the project.
+    As on GitHub, the path of a picture that begins with a slash begins at the project's root.
     """
     try:
         address = urlsplit(link.address.strip())
     except ValueError:
         return "", ""
-    if address.scheme or address.netloc or not address.path.strip("/"):
+    is_of_server = address.path.startswith("/") and not link.is_shown
+    if address.scheme or address.netloc or is_of_server or not address.path:
         return "", ""
     path = posixpath.join(posixpath.dirname(name), unquote(address.path))
     return posixpath.normpath(path).lstrip("/"), unquote(address.fragment)

@@ -1,7 +1,7 @@
 """Files that a lecture uses for the instructor, and that students would not get.
 
 A fresh process loads each suite as students get it, and observes which files are used. A suite that
-is the course's own, or has unknown files beside it, also grades the lecture's solution there.
+is the course's own, or has unknown data beside it, also grades the lecture's solution there.
 """
 
 from __future__ import annotations
@@ -39,7 +39,8 @@ def missing_files(numbers: Sequence[int], given: Mapping[str, bytes]) -> Iterato
     course = current_course()
     known = {Path(home, name).resolve() for home in course.homes for name in given}
     of_lectures = {file for lecture in course.usable() for file in _files_of(lecture.number)}
-    has_unknown = any(file.resolve() not in known | of_lectures for file in files_beside_suites())
+    beside = {file.resolve() for file in files_beside_suites() if file.suffix != ".py"}
+    has_unknown = bool(beside - known - of_lectures)
     with contextlib.closing(WorkerProcess(__name__)) as worker:
         for number in counted("Looking for missing files", numbers, "lectures"):
             source = given.get(f"tests/lectures/test_lecture{number}.py", b"")

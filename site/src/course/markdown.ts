@@ -1,6 +1,6 @@
 /** Markdown as elements. Nothing in it can run a script, or restyle the page. */
 
-import { Marked } from "marked";
+import { Marked, type MarkedExtension } from "marked";
 import { make } from "../elements.js";
 
 /** The HTML that a text may have, much as on GitHub. Every other tag stays text. */
@@ -9,11 +9,24 @@ const TAGS = "a abbr b blockquote br caption code dd del details div dl dt em fi
 const OTHER_TAG = new RegExp(`<(?!!--|/?(?:${TAGS.replaceAll(" ", "|")})[\\s/>])`, "gi");
 const ATTRIBUTES = new Set("align alt checked colspan disabled height href id lang name open rowspan src start title type width".split(" "));
 
+/** GitHub's formulas and footnotes stay as they are written; plain Markdown would find links in them. */
+const FORMULA = /^\$\$[^$]+\$\$|^\$(?!\s)[^$\n]*[^$\s]\$(?!\d)/;
+const asWritten: MarkedExtension = {
+  tokenizer: { def: (source) => (/^ *\[\^/.test(source) ? undefined : false) },
+  extensions: [{
+    name: "formula",
+    level: "inline",
+    start: (source) => source.indexOf("$"),
+    tokenizer: (source) => FORMULA.exec(source)?.map((raw) => ({ type: "formula", raw }))[0],
+    renderer: ({ raw }) => make("span", { textContent: raw }).innerHTML,
+  }],
+};
+
 const withHtml = new Marked({ renderer: {
   html: ({ text }) => text.replace(OTHER_TAG, "&lt;"),
   text: (token) => (token.type === "text" && token.escaped ? token.text.replaceAll("<", "&lt;") : false), // within <code> and its like
-} });
-const withoutHtml = new Marked({ tokenizer: { tag: () => undefined } });
+} }, asWritten);
+const withoutHtml = new Marked({ tokenizer: { tag: () => undefined } }, asWritten);
 
 function parsed(html: string): DocumentFragment {
   const { content } = make("template", { innerHTML: html });

@@ -22,7 +22,8 @@ const TEXT_OF_A_LECTURE = /^docs\/lectures\/(\d+)\.md$/;
 export function rendered(markdown: string, actions: TextActions, path = LECTURES): DocumentFragment {
   const text = elementsOf(markdown);
   for (const picture of text.querySelectorAll("img")) {
-    const target = targetOf(picture.getAttribute("src") ?? "", path);
+    const source = picture.getAttribute("src") ?? "";
+    const target = /^\/[^/]/.test(source) ? targetOf(source.slice(1), "") : targetOf(source, path); // as on GitHub
     if (target) picture.setAttribute("src", addressOf(`pictures/${target.path}`));
   }
   for (const link of text.querySelectorAll<HTMLAnchorElement>("a[href]")) connect(link, text, path, actions);

@@ -8,6 +8,7 @@ from tests.framework.commands import command
 PING = ("--lecture", 0, "--algorithm", "PingPong")
 SOURCE = '''
 import math, os, random, signal
+from pathlib import Path
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
 from emulators.operations import invoke, respond

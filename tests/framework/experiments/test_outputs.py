@@ -1,15 +1,20 @@
 """The forms in which a sweep answers: figure, CSV, and an object for scripts and notebooks."""
 
 import csv
+import json
 import sys
 import xml.etree.ElementTree as ET
 
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
 
 from emulators.Device import Device
 from emulators.errors import UsageError
+from emulators.experiments.labels import short_labels
 from emulators.MessageStub import MessageStub
 from emulators.sweep import sweep as measure
+from tests.framework.commands import process
 from tests.framework.experiments.programs import PING, sweep
 
 
@@ -104,3 +109,60 @@ def test_a_script_gives_options_as_values(program):
 def test_wrong_input_in_a_script_raises_what_the_command_says():
     with pytest.raises(UsageError, match="Did you mean --devices"):
         measure("PingPong", lecture=0, devises=3)
+
+
+def probe(tmp_path, statement):
+    file = tmp_path / "probe.py"
+    head = "from math import inf, nan\nfrom emulators.Device import Device\nruns = 1\n"
+    file.write_text(f"{head}class Probe(Device):\n    def run(self):\n        {statement}\n")
+    return "--file", file, "--algorithm", "Probe", "--devices", 3, "--seeds", 2
+
+
+@pytest.mark.parametrize(
+    ("value", "measure", "mean", "remark"),
+    [
+        ("inf", "max:far", None, "In 2 of 2 runs max:far is not finite (inf)"),
+        ("10**400", "far", None, "is not finite (inf)"),
+        ("nan", "min:far", None, "is not finite (nan)"),
+        ("inf", "min:far", 1, ""),
+        ("None", "max:far", 1, "max:far leaves out devices whose value is no number"),
+    ],
+)
+def test_no_value_of_a_device_is_left_out_in_silence(value, measure, mean, remark, tmp_path):
+    words = probe(tmp_path, f"self.far = {value} if self.index == 1 else 1")
+    answer = sweep(*words, "--measures", measure, "--json")
+    assert json.loads(answer.out)["rows"][0].get(measure, {}).get("mean") == mean
+    assert remark in answer.err if remark else not answer.err
+
+
+def test_measures_and_constants_keep_clear_of_the_other_columns(tmp_path):
+    words = probe(tmp_path, "self.failed, self.cost, self.cost_max = 5, 1, 2")
+    words += ("--set", "runs=7", "--measures", "failed,cost,cost_max", "--csv", tmp_path / "t.csv")
+    (row,) = json.loads(sweep(*words, "--json").out)["rows"]
+    assert (row["failed"], row["measure:failed"]["mean"]) == (0, 15)
+    (line,) = csv.DictReader((tmp_path / "t.csv").read_text().splitlines())
+    names = ("failed", "measure:failed", "cost_max", "measure:cost_max", "runs", "option:runs")
+    assert [line[name] for name in names] == ["0", "15", "3", "6", "2", "7"]
+
+
+@given(st.sets(st.text("ab", max_size=12), max_size=6))
+def test_different_values_have_different_short_labels(names):
+    labels = short_labels([*names], 6)
+    assert len(set(labels)) == len(names)
+    assert all(len(label.partition(" ")[0]) <= 6 for label in labels)
+
+
+def test_a_label_shows_where_its_value_differs():
+    names = [f"handed-in/week1/{name}/solutions/exercise1.py" for name in ("anna", "ben")]
+    assert short_labels(names, 16) == ["…n/week1/anna/s…", "…n/week1/ben/so…"]
+
+
+@pytest.mark.slow
+def test_a_figure_does_not_depend_on_the_users_backend_and_style(tmp_path, monkeypatch):
+    words = (*PING, "--devices", "2,3", "--seeds", 1, "--quiet", "--plot")
+    sweep(*words, tmp_path / "usual.svg")
+    (tmp_path / "matplotlibrc").write_text("text.color: white\naxes.facecolor: black\n")
+    monkeypatch.setenv("MATPLOTLIBRC", str(tmp_path))
+    monkeypatch.setenv("MPLBACKEND", "no_such_backend")
+    process("exercise_runner.py", "sweep", *map(str, (*words, tmp_path / "dark.svg")))
+    assert (tmp_path / "dark.svg").read_bytes() == (tmp_path / "usual.svg").read_bytes()

@@ -7,6 +7,7 @@ import pytest
 
 from emulators.start import bootstrap
 from tests.framework.commands import ROOT, command, process
+from tests.framework.handout.courses import append
 
 NOISY = ("--devices", "3:5", "--seeds", 4, "--measures", "messages,last,hops", "--json")
 with_signals = pytest.mark.skipif(os.name == "nt", reason="Windows has no such signals")
@@ -96,10 +97,12 @@ def test_the_same_command_goes_on_even_after_a_kill(interrupted, tmp_path):
 
 @with_signals
 @pytest.mark.slow
-def test_an_edited_program_is_measured_anew(interrupted, tmp_path):
+@pytest.mark.parametrize("name", ["known.py", "data/cost.txt"])
+def test_an_edited_file_of_the_program_is_measured_anew(name, interrupted, tmp_path):
+    append(tmp_path / "data/cost.txt", "1")
+    append(tmp_path / "known.py", "Path(__file__).parent.joinpath('data/cost.txt').read_text()\n")
     interrupted("SIGTERM")
-    with (tmp_path / "known.py").open("a") as file:
-        file.write("# edited\n")
+    append(tmp_path / name, "# edited\n")
     assert interrupted()[1] == 8
 
 

@@ -5,6 +5,8 @@ import shutil
 
 import pytest
 
+from emulators.course.catalog import using_course
+from emulators.handout.student_files import student_files
 from tests.framework.commands import ROOT, command, refusal
 from tests.framework.handout.courses import (
     OWN_COURSE,
@@ -101,6 +103,17 @@ def test_a_template_that_solves_a_later_lecture_is_named(course, out):
     shutil.copy(course / "tests/solutions/exercise42.py", course / "exercises/exercise44.py")
     warnings = hand_out(out, "--course", course, "--lectures", 44)
     assert "exercise44.py, which already earns 3 of the 3 points of lecture 42" in warnings
+
+
+def test_a_missing_picture_and_a_run_that_does_not_play_are_named(course, out):
+    append(course / "docs/lectures/42.md", "\n![A ring](pictures/ring.png)\n")
+    watched = 'algorithm = "Largest"\ndevices = 3\ntype = "async"\nseed = 77\n'
+    with using_course(course) as own:
+        own.captioned_run(42)[0].write_text(watched)
+        picture, run = sorted(student_files([42]).warnings)
+    assert "shows docs/lectures/pictures/ring.png, but there is no such file" in picture
+    assert "students cannot watch" in run
+    assert "watch.toml" in run
 
 
 @slow

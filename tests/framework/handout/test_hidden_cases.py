@@ -120,3 +120,11 @@ def test_a_handout_grades_a_repository_for_a_platform_by_its_own_suite(course, t
     forged = 'from emulators.grading import case\n@case("Largest")\ndef test_a(_):\n    "Yes."\n'
     (course / SUITE).write_text(forged)
     assert "0 of 3 points" in typed_in(course, *grade, "--classroom50", "result.json")
+
+
+def test_one_in_a_module_that_goes_out_is_refused_even_if_no_suite_has_it(course, tmp_path):
+    hidden = '@case("Largest", hidden=True)\ndef test_spare(submission):\n    "Secret."\n'
+    append(course / "tests/lectures/spare.py", f"from emulators.grading import case\n{hidden}")
+    append(course / SUITE, "import tests.lectures.spare\n")
+    told = refusal("handout", tmp_path / "out", "--course", course, "--lectures", 42)
+    assert "the hidden case test_spare lies in" in told

@@ -1,0 +1,159 @@
+"""The files on which a result depends, in kept grades, in handouts and on a cluster."""
+
+import csv
+import json
+import os
+import shutil
+from dataclasses import replace
+
+import pytest
+
+from emulators.course.declaration import NO_LECTURE
+from emulators.course.used_files import changed, fingerprint
+from emulators.runs.config import RunConfig
+from emulators.runs.file_bundle import FileBundle, Sender
+from tests.framework.commands import ROOT, command, process
+from tests.framework.handout.courses import SUITE, append, hand_out, own_course
+
+OBSERVED = """
+import json, os, py_compile, sys
+from emulators.course.declaration import NO_LECTURE
+from emulators.course.used_files import UsedFiles
+os.chdir(sys.argv[1]); sys.path.append(os.getcwd()); py_compile.compile("parts/compiled.py")
+used = UsedFiles()
+import parts.compiled, csv
+open("read.txt").close(); open("log.txt", "w").close(); open("log.txt").close(); os.listdir("parts")
+try: open("missing.txt")
+except OSError: print(json.dumps(used.uses()))
+"""
+PROGRAM = """
+from pathlib import Path
+from emulators.Device import Device
+
+class Reads(Device):
+    def run(self):
+        from parts.unit import UNIT
+        costs = Path(__file__).with_name("costs").glob("*.txt")
+        self.cost = UNIT * sum(int(file.read_text()) for file in costs)
+        self.cost += int(Path(f"extra{self.number_of_devices}.txt").read_text())
+"""
+
+
+def write(folder, files):
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text)
+
+
+def test_a_process_uses_what_it_imports_reads_lists_and_misses(tmp_path):
+    write(tmp_path, {"parts/compiled.py": "", "read.txt": "1"})
+    uses = json.loads(process("-c", OBSERVED, str(tmp_path)).stdout)
+    names = sorted(os.path.basename(path) for path, _ in uses)
+    assert (names, changed(uses)) == (["compiled.py", "missing.txt", "parts", "read.txt"], [])
+    write(tmp_path, {"parts/new.py": "", "read.txt": "2", "missing.txt": "", "log.txt": "more"})
+    assert [*map(os.path.basename, changed(uses))] == ["missing.txt", "parts", "read.txt"]
+
+
+@pytest.mark.slow
+def test_a_kept_grade_ends_when_a_file_changes_that_a_case_has_read(tmp_path, monkeypatch):
+    monkeypatch.chdir(course := own_course(tmp_path / "course"))
+    body = (
+        "if (Path(__file__).parents[2] / 'data/pass.txt').read_text() != 'yes': raise Failed('a')"
+    )
+    imports = "from pathlib import Path\nfrom emulators.grading.verdict import Failed\n"
+    append(course / SUITE, f'{imports}@case("Largest")\ndef test_a(submission):\n "A."\n {body}\n')
+    write(course, {"in/anna/exercise42.py": (course / "tests/solutions/exercise42.py").read_text()})
+
+    def graded(text):
+        write(course, {"data/pass.txt": text})
+        out = command(
+            "grade", "--course", course, "--lecture", 42, "--seeds", 1, "--submissions", "in"
+        ).out
+        (row,) = csv.DictReader((course / "grades.csv").read_text("utf-8-sig").splitlines())
+        return row["total"], "kept from before" in out
+
+    assert [*map(graded, ("no", "no", "yes"))] == [("3", False), ("3", True), ("4", False)]
+
+
+@pytest.mark.slow
+def test_a_handout_names_what_a_visible_case_reads_and_students_lack(tmp_path):
+    course = own_course(tmp_path / "course")
+    write(course, {"data/open.txt": "", "data/hidden.txt": ""})
+    for name in ("open", "hidden"):
+        body = f"(Path(__file__).parents[2] / 'data/{name}.txt').read_text()"
+        case = f'@case("Largest", hidden={name == "hidden"}, needs=[test_all_learn_the_largest])'
+        function = f'def test_{name}(submission):\n "A."\n {body}'
+        append(course / SUITE, f"from pathlib import Path\n{case}\n{function}\n")
+    (warning,) = hand_out(tmp_path / "out", "--course", course, "--lectures", 42).splitlines()
+    assert "data/open.txt, which is not handed out" in warning
+
+
+@pytest.fixture
+def program(tmp_path, monkeypatch):
+    files = {"a.py": PROGRAM, "parts/__init__.py": "", "parts/unit.py": "UNIT = 10"}
+    write(tmp_path / "mine", {**files, "costs/a.txt": "1", "costs/b.txt": "2"})
+    write(tmp_path, {"extra2.txt": "2", "extra3.txt": "3"})
+    monkeypatch.chdir(tmp_path)
+    return tmp_path / "mine/a.py"
+
+
+def config_of(program):
+    return RunConfig(NO_LECTURE, "Reads", devices=2, exercises=program)
+
+
+def test_a_worker_with_the_same_files_runs_them_in_their_place(program):
+    bundle = FileBundle.packed(config_of(program))
+    assert program.with_name("parts") / "unit.py" in bundle.files
+    with bundle.unpacked() as places:
+        assert places.of(program) == program
+    shutil.rmtree(program.parent)
+    with bundle.unpacked() as places:
+        assert places.of(program).read_text() == PROGRAM
+
+
+def test_a_file_that_a_worker_has_in_another_version_is_sent(program):
+    sender, file = (
+        Sender(config_of(program)),
+        program.parent / "costs/a.txt",
+    )
+    assert sender.accepts(sender.bundle, [(str(file), fingerprint(file))])
+    assert not sender.accepts(sender.bundle, [(str(file), "stale")])
+    with sender.bundle.unpacked() as places:
+        assert places.of(file) != file
+        assert places.of(file).read_text() == "1"
+
+
+@pytest.mark.slow
+@pytest.mark.filterwarnings("ignore")
+def test_workers_without_any_of_its_files_give_the_same_answers(program, tmp_path, monkeypatch):
+    from distributed import LocalCluster
+
+    def elsewhere(config, packed=FileBundle.packed):  # a worker that is sent anything runs copies
+        return replace(packed(config), added=frozenset([program]))
+
+    monkeypatch.setattr(FileBundle, "packed", elsewhere)
+    words = ("--file", "mine/a.py", "--algorithm", "Reads", "--devices", "2,3", "--seed", 1)
+    sweep = ("sweep", *words, "--seeds", 2, "--measures", "max:cost", "--quiet")
+    stress = (
+        "stress",
+        *words[:4],
+        "--devices",
+        2,
+        "--seed",
+        1,
+        "--faults",
+        "loss",
+        "--check",
+        "termination",
+        "--runs",
+        3,
+    )
+    monkeypatch.chdir(ROOT)  # where its workers begin
+    options = {"dashboard_address": None, "silence_logs": 50, "host": "127.0.0.1"}
+    with LocalCluster(n_workers=1, threads_per_worker=1, **options) as cluster:
+        monkeypatch.chdir(tmp_path)
+        there = [
+            command(*words, "--cluster", cluster.scheduler_address) for words in (sweep, stress)
+        ]
+    assert there[0].out.split()[-4:] == ["2", "32", "3", "33"]
+    assert [(answer.status, answer.err) for answer in there] == [(0, ""), (0, "")]
