@@ -20,9 +20,11 @@ from emulators.grading.gradebook.decisions import (
     read_decisions,
 )
 from emulators.grading.gradebook.places import places
-from emulators.grading.gradebook.table import is_workbook
+from emulators.grading.gradebook.table import check_gradebook, is_workbook
+from emulators.grading.gradebook.written_files import WrittenFiles, copies_of
 from emulators.grading.sheets import Sheet, check_feedback, read_sheet
 from emulators.grading.suites import suite
+from emulators.start.file_locations import command_line
 from emulators.usage_error import warn
 
 Value = TypeVar("Value")
@@ -33,7 +35,7 @@ class ClassInput:
 
     Making it raises one `UsageError` for all mistakes. The files of the download can be read until
     `opened` is closed. `cases` have their weights; `again` are submissions; `own_files` are those
-    of the instructor.
+    of the instructor. Every file is written within `written.replacing`.
     """
 
     def __init__(self, options: argparse.Namespace, opened: contextlib.ExitStack) -> None:
@@ -42,16 +44,18 @@ class ClassInput:
         self._suite = suite(options.lecture, warns=True)
         self.places = places(options.lecture, self._suite, options.gradebook, options.results)
         self.decisions_file: Path = options.decisions or self.places.decisions
-        self.filled: Path | None = options.fill and (options.to or _filled_name(options.fill))
+        self.written = WrittenFiles(self.places.results, self.places.overview)
+        self.filled: Path | None = options.to
+        self.sheet = self._asking(self._read_sheet) if options.fill else None
         named = filter(None, (options.fill, self.filled, options.feedback, options.decisions))
         self.own_files: tuple[Path, ...] = (*vars(self.places).values(), *named)
+        self.own_files += tuple(copy for file in self.own_files for copy in copies_of(file))
         self.download = read_download(options.submissions, opened, self.own_files)
         self._students = [hand_in.student for hand_in in self.download.hand_ins]
         self._asking(self._check_files)
         self.again = self._asking(self._named_again) or set()
         self.decisions = self._asking(self._read_decisions) or Decisions()
         self.cases = self.decisions.weighted(self._suite)
-        self.sheet = self._asking(self._read_sheet) if options.fill else None
         if options.feedback:
             self._asking(lambda: check_feedback(options.feedback, self.download.system))
         if self._questions:
@@ -79,6 +83,7 @@ class ClassInput:
                 raise UsageError(f"{other} and {what} are both {path}: name another")
             if path and what in written and path.is_dir():
                 raise UsageError(f"{what}: {path} is a folder")
+        check_gradebook(places.gradebook)
         if is_workbook(self.places.gradebook):
             find_spec("openpyxl")  # installs it now, and not after an hour of grading
 
@@ -92,7 +97,8 @@ class ClassInput:
         file, lecture = self.decisions_file, self._options.lecture
         if not (self._options.decisions or file.exists()):
             for other in decisions_beside(file, lecture):
-                warn(f"the decisions in {other} are not used; if they shall: --decisions {other}")
+                option = command_line(["--decisions", other])
+                warn(f"the decisions in {other} are not used; to use them, add {option}")
             return Decisions()
         return read_decisions(file, lecture, self._suite, self._students)
 
@@ -100,9 +106,6 @@ class ClassInput:
         options = self._options
         columns = (options.grade_column or "", options.comment_column or "")
         sheet = read_sheet(options.fill, *columns, current_course()[options.lecture].title)
-        sheet.check(self.filled or options.fill, options.scale)
+        self.filled = self.filled or sheet.usual_target
+        sheet.check(self.filled, options.scale)
         return sheet
-
-
-def _filled_name(sheet: Path) -> Path:
-    return sheet.with_name(f"{sheet.stem}-filled{sheet.suffix}")

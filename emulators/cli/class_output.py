@@ -10,9 +10,12 @@ from pathlib import Path
 from emulators.cli.class_input import ClassInput
 from emulators.errors import legible, listed
 from emulators.grading.downloads.file_names import portable
+from emulators.grading.gradebook.decisions import table_header
 from emulators.grading.gradebook.table import write_gradebook
 from emulators.grading.grades import Grade, Status, System
 from emulators.grading.sheets import Filled, write_feedback
+
+_MOST_COPIES = 5
 
 
 def write_output(
@@ -26,31 +29,60 @@ def write_output(
     is_whole = all(grade.total is not None for grade in grades)
     if given.sheet is not None and given.filled is not None:
         filled = given.sheet.filled(grades, options.scale)
-        _write_sheet(filled, given.filled)
+        with given.written.replacing(given.filled):
+            _write_sheet(filled, given.filled)
         is_whole = is_whole and filled.is_complete
     if options.feedback:
         students = (grade.student for grade in grades if grade.total is not None)
         pages = ((student, page_of(portable(student.submission))) for student in students)
-        _say(*write_feedback(options.feedback, (pair for pair in pages if pair[1].is_file())))
+        with given.written.replacing(options.feedback):
+            _say(*write_feedback(options.feedback, (pair for pair in pages if pair[1].is_file())))
     if undecided := _with_status(grades, Status.NEEDS_A_LOOK):
-        _say(
-            f"For those who need a look, write a total or a file into {given.decisions_file}, "
-            "and give the same command again:",
-            f"  lecture = {options.lecture}",
-            f'  [students."{undecided[0]}"]',
-            '  total = …  # or: file = "…"',
-            '  reason = "…"',
-        )
+        _propose_decision(given, undecided, options.lecture)
     if left := _with_status(grades, Status.NOT_GRADED):
         print(f"Not graded, give the same command again: {', '.join(left)}", file=sys.stderr)
     return is_whole
 
 
+def tell_of_copies(given: ClassInput) -> None:
+    """Print which files were kept under another name, since a person had written them."""
+    copies, folder = given.written.copies, given.places.results
+    unnamed = [file for file in copies if folder in file.parents][_MOST_COPIES:]
+    for file, (copy, reason) in copies.items():
+        _say("" if file in unnamed else f"{file} {reason}: kept as {copy}")
+    if unnamed:
+        _say(f"Copies were also kept of {len(unnamed)} more in {folder}")
+    if copies.keys() & {given.places.gradebook, given.filled}:
+        _say(f"Grades entered by hand are not carried over: write them into {given.decisions_file}")
+
+
+def _propose_decision(given: ClassInput, undecided: Sequence[str], lecture: int) -> None:
+    """Print lines that can be pasted into the file of decisions, whatever is in it."""
+    file = given.decisions_file
+    new = [name for name in undecided if name not in given.decisions.students]
+    _say(
+        f"For those who need a look, write a total or a file into {file}, with your reason, "
+        f"and give the same command again{':' if new else '.'}"
+    )
+    for name in new[:1]:
+        _say(
+            "" if file.exists() else f"  lecture = {lecture}",
+            f"  {table_header(name, sys.stdout.encoding or 'utf-8')}",
+            '  total = 0  # or: file = "NAME"',
+            '  reason = ""',
+        )
+
+
 def _write_gradebook(given: ClassInput, grades: Sequence[Grade], lecture: int) -> None:
     places, left_out = given.places, given.download.left_out
-    about_copy = places.keep_copy({grade.student.submission for grade in grades})
-    write_gradebook(places.gradebook, grades, given.cases, lecture)
-    places.remember()
+    gone = places.missing({grade.student.submission for grade in grades})
+    with given.written.replacing(places.gradebook, is_needed=bool(gone)):
+        write_gradebook(places.gradebook, grades, given.cases, lecture)
+    about_copy = ""
+    if gone and (kept := given.written.copies.pop(places.gradebook, None)):
+        about_copy = (
+            f"{places.gradebook} had {gone} who are not in this download: kept as {kept[0]}"
+        )
     for grade in grades:
         if words := "; ".join(filter(None, (grade.note, grade.decision))):
             _say(f"  {grade.student.submission}: {words}")

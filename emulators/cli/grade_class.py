@@ -11,11 +11,11 @@ from importlib.util import find_spec
 from pathlib import Path
 
 from emulators.cli.class_input import ClassInput
-from emulators.cli.class_output import write_output
+from emulators.cli.class_output import tell_of_copies, write_output
 from emulators.cli.parser import confirm
 from emulators.course.catalog import current_course
 from emulators.grading.batch.isolated_process import Job
-from emulators.grading.batch.record import Record
+from emulators.grading.batch.record import FILES, Record
 from emulators.grading.batch.sandbox import Limits, strongest, weakness
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.batch.supervision import end_all
@@ -36,6 +36,7 @@ def grade_many(options: argparse.Namespace) -> int:
     with contextlib.ExitStack() as opened:
         with Progress("Reading the download"):
             given = ClassInput(options, opened)
+        opened.callback(tell_of_copies, given)
         results = Class(
             options.lecture,
             options.submissions,
@@ -53,8 +54,8 @@ def grade_many(options: argparse.Namespace) -> int:
             folder = given.places.results
             print(f"Interrupted; the same command goes on from what {folder} has", file=sys.stderr)
             return 130
-    with Progress("Writing the grades"):
-        return 0 if write_output(options, given, grades, results.page) else 1
+        with Progress("Writing the grades"):
+            return 0 if write_output(options, given, grades, results.page) else 1
 
 
 class _Grading:
@@ -63,17 +64,21 @@ class _Grading:
     def __init__(self, options: argparse.Namespace, given: ClassInput, results: Class) -> None:
         self._options, self._given, self._class = options, given, results
         self._hand_ins = given.download.hand_ins
+        self._stored_files: list[Path] = []
 
     def grades(self) -> list[Grade]:
         """Grade what has no valid result, write the pages, and return all grades."""
-        troubled = self._graded([*self._without_result()])
+        left = [*self._without_result()]
+        with self._given.written.replacing(*self._stored_files):
+            troubled = self._graded(left)
         overview = Overview(self._options.lecture, self._given.cases)
         grades = []
         for hand_in in counted("Writing pages", self._hand_ins):
             job = self._class.job(hand_in)
             record = troubled.get(job.entry.name) or self._class.stored(job) or _changed(job)
             grades.append(self._shown(hand_in, job, record, overview))
-        write_text(self._given.places.overview, overview.text())
+        with self._given.written.replacing(self._given.places.overview):
+            write_text(self._given.places.overview, overview.text())
         return grades
 
     def _without_result(self) -> Iterator[HandIn]:
@@ -82,9 +87,15 @@ class _Grading:
             if not self._options.cluster:
                 _install_for(job.entry)
             if hand_in.student.submission in self._given.again:
-                self._class.forget(job)
+                self._forget(job)
             if self._class.stored(job) is None:
+                folder = self._class.results / job.entry.name
+                self._stored_files += [self._class.kept(job), folder / FILES]
                 yield hand_in
+
+    def _forget(self, job: Job) -> None:
+        with self._given.written.replacing(self._class.kept(job), self._class.page(job.entry.name)):
+            self._class.forget(job)
 
     def _graded(self, left: Sequence[HandIn]) -> dict[str, Record]:
         """Grade submissions; return the results that could not be kept, by their names."""
@@ -117,9 +128,10 @@ class _Grading:
         grade = grade_of(hand_in.student, record, report, decision)
         page, link = self._class.page(record.name), ""
         if record.trouble:
-            self._class.forget(job)
+            self._forget(job)
         else:
-            write_text(page, for_student(report, grade, record.file, job.seeds, job.rests_on))
+            with self._given.written.replacing(page):
+                write_text(page, for_student(report, grade, record.file, job.seeds, job.rests_on))
             link = _link(page, self._given.places.overview)
         files = dict(job.entry.version(record.file).files) if record.file else {}
         program = files.get(current_course().template(job.lecture).name, b"")

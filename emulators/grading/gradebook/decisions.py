@@ -84,6 +84,18 @@ def read_decisions(
     )
 
 
+def table_header(submission: str, encoding: str = "utf-8") -> str:
+    """Return the line of TOML that begins a student's decision, for a terminal of an encoding."""
+
+    def escaped(sign: str) -> str:
+        if not (sign.isprintable() and sign.encode(encoding, "ignore")):
+            return f"\\U{ord(sign):08X}"
+        return f"\\{sign}" if sign in '"\\' else sign
+
+    key = "".join(map(escaped, submission))
+    return f'[students."{key}"]'
+
+
 def decisions_beside(file: Path, lecture: int) -> list[Path]:
     """Return the other files in a file's folder that have decisions about this lecture."""
     found = []
@@ -123,15 +135,20 @@ def _are_points(value: Any, least: float = 0) -> bool:
 
 def called(name: str, students: Sequence[Student]) -> list[Student]:
     """Return the student with this submission, or all with this name, number, login or group."""
-    name = unicodedata.normalize("NFC", name)
-    return [student for student in students if student.submission == name] or [
-        student for student in students if name and name.casefold() in _names(student)
-    ]
+    return (
+        [student for student in students if student.submission == name]
+        or [student for student in students if _normal(student.submission) == _normal(name)]
+        or [student for student in students if name and _normal(name).casefold() in _names(student)]
+    )
+
+
+def _normal(name: str) -> str:
+    return unicodedata.normalize("NFC", name)
 
 
 def _names(student: Student) -> list[str]:
     names = (student.submission, student.name, student.number, student.login, student.group)
-    return [name.casefold() for name in names]
+    return [_normal(name).casefold() for name in names]
 
 
 def not_one(name: str, found: Sequence[Student], students: Sequence[Student]) -> str:

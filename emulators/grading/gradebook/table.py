@@ -14,6 +14,7 @@ from emulators.grading.grader import Report
 from emulators.grading.grades import Grade, Student
 from emulators.grading.named_rows import named_rows, named_rows_of_csv
 from emulators.grading.sheets import read_workbook, write_workbook
+from emulators.grading.sheets.endings import check_ending
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Outcome
 from emulators.spreadsheet_cells import harmless
@@ -32,11 +33,18 @@ def write_gradebook(
     path: Path, grades: Iterable[Grade], cases: Sequence[Case], lecture: int
 ) -> None:
     """Write the gradebook in the format that the ending of its name asks for."""
+    check_gradebook(path)
     rows = _rows(grades, cases, lecture)
     if is_workbook(path):
         write_workbook(path, rows)
     else:
-        write_table(path, _as_csv(rows))
+        write_table(path, _as_csv(rows, "\t" if path.suffix.lower() == ".tsv" else ","))
+
+
+def check_gradebook(path: Path) -> None:
+    """Raise `UsageError` if the ending of a path asks for a format that cannot be written."""
+    endings = (".csv", ".tsv", ".txt", ".xlsx")
+    check_ending(path, endings, "--gradebook", "a gradebook is a .csv, a .tsv or an .xlsx")
 
 
 def is_workbook(path: Path) -> bool:
@@ -71,9 +79,10 @@ def _rows(grades: Iterable[Grade], cases: Sequence[Case], lecture: int) -> Itera
         ]
 
 
-def _as_csv(rows: Iterable[list[Cell]]) -> str:
+def _as_csv(rows: Iterable[list[Cell]], separator: str = ",") -> str:
     text = io.StringIO()
-    csv.writer(text, lineterminator="\n").writerows(map(_harmless, row) for row in rows)
+    writer = csv.writer(text, delimiter=separator, lineterminator="\n")
+    writer.writerows(map(_harmless, row) for row in rows)
     return text.getvalue()
 
 

@@ -8,18 +8,25 @@ from __future__ import annotations
 import codecs
 import re
 from collections import Counter
-from collections.abc import Iterator
-from itertools import islice
+from collections.abc import Iterator, Sequence
+from itertools import groupby, islice
 from pathlib import Path
 from typing import NamedTuple
 
 from emulators.errors import UsageError
-from emulators.grading.sheets.table import Cells, number_text
+from emulators.grading.sheets.table import MOST_CELLS, Cells, number_text
+from emulators.input_limits import at_most
 
 _SEPARATORS = ",;\t|"
 _ROWS_TO_TELL_SEPARATOR = 50
 _PREAMBLE = re.compile(r'\ufeff*(?:"?sep=([^\r\n"])[^\r\n]*(?:\r\n|\r|\n))?', re.IGNORECASE)
-_LINE_END = re.compile(r"\r*\n|\r|\Z")
+_LINE_ENDS = re.compile(r"\r*\n|\r")
+_LINE_END = re.compile(rf"{_LINE_ENDS.pattern}|\Z")
+_PLAIN_LINE = re.compile(rf'([^"\r\n]*)(?:{_LINE_END.pattern})')
+_LONGEST_BLANK = 20_000
+"""Characters of empty rows that are skipped in one step."""
+_ALSO_TEXT = (".xls", ".tsv", ".tab", ".dat")
+"""Endings that the copy keeps. Blackboard calls its text with tabs an ``.xls``."""
 _MARKS = {
     codecs.BOM_UTF32_LE: "utf-32-le",
     codecs.BOM_UTF16_LE: "utf-16-le",
@@ -38,6 +45,8 @@ class _Cell(NamedTuple):
 class Delimited:
     """A `Table` in a file of comma-separated values, or its like. Raises `UsageError`."""
 
+    lacks_values = False
+
     def __init__(self, path: Path, content: bytes) -> None:
         self.where = str(path)
         self._text, self.encoding = _decoded(path, content)
@@ -45,36 +54,67 @@ class Delimited:
         assert preamble is not None
         self._start = preamble.end()
         self._separator = preamble[1] or max(_SEPARATORS, key=self._fit)
-        self._cells = list(self._split(self._separator))
-        self.rows = [[cell.text for cell in row] for row in self._cells]
-        for number, row in enumerate(self._cells, 1):
-            if any(cell.is_broken for cell in row):
+        self.endings: Sequence[str] = [".csv", ".txt", *[".tsv"] * (self._separator == "\t")]
+        if path.suffix.lower() in _ALSO_TEXT:
+            self.endings = [*self.endings, path.suffix.lower()]
+        self.rows: list[list[str]] = []
+        self._starts: dict[int, int] = {}
+        count = 0
+        for skipped, start, texts in self._rows(self._separator):
+            self.rows += [[]] * skipped
+            if texts is None:
                 raise UsageError(
-                    f"{path}, row {number} has a quotation mark without its partner: "
+                    f"{path}, row {len(self.rows) + 1} has a quotation mark without its partner: "
                     "download the sheet again"
                 )
+            count += len(texts)
+            at_most(count, MOST_CELLS, f"cells in {path}")
+            self._starts[len(self.rows)] = start
+            self.rows.append(texts)
 
-    def _split(self, separator: str) -> Iterator[list[_Cell]]:
+    def _rows(self, separator: str) -> Iterator[tuple[int, int, list[str] | None]]:
+        """Return the rows, each after the number of empty ones above it and its place in the text.
+
+        A row with a broken cell is None. Spreadsheets may save a million empty rows.
+        """
+        text, place, skipped = self._text, self._start, 0
+        blank = re.compile(rf'(?:[{re.escape(separator)} \t\r\n]|" *"){{0,{_LONGEST_BLANK}}}')
+        while place < len(text) and (found := blank.match(text, place)):
+            run = found[0] if found.end() - place < _LONGEST_BLANK else found[0].rstrip("\r")
+            if end := max(run.rfind("\n"), run.rfind("\r")) + 1:
+                skipped += len(_LINE_ENDS.findall(run, 0, end))
+                place += end
+                continue
+            start, line = place, _PLAIN_LINE.match(text, place)
+            if line:
+                texts, place = line[1].split(separator), line.end()
+                yield skipped, start, texts
+            else:
+                cells, place = self._cells(start, separator)
+                is_broken = any(cell.is_broken for cell in cells)
+                yield skipped, start, None if is_broken else [cell.text for cell in cells]
+            skipped = 0
+
+    def _cells(self, place: int, separator: str) -> tuple[list[_Cell], int]:
+        """Return the cells of the row that begins at a place, and where the next row begins."""
         cell = re.compile(rf'(?: *"([^"]*(?:""[^"]*)*)")?([^{re.escape(separator)}\r\n]*)')
-        place, row = self._start, list[_Cell]()
-        while (row or place < len(self._text)) and (found := cell.match(self._text, place)):
+        row: list[_Cell] = []
+        while found := cell.match(self._text, place):
             quoted, rest = found.groups()
             if quoted is None:
                 row.append(_Cell(rest, *found.span(), False, rest.startswith('"')))
             else:
-                row.append(
-                    _Cell(quoted.replace('""', '"'), *found.span(), True, bool(rest.strip()))
-                )
-            line_end = _LINE_END.match(self._text, found.end())
-            place = line_end.end() if line_end else found.end() + 1
-            if line_end:
-                yield row
-                row = []
+                text = quoted.replace('""', '"')
+                row.append(_Cell(text, *found.span(), True, bool(rest.strip())))
+            if line_end := _LINE_END.match(self._text, found.end()):
+                return row, line_end.end()
+            place = found.end() + 1
+        return row, place
 
     def _fit(self, separator: str) -> tuple[float, float, int]:
         """Return how well a separator fits: it splits all rows, evenly, and into many cells."""
-        rows = islice(self._split(separator), _ROWS_TO_TELL_SEPARATOR)
-        widths = Counter(len(row) for row in rows if len(row) > 1 or row[0].text.strip())
+        starts = (start for _, start, _ in islice(self._rows(separator), _ROWS_TO_TELL_SEPARATOR))
+        widths = Counter(len(self._cells(start, separator)[0]) for start in starts)
         count = widths.total()
         del widths[1]
         if not widths:
@@ -82,22 +122,27 @@ class Delimited:
         width, even = widths.most_common(1)[0]
         return widths.total() / count, even / count, width
 
+    def obstacle(self, row: int, column: int) -> str:
+        """Return an empty text: any cell can be changed."""
+        return ""
+
     def changed(self, cells: Cells, decimal_sign: str) -> bytes:
         """Return the file with new values in some cells; a row that is too short is extended."""
         sign = decimal_sign or ("," if self._separator == ";" else ".")
         parts, place = [], 0
-        widths = [len(row) for row in self._cells]
-        for (row, column), value in sorted(cells.items()):
-            text = value if isinstance(value, str) else number_text(value, sign)
-            if column < widths[row]:
-                old = self._cells[row][column]
-                parts += [self._text[place : old.start], self._quoted(text, old.is_quoted)]
-            else:
-                old = self._cells[row][-1]
-                gap = self._separator * (column + 1 - widths[row])
-                parts += [self._text[place : old.end], gap, self._quoted(text, False)]
-                widths[row] = column + 1
-            place = old.end
+        for row, changes in groupby(sorted(cells.items()), key=lambda change: change[0][0]):
+            olds, _ = self._cells(self._starts[row], self._separator)
+            width = len(olds)
+            for (_, column), value in changes:
+                text = value if isinstance(value, str) else number_text(value, sign)
+                if column < width:
+                    old = olds[column]
+                    parts += [self._text[place : old.start], self._quoted(text, old.is_quoted)]
+                else:
+                    old, gap = olds[-1], self._separator * (column + 1 - width)
+                    parts += [self._text[place : old.end], gap, self._quoted(text, False)]
+                    width = column + 1
+                place = old.end
         return "".join([*parts, self._text[place:]]).encode(self.encoding, "surrogateescape")
 
     def _quoted(self, text: str, was_quoted: bool) -> str:

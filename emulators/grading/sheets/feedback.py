@@ -9,6 +9,7 @@ from pathlib import Path, PurePosixPath
 
 from emulators.errors import UsageError, legible
 from emulators.grading.grades import Student, System
+from emulators.grading.sheets.endings import check_ending
 from emulators.grading.sheets.table import replaced
 
 _PAGE = "feedback.html"
@@ -103,6 +104,7 @@ def _given_folders(path: Path, system: System) -> list[str]:
         with zipfile.ZipFile(path) as archive:
             names = archive.namelist()
     except FileNotFoundError:
+        check_ending(path, [".zip"], "--feedback", "feedback is a zip archive")
         return []
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None

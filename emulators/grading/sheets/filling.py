@@ -11,11 +11,13 @@ from pathlib import Path
 
 from emulators.errors import UsageError, legible, listed
 from emulators.grading.grades import Grade, Student, System
+from emulators.grading.sheets.endings import check_ending, has_ending
 from emulators.grading.sheets.joining import Join, joined
 from emulators.grading.sheets.layout import Assignment, Column, Layout, Row
 from emulators.grading.sheets.names import folded
 from emulators.grading.sheets.table import (
     FORMULA_SIGNS,
+    NO_VALUES,
     Table,
     number_in,
     number_text,
@@ -57,6 +59,13 @@ class Sheet:
         return Filled(self, grades, scale)
 
     @property
+    def usual_target(self) -> Path:
+        """The path of the filled copy, unless the user names one."""
+        path, endings = self.path, self.table.endings
+        ending = path.suffix if has_ending(path, endings) else endings[0]
+        return path.with_name(f"{path.stem}-filled{ending}")
+
+    @property
     def decimal_sign(self) -> str:
         """The sign that the numbers have, above all the grades; empty if none has one."""
         place = self.assignment.column.place
@@ -73,10 +82,8 @@ def _check_scale(sheet: Sheet, scale: bool) -> None:
 
 
 def _check_format(sheet: Sheet, target: Path) -> None:
-    is_workbook = isinstance(sheet.table, Workbook)
-    if target.suffix.lower() in ((".csv", ".tsv", ".txt") if is_workbook else (".xlsx", ".ods")):
-        name = target.with_suffix(".xlsx" if is_workbook else ".csv")
-        raise UsageError(f"the filled sheet has the format of {sheet.path}: try --to {name}")
+    reason = f"the filled sheet has the format of {sheet.path}"
+    check_ending(target, sheet.table.endings, "--to", reason)
 
 
 def _maximum(assignment: Assignment) -> float | None:
@@ -165,7 +172,12 @@ class Filled:
 
     def _obstacle(self, row: Row, points: float) -> str:
         """Return why a row cannot take some points, or an empty text."""
-        old = self._sheet.assignment.column.cells[row.place]
+        column = self._sheet.assignment.column
+        old = column.cells[row.place]
+        if number_in(old) != points and (
+            obstacle := self._sheet.table.obstacle(row.place, column.place)
+        ):
+            return obstacle
         if row.is_locked and number_in(old) != points:
             return "the grade cannot be changed"
         if folded(old) in _EXCUSED:
@@ -201,6 +213,9 @@ class Filled:
         # A system gives out a comment as it was written, or without its markup.
         if "".join(old.split()) in ("".join(form.split()) for form in (text, comment)):
             return
+        if obstacle := self._sheet.table.obstacle(row.place, column.place):
+            self._warnings[f"No comment, because {obstacle}"].append(self._label(row))
+            return
         self._cells[row.place, column.place] = text
         if old:
             self._new_comments.append(self._label(row))
@@ -227,6 +242,8 @@ class Filled:
         yield f"{line}."
         if not taken and (missing or sheet.layout.system is System.MOODLE) and grades:
             yield f"Nobody of the download is in {sheet.path}: is it of another assignment?"
+        if missing and sheet.table.lacks_values:
+            yield f"{sheet.path}: {NO_VALUES}."
         if taken and (lost := [grade for grade in missing if grade.total is not None]):
             yield f"Enter by hand: {', '.join(map(_with_total, lost))}."
         for reason, people in self._unfilled.items():

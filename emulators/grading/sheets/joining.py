@@ -12,7 +12,14 @@ from dataclasses import dataclass
 
 from emulators.grading.grades import Student, System
 from emulators.grading.sheets.layout import Layout, Row
-from emulators.grading.sheets.names import agree, as_in_file_name, folded, spellings, words
+from emulators.grading.sheets.names import (
+    agree,
+    as_in_file_name,
+    folded,
+    forms_of_group,
+    spellings,
+    words,
+)
 
 _WHOLE_NUMBER = re.compile(r"0*([1-9]\d*)(?:[.,]0+)?")
 _SEVERAL_ROWS = "several rows fit"
@@ -66,7 +73,7 @@ class _Index:
 
 
 def _by_group(rows: Sequence[Row], place: int) -> _Index:
-    return _Index(rows, lambda row: [as_in_file_name(row.groups[place])])
+    return _Index(rows, lambda row: forms_of_group(row.groups[place]))
 
 
 def _key(text: str) -> str:

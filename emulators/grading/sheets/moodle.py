@@ -21,6 +21,12 @@ from emulators.grading.sheets.table import number_in
 _IDENTIFIER = re.compile(r"(\D{2,})(\d+)")
 _YEAR, _TIME = re.compile(r"\d{4}|\d+[./-]\d+[./-]\d+"), re.compile(r"\d[:.h]\d\d")
 _GRADED_AT = ("last modified (grade)", "zuletzt geändert (bewertung)")
+_CAN_BE_CHANGED = ("grade can be changed", "bewertung kann geändert werden")
+_LIMITS = ("maximum grade", "scale", "bestwertung", "skala")
+_PARTICIPANT = ("participant", "teilnehmer/in")
+_OF_LOGIN = re.compile(r"[a-z._-]+|[A-Z._-]+|[A-Za-z._-]{2,4}")
+_AFTER_LIMIT = re.compile(r"[at]?ad[atn]?d[at]{0,2}")
+"""The kinds of the columns after the maximum."""
 _YES = {"yes", "ja", "oui", "sí", "sì", "si", "sim", "kyllä", "tak", "ano", "да", "evet", "是"}
 _NO = {"no", "nein", "nej", "nei", "nee", "non", "não", "ei", "nie", "ne", "nem", "nu", "нет"}
 _NO |= {"ні", "όχι", "hayır", "否", "いいえ", "아니오", "아니요", "لا", "לא"}
@@ -33,9 +39,8 @@ def moodle_layout(columns: Sequence[Column]) -> Layout | None:
         return None
     people = [place for place, cell in identifier.cells.items() if _IDENTIFIER.fullmatch(cell)]
     columns = [column.only(people) for column in columns]
-    limits = headed(columns, "maximum grade", "scale", "bestwertung", "skala") or _limits(columns)
-    is_known = bool(limits or headed(columns, *_GRADED_AT))
-    if not is_known and len([column for column in columns if _has_dates(column)]) < 2:
+    limits = headed(columns, *_LIMITS) or _limits(columns)
+    if not _is_worksheet(columns[identifier.place], columns, limits):
         return None
     limit = limits[-1] if limits else None
     maximum = number_in(limit.usual) if limit else None
@@ -59,6 +64,35 @@ def moodle_layout(columns: Sequence[Column]) -> Layout | None:
         steps,
         remarks,
     )
+
+
+def _is_worksheet(identifier: Column, columns: Sequence[Column], limits: Sequence[Column]) -> bool:
+    """Return whether there is firm evidence of Moodle: its own words, or all of its columns.
+
+    An instructor's table may well have logins with numbers, and columns of dashes or times.
+    """
+    found = filter(None, map(_IDENTIFIER.fullmatch, identifier.values))
+    word, *others = {parts[1] for parts in found}
+    if others:
+        return False
+    if headed(columns, *_GRADED_AT, *_CAN_BE_CHANGED):
+        return True
+    if folded(word) in _PARTICIPANT and headed(columns, *_LIMITS):
+        return True
+    if not limits or _OF_LOGIN.fullmatch(word) or limits[-1].place < identifier.place + 3:
+        return False
+    after = "".join(_kind(column) for column in columns[limits[-1].place + 1 :] if column.header)
+    return all(limits[-1].cells.values()) and bool(_AFTER_LIMIT.fullmatch(after))
+
+
+def _kind(column: Column) -> str:
+    """Return a letter for a column: dates, an answer such as yes or no, numbers, or other text."""
+    if _has_dates(column):
+        return "d"
+    if column.mostly(lambda cell: number_in(cell) is not None):
+        return "n"
+    is_answer = len(set(column.values)) <= 2 and all(column.cells.values())
+    return "a" if is_answer else "t"
 
 
 def _has_dates(column: Column) -> bool:
@@ -93,12 +127,13 @@ def _comments(columns: Sequence[Column], dates: Sequence[Column]) -> tuple[list[
     times = graded or dates
     last = [column for column in columns[times[-1].place + 1 :] if column.header] if times else []
     last = [column for column in last if not headed([column], "outcomes", "lernziele")]
-    return last, not last or (len(last) == 1 and (bool(graded) or len(dates) > 1))
+    # Where the other headers are known, a column with an unknown one may have been added.
+    return last, not last or (len(last) == 1 and not graded and len(dates) > 1)
 
 
 def _locked(columns: Sequence[Column], states: Sequence[Column]) -> tuple[set[int], list[str]]:
     """Return the rows whose grade cannot be changed, and a remark if that cannot be told."""
-    known = headed(columns, "grade can be changed", "bewertung kann geändert werden")
+    known = headed(columns, *_CAN_BE_CHANGED)
     for column in known or states[-1:]:
         answers = {folded(value) for value in column.values}
         noes = answers - _YES if answers & _YES else answers & _NO

@@ -5,8 +5,12 @@ from __future__ import annotations
 import re
 import unicodedata
 
-_NOT_IN_FILE_NAMES = re.compile(r"""[&<>"`|'’:\\/*?]""")
-"""What course systems take out of a name when they make the name of a file of it."""
+_NOT_IN_FILE_NAMES = re.compile(r"""(?:amp|lt|gt|quot|apos|#0?39|#x27);|[&<>"`|'’:\\/*?]""")
+"""What course systems take out of a name when they make the name of a file of it.
+
+Moodle writes a group's name as HTML first, so that ``amp;`` is left of an ampersand.
+"""
+_TAG = re.compile(r"<(?!\s)[^>]*>?")
 
 
 def folded(text: str) -> str:
@@ -17,6 +21,11 @@ def folded(text: str) -> str:
 def as_in_file_name(name: str) -> str:
     """Return what is left of a name in a download, folded."""
     return folded(_NOT_IN_FILE_NAMES.sub("", name).replace("_", " "))
+
+
+def forms_of_group(name: str) -> set[str]:
+    """Return what may be left of a group's name in a download: Moodle may take out HTML tags."""
+    return {as_in_file_name(name), as_in_file_name(_TAG.sub("", name))}
 
 
 def words(name: str) -> list[str]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
@@ -18,12 +19,23 @@ from emulators.grading.sheets.systems import (
     brightspace_layout,
     canvas_layout,
 )
-from emulators.grading.sheets.table import MOST_CELLS, SHEET_BYTES, Table, number_in, one_line
+from emulators.grading.sheets.table import (
+    MOST_CELLS,
+    NO_VALUES,
+    SHEET_BYTES,
+    Table,
+    number_in,
+    one_line,
+)
 from emulators.grading.sheets.workbook import Workbook
 from emulators.input_limits import at_most, read_bytes
+from emulators.start.file_locations import command_line
 
 _LAYOUTS = (blackboard_layout, canvas_layout, moodle_layout, brightspace_layout)
+_FOR_SHELLS = re.compile(r'["$`!\\]')
+"""Characters that have a meaning between double quotes."""
 _NO_COLUMN = "none"
+_NOBODY = "no column has names, logins or addresses: add one"
 _ROWS_TO_TELL_HEADER = 20
 
 
@@ -36,7 +48,10 @@ def read_sheet(
     """
     content = read_bytes(path, "sheet", SHEET_BYTES)
     table: Table = (Workbook if content.startswith(b"PK\3\4") else Delimited)(path, content)
-    columns = _columns(table.where, table.rows)
+    try:
+        columns = _columns(table.where, table.rows)
+    except UsageError as error:
+        raise UsageError(f"{table.where}: {NO_VALUES}") if table.lacks_values else error from None
     layout = next(filter(None, (recognised(columns) for recognised in _LAYOUTS)), None)
     if layout is None:
         layout = any_layout(columns, headed(columns, folded(grade_column), folded(comment_column)))
@@ -46,7 +61,7 @@ def read_sheet(
     if assignment and assignment.column == comments:
         choice.questions.append("grade and comment need a column each")
     if not layout.rows:
-        choice.questions.append("no column has names, logins or addresses: add one")
+        choice.questions.append(NO_VALUES if table.lacks_values else _NOBODY)
     if choice.questions or assignment is None:
         raise UsageError(one_line(f"{table.where}: {'. Also, '.join(choice.questions)}"))
     return Sheet(path, table, columns, layout, assignment, comments, choice.remarks)
@@ -54,11 +69,9 @@ def read_sheet(
 
 def _columns(where: str, rows: Sequence[Sequence[str]]) -> list[Column]:
     """Return the columns of a table, without empty rows and the titles above its header."""
-    used = {
-        place: [cell.strip() for cell in row]
-        for place, row in enumerate(rows)
-        if any(cell.strip() for cell in row)
-    }
+    filled = {place: row for place, row in enumerate(rows) if row and "".join(row).strip()}
+    width = max(map(_width, filled.values()), default=0)
+    used = {place: [cell.strip() for cell in row[:width]] for place, row in filled.items()}
     counts = {place: sum(map(bool, used[place])) for place in list(used)[:_ROWS_TO_TELL_HEADER]}
     top = next((place for place in counts if 2 * counts[place] > max(counts.values())), 0)
     below = {place: row for place, row in used.items() if place > top}
@@ -77,6 +90,11 @@ def _columns(where: str, rows: Sequence[Sequence[str]]) -> list[Column]:
         Column(index, header[index], {place: row[index] for place, row in below.items()})
         for index in range(len(header))
     ]
+
+
+def _width(row: Sequence[str]) -> int:
+    """Return the number of cells in a row, without the empty ones at its end."""
+    return len(row) - next(empty for empty, cell in enumerate(reversed(row)) if cell.strip())
 
 
 class _Choice:
@@ -172,4 +190,6 @@ class _Choice:
 
 
 def _quoted(columns: Iterable[Column]) -> str:
-    return ", ".join(f'"{column.header}"' for column in columns)
+    """Return headers as a shell takes them."""
+    headers = (" ".join(column.header.split()) for column in columns)
+    return ", ".join(command_line([h]) if _FOR_SHELLS.search(h) else f'"{h}"' for h in headers)

@@ -1,4 +1,8 @@
-"""The layouts of the sheets of Canvas, Blackboard and Brightspace, and of any other table."""
+"""The layouts of the sheets of Canvas, Blackboard and Brightspace, and of any other table.
+
+A system is recognized by two of its marks, or by one that nobody would type: otherwise an
+instructor's own table would get that system's maximum, or its comments.
+"""
 
 from __future__ import annotations
 
@@ -17,6 +21,8 @@ _TOTAL_POINTS = re.compile(r"[:：]\s*(\D*)(\d+(?:[.,]\d+)*)")
 _THOUSANDS = re.compile(r"[.,](?=\d{3}(?!\d))")
 _BRIGHTSPACE = re.compile(r"(.*) Points Grade(?: ?<.*>)?|(.*)<.*MaxPoints:.*>", re.IGNORECASE)
 _MAX_POINTS = re.compile(r"MaxPoints: ?([\d.,]+)", re.IGNORECASE)
+
+_OF_BLACKBOARD = ("last access", "availability", "feedback to learner", "feedback to user")
 
 _FULL_NAME = ("name", "full name", "student", "student name", "vollständiger name")
 _FIRST_NAME = ("first name", "firstname", "first_name", "given name", "vorname")
@@ -42,7 +48,12 @@ def canvas_layout(columns: Sequence[Column]) -> Layout | None:
         if (maximum := number_in(column.cells[place])) is not None
     }
     titled = {c.place: found[1] for c in columns if (found := _CANVAS.fullmatch(c.header))}
-    if not (titled and maxima) and not (headed(columns, "section") and (titled or maxima)):
+    marks = (folded(column.cells[place]) for column in columns for place in above)
+    is_marked = any(mark == "points possible" or mark.startswith("(") for mark in marks)
+    has_sis = bool(headed(columns, "sis user id", "sis login id"))
+    has_headers = len(headed(columns, "student", "id", "section")) == 3
+    signs = (bool(titled), is_marked and bool(maxima), has_sis, has_headers)
+    if not (titled or maxima) or not (is_marked or has_sis) or sum(signs) < 2:
         return None
     assignments = [
         Assignment(column, titled.get(column.place, column.header), maxima.get(column.place))
@@ -60,7 +71,9 @@ def canvas_layout(columns: Sequence[Column]) -> Layout | None:
 def blackboard_layout(columns: Sequence[Column]) -> Layout | None:
     """Return the layout of Blackboard's Grade Center, or None if the table is none."""
     graded = [(c, found) for c in columns if (found := _BLACKBOARD.fullmatch(c.header))]
-    if not graded:
+    has_points = any(_TOTAL_POINTS.search(found[2] or "") for _, found in graded)
+    has_headers = headed(columns, "username") and headed(columns, *_OF_BLACKBOARD)
+    if not graded or not (has_points or has_headers):
         return None
     assignments, totals = [], []
     for column, found in graded:
@@ -93,7 +106,9 @@ def brightspace_layout(columns: Sequence[Column]) -> Layout | None:
             maximum = number_in(points[1]) if points else None
             assignments.append(Assignment(column, found[1] or found[2] or "", maximum))
     ends = [column for column in columns if set(column.values) == {"#"}]
-    if not assignments and not ends:
+    has_own = headed(columns, "orgdefinedid", "end-of-line indicator")
+    has_maximum = any(assignment.maximum is not None for assignment in assignments)
+    if sum(map(bool, (assignments, ends, has_own, has_maximum))) < 2:
         return None
     marked = [c for c in columns if c.mostly(lambda cell: cell.startswith("#") and cell != "#")]
     fields = columns[: assignments[0].column.place] if assignments else columns

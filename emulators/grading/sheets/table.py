@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import BinaryIO, Protocol
 
@@ -16,6 +16,7 @@ SHEET_BYTES = 16 * MB
 MOST_CELLS = 5_000_000
 FORMULA_SIGNS = ("=", "+", "-", "@")
 """What makes a spreadsheet take a text for a formula, at its beginning."""
+NO_VALUES = "it has formulas without stored values: open it in a spreadsheet program, and save it"
 
 Cells = Mapping[tuple[int, int], str | float]
 """New values by row and column, both counted from 0."""
@@ -27,12 +28,21 @@ _GROUPED = re.compile(r"\d{1,3}([.,'\s])\d{3}(\1\d{3})*(?!\1)[.,]\d+")
 class Table(Protocol):
     """The texts of a file's cells, and a way to change some of them.
 
-    `where` names it in messages. `encoding` has all characters that a cell can hold.
+    `where` names it in messages. `encoding` has all characters that a cell can hold. `endings` are
+    those that a file of its format may have, the usual one first.
     """
 
     rows: list[list[str]]
     where: str
     encoding: str
+    endings: Sequence[str]
+
+    @property
+    def lacks_values(self) -> bool:
+        """Whether it has a formula whose result is not stored."""
+
+    def obstacle(self, row: int, column: int) -> str:
+        """Return why a cell must stay as it is, or an empty text."""
 
     def changed(self, cells: Cells, decimal_sign: str) -> bytes:
         """Return the file with new values in some cells; the sign is empty if no cell shows it."""

@@ -6,6 +6,7 @@ A submission here says in its last line which cases pass, so that no process has
 import csv
 import importlib
 import io
+import os
 import re
 import shutil
 import zipfile
@@ -16,6 +17,8 @@ import pytest
 
 from emulators.grading.batch import isolated_process
 from emulators.grading.batch.record import Record
+from emulators.grading.downloads.file_names import portable
+from emulators.grading.gradebook.decisions import table_header
 from emulators.grading.suites import suite
 from tests.framework.commands import ROOT, command, refusal
 
@@ -342,9 +345,86 @@ def test_a_worksheet_with_only_the_columns_that_moodle_needs_is_filled(graded):
     assert "Participant 7,11,-\nParticipant 8,2,-" in Path("sheet-filled.csv").read_text()
 
 
-@pytest.mark.parametrize("target", [("--gradebook", "."), ("--gradebook", "a.html")])
-def test_a_target_that_cannot_be_is_refused_before_any_run(target, runs):
+SHEET = "Identifier,Grade,Maximum Grade\nParticipant 7,,11\n"
+OUTPUT = ("--fill", "sheet.csv", "--feedback", "back.zip")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "file",
+    [
+        "sheet-filled.csv",
+        "grades.html",
+        "back.zip",
+        "grades.results/Ida_7.html",
+        "grades.results/Ida_7.json",
+    ],
+)
+def test_whatever_was_edited_is_kept_once(file, graded):
+    Path("sheet.csv").write_text(SHEET)
+    assert "kept as" not in grade(*OUTPUT).out
+    edited = Path(file).read_bytes() + b" "
+    Path(file).write_bytes(edited)
+    copy = Path(file).with_stem(f"{Path(file).stem}-before1")
+    assert f"was edited: kept as {copy}" in grade(*OUTPUT, "--again", "7").out
+    assert ("kept as" in grade(*OUTPUT, "--again", "7").out, copy.read_bytes()) == (False, edited)
+
+
+def test_a_page_of_the_users_is_kept():
+    Path("grades.html").write_text("mine")
     hand_in({"anna.py": ALL})
+    assert "grades.html was there already: kept as grades-before1.html" in grade().out
+    assert Path("grades-before1.html").read_text() == "mine"
+
+
+def test_of_the_files_of_an_earlier_release_only_those_edited_since_are_kept(graded):
+    Path("grades.results/.written").rename("grades.results/.gradebooks")
+    for name, time in (("Ida_7", 0), ("Ida_8", 2**31 - 1)):
+        Path(f"grades.results/{name}.html").write_text(name)
+        os.utime(f"grades.results/{name}.html", (time, time))
+    grade()
+    assert [path.name for path in Path().rglob("*-before*")] == ["Ida_8-before1.html"]
+
+
+def test_a_gradebook_with_tabs_has_tabs():
+    hand_in({"anna.py": ALL})
+    grade("--gradebook", "grades.tsv")
+    assert Path("grades.tsv").read_text("utf-8-sig").startswith("submission\tpoints")
+
+
+def test_names_that_windows_forbids_are_shown_as_they_are_and_their_files_are_not():
+    names = ["NUL", "a:b", "a?b", "con", "con_", "jr."]
+    assert totals({f"{name}/exercise1.py": ALL for name in names}) == dict.fromkeys(names, "13")
+    files = [path.name for path in Path("grades.results").glob("*.html")]
+    assert (len(files), [*map(portable, files)]) == (len(names), files)
+    decide('[students.con]\nadd = -1\nreason = "late"')
+    assert (grade("--again", "con").status, rows()["con"]["total"]) == (0, "12")
+
+
+def test_the_proposed_decision_can_be_pasted_for_any_name():
+    hand_in({'Bo "B" O\'Ek\u200b\x7f [ø].rar': "x", "Cy.rar": "x"})
+    for status in (1, 0):
+        lines = grade().out.partition("the same command again:\n")[2]
+        with Path("grades.toml").open("a", encoding="utf-8") as file:
+            file.write(lines.replace('reason = ""', 'reason = "seen"'))
+        assert grade().status == status
+
+
+def test_a_header_has_only_what_the_terminal_can_show():
+    assert table_header("ø\\", "ascii") == r'[students."\U000000F8\\"]'
+
+
+@pytest.mark.parametrize(
+    "target",
+    [
+        *(("--gradebook", name) for name in (".", "a.html", "a.ods", "a.xls")),
+        *(("--fill", "sheet.csv", "--to", name) for name in ("a.xlsm", "a.pdf", "a.tsv")),
+        ("--feedback", "a.tar"),
+    ],
+)
+def test_a_target_that_cannot_be_is_refused_before_any_run(target, runs):
+    Path("sheet.csv").write_text(SHEET)
+    hand_in({moodle("Ida_7"): ALL})
     assert (grade(*target).status, runs) == (2, [])
 
 

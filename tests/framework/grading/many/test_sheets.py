@@ -2,6 +2,7 @@
 
 import csv
 import io
+import shlex
 
 import pytest
 from hypothesis import given, settings
@@ -9,7 +10,7 @@ from hypothesis import strategies as st
 
 from emulators.errors import UsageError
 from emulators.grading.grades import Grade, Status, Student, System
-from emulators.grading.sheets import read_sheet, read_workbook, write_workbook
+from emulators.grading.sheets import delimited, read_sheet, read_workbook, write_workbook
 
 ENGLISH = (
     "Identifier,Full name,Email address,Status,Group,Grade,Maximum Grade,Grade can be changed,"
@@ -226,6 +227,66 @@ def test_any_table_is_filled_if_its_columns_are_named(fill):
     sheet = "Class of May\n\nNr,Navn,Uge 1,Note\n1,Ida Holm\n"
     filled = fill(sheet, ida, grade_column="uge 1", comment_column="Note")
     assert filled.cells == {(3, 2): "9.5", (3, 3): "'=A1"}
+
+
+@pytest.mark.parametrize(
+    "sheet",
+    [
+        "Login,Name,Points,Year,A,B,Sum\nih17,Ida Holm,-,1,-,-,4\nbl18,Bo Lund,-,1,-,-,5",
+        "ID,Name,Points,Maximum grade,Note\nS17,Ida Holm,,2,Ill",
+        "Who,Name,Points,Year,Passed,A,B,Note\nstud17,Ida Holm,,1,yes,1.5.26 9:00,-,Ill",
+        "Who,Name,Points,Year,Passed,A,B,Sum\nStudent 17,Ida Holm,,1,yes,-,-,4",
+        "Who,Name,Points,Year,A,B,Note\nTeam 17,Ida Holm,,1,-,-,Ill",
+        "Name,ID,Points,Section,Lab (2)\nIda Holm,17,,A,",
+        "Name,ID,Points,Lab (2)\nMost,,2,2\nIda Holm,17,,",
+        "Name,Year,Points,Lab|2,A,B,C,D\nIda Holm,1,,,,,,",
+        "Name,Year,Points,Mark\nIda Holm,1,,#",
+        "Name,Year,Points,Lab Points Grade\nIda Holm,1,,",
+    ],
+    ids=lambda value: "",
+)
+def test_a_table_that_only_resembles_a_systems_is_changed_in_the_named_column(
+    fill, sheet, tmp_path
+):
+    ida = grade(System.FOLDERS, submission="Ida Holm", comment="Well")
+    cells = fill(sheet, ida, grade_column="Points").cells
+    assert [(column, cell) for (_, column), cell in cells.items()] == [(2, "9.5")]
+    assert read_sheet(tmp_path / "sheet.csv", "Points").layout.system is None
+
+
+def test_a_column_that_was_added_to_a_worksheet_is_not_taken_for_comments(fill):
+    with pytest.raises(UsageError, match='"Remarks", or none'):
+        fill(MOODLE.replace("Feedback comments", "Remarks"))
+
+
+@pytest.mark.parametrize(
+    ("group", "folder"),
+    [
+        ("R&D", "Ramp;D"),
+        ("R&amp;D", "Ramp;D"),
+        ("a > b", "a gt; b"),
+        ("The <b>Owls</b>", "The Owls"),
+    ],
+)
+def test_a_group_is_found_although_moodle_wrote_its_name_as_html(fill, group, folder):
+    assert fill(MOODLE.replace("Blue", group), moodle(folder, "12")).cells == {(2, 5): "9.5"}
+
+
+@pytest.mark.parametrize("empty", [",,,,,,,,,,\r\n", '"",""\n', "\n"])
+def test_empty_rows_count_as_no_cells_and_stay(empty, tmp_path, monkeypatch):
+    monkeypatch.setattr(delimited, "MOST_CELLS", 50)
+    path, text = tmp_path / "sheet.csv", ENGLISH + empty * 9_000 + PEOPLE + empty * 9_000
+    path.write_bytes(text.encode())
+    sheet = read_sheet(path)
+    sheet.filled([moodle("Bo OLund", "58")]).write(path)
+    assert path.read_bytes() == text.replace("7.00", "9.5").encode()
+    assert sheet.layout.rows[0].place == 9_001
+
+
+def test_the_headers_that_are_offered_can_be_pasted_into_a_shell(fill):
+    with pytest.raises(UsageError) as refusal:
+        fill('Name,"Lab ""A"" 1"\nIda,\n')
+    assert shlex.split(str(refusal.value))[-1] == 'Lab "A" 1'
 
 
 @pytest.mark.parametrize(
