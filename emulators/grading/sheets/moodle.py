@@ -10,6 +10,7 @@ Sites translate and rename the headers, but the order of the columns is fixed::
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Sequence
 from itertools import pairwise
 
@@ -71,12 +72,12 @@ def _is_worksheet(identifier: Column, columns: Sequence[Column], limits: Sequenc
 
     An instructor's table may well have logins with numbers, and columns of dashes or times.
     """
-    found = filter(None, map(_IDENTIFIER.fullmatch, identifier.values))
-    word, *others = {parts[1] for parts in found}
-    if others:
-        return False
     if headed(columns, *_GRADED_AT, *_CAN_BE_CHANGED):
         return True
+    found = filter(None, map(_IDENTIFIER.fullmatch, identifier.values))
+    ((word, count),) = Counter(parts[1] for parts in found).most_common(1)
+    if 2 * count <= len(identifier.values):
+        return False
     if folded(word) in _PARTICIPANT and headed(columns, *_LIMITS):
         return True
     if not limits or _OF_LOGIN.fullmatch(word) or limits[-1].place < identifier.place + 3:

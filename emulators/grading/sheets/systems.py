@@ -44,7 +44,7 @@ def canvas_layout(columns: Sequence[Column]) -> Layout | None:
     maxima = {
         column.place: maximum
         for place in above
-        for column in columns[user.place + 1 :]
+        for column in columns
         if (maximum := number_in(column.cells[place])) is not None
     }
     titled = {c.place: found[1] for c in columns if (found := _CANVAS.fullmatch(c.header))}
