@@ -119,9 +119,7 @@ class OnCluster:
         most, waiting = 1 if self._in_turn else None, _Queue(jobs, self._packed)
         for report in on_cluster(_do_on_cluster, waiting, self._address, _PURPOSE, most):
             job = waiting.begun.pop((report.point, report.seed))
-            sender = self._sender(job.config)
-            if sender.accepts(job.bundle, report.uses):
-                report.uses.extend(sender.uses)
+            if self._sender(job.config).accepts(job.bundle, report.uses):
                 yield report.opened()
             else:
                 waiting.again.append(job)
@@ -159,18 +157,21 @@ Workers = InThisProcess | OnThisMachine | OnCluster
 
 
 class _Crew:
-    """Worker processes: as many as there are threads that call `do` at one time."""
+    """Worker processes: as many as there are threads that call `do` at one time.
+
+    A process keeps to one bundle, since it remembers the modules that it has imported.
+    """
 
     def __init__(self) -> None:
         self._lock, self._is_closed = threading.Lock(), False
         self._busy: set[WorkerProcess] = set()
-        self._idle: list[WorkerProcess] = []
+        self._idle: dict[WorkerProcess, FileBundle] = {}
 
     def do(self, job: Job) -> _Report:
         """Return the report of a job. It has a second try if its process ends without a word."""
-        answer = self._try(job, self._idle)
+        answer = self._try(job, is_fresh=False)
         if isinstance(answer, str):
-            answer = self._try(job, [])
+            answer = self._try(job, is_fresh=True)
         if isinstance(answer, str):
             answer = Sample(failure=f"Failed: {answer}"), []
         return _Report(job.point, job.config.seed or 0, *answer)
@@ -182,12 +183,12 @@ class _Crew:
         for worker in workers:
             worker.close()
 
-    def _try(self, job: Job, idle: list[WorkerProcess]) -> tuple[_Outcome, list[Use]] | str:
+    def _try(self, job: Job, is_fresh: bool) -> tuple[_Outcome, list[Use]] | str:
         with self._lock:
             if self._is_closed:
                 return "the experiment is over"
             try:
-                worker = idle.pop() if idle else WorkerProcess(__name__)
+                worker = (None if is_fresh else self._take(job.bundle)) or WorkerProcess(__name__)
             except OSError as error:
                 return UsageError(f"no process can be started: {error.strerror}; try --jobs 1"), []
             self._busy.add(worker)
@@ -197,10 +198,21 @@ class _Crew:
         with self._lock:
             self._busy.remove(worker)
             if not isinstance(answer, str):
-                self._idle.append(worker)
+                self._idle[worker] = job.bundle
                 return answer
         worker.close()
         return answer
+
+    def _take(self, bundle: FileBundle) -> WorkerProcess | None:
+        """Return an idle process that has a bundle, and close those that have ended meanwhile."""
+        for worker, its_bundle in [*self._idle.items()]:
+            if worker.process.poll() is not None:
+                del self._idle[worker]
+                worker.close()
+            elif its_bundle == bundle:
+                del self._idle[worker]
+                return worker
+        return None
 
 
 _crew_on_cluster = _Crew()
@@ -259,10 +271,9 @@ class _Work:
 
     def _sample(self, job: Job) -> Sample:
         if job.bundle != self._places.bundle:
-            self._places, self._sampler = Places(), Sampler()
-            self._unpacked.close()
             self._places = self._unpacked.enter_context(job.bundle.unpacked())
-            self._used.forget()
+            if self._places.copies is not None:
+                self._used.forget()  # that it has compared and written them
         places = self._places
         places.prepare(job.config)
         sample = self._sampler.sample(places.config(job.config), job.measures)

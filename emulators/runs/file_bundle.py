@@ -1,23 +1,23 @@
 """File bundle: the files of a run that a worker on another machine needs, and their places there.
 
-A worker that has the same files in the same places runs them there; any other runs copies. It
-reports which files a job has used. If one of them differs from the sender's, the sender adds it to
-the bundle and the job is done again.
+A worker that has the same files in the same places runs them there. Any other runs copies of the
+program, among empty files with the names of the sender's others. It reports which files a job has
+used. If one of them differs from the sender's, the sender adds it and the job is done again.
 """
 
 from __future__ import annotations
 
 import contextlib
 import os
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cache
+from itertools import islice
 from pathlib import Path
 
 from emulators import input_limits
 from emulators.check.property_files import reference_in
 from emulators.course.catalog import current_course, using_course
-from emulators.course.imported_files import all_imports_of
 from emulators.course.used_files import Use, changed, fingerprint
 from emulators.errors import shown_path
 from emulators.files import temporary_folder
@@ -28,6 +28,9 @@ from emulators.start.version import __version__
 from emulators.stdlib.loader import Program, capture_output
 from emulators.usage_error import UsageError, warn
 
+_MOST_NAMES = 1000
+"""Of each folder: a program may lie in a home folder."""
+
 
 @dataclass(frozen=True)
 class FileBundle:
@@ -35,7 +38,8 @@ class FileBundle:
 
     `exercises` and `checks` say by such paths what a configuration names. The folder of a `course`
     is not sent: the other machine must have it in the same place. `directory` is the working
-    directory, unless the lecture makes its data there. `added` are paths that a worker has lacked.
+    directory, unless the lecture makes its data there. `names` are the paths around the program,
+    those of folders with a separator at the end. `added` are paths that a worker has lacked.
     """
 
     files: Mapping[Path, bytes] = field(default_factory=dict)
@@ -44,7 +48,7 @@ class FileBundle:
     course: str = ""
     version: str = __version__
     directory: Path | None = None
-    folders: frozenset[Path] = frozenset()
+    names: frozenset[str] = frozenset()
     added: frozenset[Path] = frozenset()
 
     @classmethod
@@ -55,15 +59,17 @@ class FileBundle:
             pass  # now the program has all its files
         checks = {text: found for text in config.checks if (found := reference_in(text))}
         paths = {path for path in program if own.parent in path.parents}
-        for path in (own, *(reference.path for reference in checks.values())):
-            paths |= {path, *_imported_from_its_folder(path)}
+        named = {own, *(reference.path for reference in checks.values())}
+        directory = None if _makes_data(config) else Path.cwd()
+        folders = filter(None, {directory, *(path.parent for path in named)})
         course = Path(current_course().folder).resolve()
         return cls(
-            {path: path.read_bytes() for path in paths},
+            {path: path.read_bytes() for path in paths | named},
             own if config.exercises.is_file() else own.parent,
             checks,
             "" if course == Path(ORIGINALS).resolve() else str(course),
-            directory=None if _makes_data(config) else Path.cwd(),
+            directory=directory,
+            names=frozenset(name for top in folders for name in islice(_names(top), _MOST_NAMES)),
         )
 
     @contextlib.contextmanager
@@ -89,31 +95,29 @@ class FileBundle:
             is_same = all(path.read_bytes() == content for path, content in self.files.items())
         except OSError:
             return False
-        return is_same and not self.added and (self.directory is None or self.directory.is_dir())
+        return is_same and not self.added and all(map(os.path.exists, self.names))
 
     def _write(self, places: Places) -> None:
-        parents = (path.parent for path in self.files)
-        for folder in filter(None, {*self.folders, *parents, self.directory}):
-            places.of(folder).mkdir(parents=True, exist_ok=True)
+        for name in self.names:
+            place = places.of(Path(name))
+            (place if name.endswith(os.sep) else place.parent).mkdir(parents=True, exist_ok=True)
+            place.touch()
         for path, content in self.files.items():
+            places.of(path).parent.mkdir(parents=True, exist_ok=True)
             places.of(path).write_bytes(content)
 
 
 class Sender:
-    """Keeps the `bundle` of a configuration, and adds the files that workers turn out to lack.
-
-    `uses` are the files with which it begins; a worker may have them in memory, and not open them.
-    """
+    """Keeps the `bundle` of a configuration, and adds the files that workers turn out to lack."""
 
     def __init__(self, config: RunConfig) -> None:
         self.bundle = bundle = FileBundle.packed(config)
         named = [exercise_file(config).resolve(), *(path for path, _ in bundle.checks.values())]
         self._roots = {Path.cwd(), Path(current_course().folder), *(path.parent for path in named)}
         self._fingerprint = cache(fingerprint)
-        self.uses = [(str(path), self._fingerprint(str(path))) for path in bundle.files]
         self._warn = cache(warn)
 
-    def accepts(self, sent: FileBundle, uses: Iterable[Use]) -> bool:
+    def accepts(self, sent: FileBundle, uses: Collection[Use]) -> bool:
         """Return whether a job with a bundle has had the files of this machine, as far as possible.
 
         If not, it must be done again with the present `bundle`. Raises `UsageError`.
@@ -121,7 +125,8 @@ class Sender:
         differing = [*map(Path, changed(uses, self._fingerprint))]
         lacking = {path for path in differing if not self._roots.isdisjoint([path, *path.parents])}
         if lacking - sent.added:
-            self._add(lacking - self.bundle.added)
+            listed = {Path(path) for path, _ in uses} & {path.parent for path in lacking}
+            self._add((lacking | listed) - self.bundle.added)  # a folder is mostly read as a whole
             return False
         for path in differing:
             is_template = path.suffix == ".py" and path.parent.name == "exercises"
@@ -143,7 +148,7 @@ class Sender:
         self.bundle = replace(
             bundle,
             files={**bundle.files, **contents},
-            folders=bundle.folders.union(filter(Path.is_dir, wanted)),
+            names=bundle.names.union(f"{path}{os.sep}" for path in wanted if path.is_dir()),
             added=bundle.added | paths,
         )
 
@@ -153,11 +158,15 @@ def _makes_data(config: RunConfig) -> bool:
     return config.lecture in course and course[config.lecture].prepare is not None
 
 
-def _imported_from_its_folder(file: Path) -> Iterator[Path]:
-    """Return what a file imports, even if only in a function: a failed import opens no file."""
-    with contextlib.suppress(UsageError):  # a syntax error is told by the run that meets it
-        for imported in all_imports_of(file.name, file, [file.parent]):
-            yield imported.file
+def _names(top: Path) -> Iterator[str]:
+    """Return the paths in a folder, the nearest first. A program may test whether they exist."""
+    for folder in (folders := [top]):
+        yield os.path.join(folder, "")
+        with contextlib.suppress(OSError):
+            for path in sorted(folder.iterdir()):
+                if not path.name.startswith((".", "__pycache__")):
+                    folders += [path] * path.is_dir()
+                    yield from [str(path)] * path.is_file()
 
 
 @dataclass(frozen=True)

@@ -37,6 +37,7 @@ describe("in the page", () => {
   const HTML = ["<script>document.title = 'ran'</script>", "a list<int> of <name>", "<div><style>p { color: red }</style></div>", "<kbd>a<name>b</kbd>"];
   const TEXT = [
     "[devices](../device.md), [nothing](nowhere.py), [the rules](01.md#take-home), [a script](javascript:document.title='ran')", ...HTML,
+    "So $V[i](e) < 2$ holds.[^1]", "[^1]: FIFO", "<img alt='from the root' src='/docs/a.png?raw=true'>",
     "<img alt='none' src='data:,' onerror=\"document.title = 'ran'\">",
     "```console\n$ python3 exercise_runner.py stress --lecture 1\n$ python3 exercise_runner.py grade --lecture 1\n$ python3 exercise_runner.py setup\n```",
   ].join("\n\n");
@@ -73,6 +74,11 @@ describe("in the page", () => {
     await page.waitForFunction(() => document.activeElement?.closest("dialog.page") && document.activeElement.textContent === "Take home");
     await page.click("dialog.page > button");
     assert.equal(new URL(page.url()).hash, "#lecture=1");
+  });
+
+  test("formulas and footnotes stay as they are written, and a picture's path may begin at the root", async () => {
+    assert.match(await page.innerText("#task-text"), /So \$V\[i\]\(e\) < 2\$ holds\.\[\^1\]\s+\[\^1\]: FIFO/);
+    assert.match((await page.getAttribute("img[alt='from the root']", "src"))!, /pictures\/docs\/a\.png/);
   });
 
   const openRules = async () => {

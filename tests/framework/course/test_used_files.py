@@ -103,12 +103,12 @@ def config_of(program):
 
 def test_a_worker_with_the_same_files_runs_them_in_their_place(program):
     bundle = FileBundle.packed(config_of(program))
-    assert program.with_name("parts") / "unit.py" in bundle.files
     with bundle.unpacked() as places:
         assert places.of(program) == program
     shutil.rmtree(program.parent)
     with bundle.unpacked() as places:
         assert places.of(program).read_text() == PROGRAM
+        assert places.of(program.with_name("parts") / "unit.py").exists()
 
 
 def test_a_file_that_a_worker_has_in_another_version_is_sent(program):
