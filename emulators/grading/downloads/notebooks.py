@@ -98,11 +98,17 @@ def program_of(cells: Sequence[str], template: Template) -> tuple[bytes, list[st
         parts = [*_texts(tree.body, lines, needed, perhaps)]
     except RecursionError:
         raise Unreadable("has a statement that is nested too deeply") from None
-    idle = (ast.Pass, ast.Import, ast.ImportFrom)
     left = (part for part in tree.body if part not in needed and part not in perhaps)
-    firsts = [lines[part.lineno - 1] for part in left if not isinstance(part, idle)]
+    firsts = [lines[part.lineno - 1] for part in left if not _is_idle(part)]
     firsts += [cell.strip().partition("\n")[0] for cell in broken]
     return "\n\n".join(parts).encode() + b"\n", firsts
+
+
+def _is_idle(statement: ast.stmt) -> bool:
+    """Return whether nobody would miss a statement, such as a docstring or an unused import."""
+    if isinstance(statement, ast.Expr):
+        return isinstance(statement.value, (ast.Constant, ast.Name))
+    return isinstance(statement, (ast.Pass, ast.Import, ast.ImportFrom))
 
 
 def _python(cell: str) -> str:

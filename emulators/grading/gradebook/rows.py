@@ -61,7 +61,8 @@ def note(record: Record) -> str:
     """Return remarks about a submission for the instructor, such as why it could not run."""
     status = _status(record)
     if status in (Status.NOT_GRADED, Status.NEEDS_A_LOOK):
-        return f"{status}: {record.trouble or record.problem}"
+        problem = OwnProject(record.lecture, record.file).text(record.problem)
+        return f"{status}: {record.trouble or problem}"
     cause = record.problem or _cause(record)
     tried = [f"not allowed: {offence}" for offence in record.offences[:5] if offence not in cause]
     return "; ".join(filter(None, [cause, record.remark, _template(record), *tried]))
