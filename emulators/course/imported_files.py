@@ -49,17 +49,17 @@ def imports_of(name: str, source: bytes, file: Path, homes: Sequence[Path]) -> I
 
 
 def all_imports_of(name: str, file: Path, homes: Sequence[Path]) -> Iterator[Import]:
-    """Return the files in some folders that a file imports, directly or not, each once.
+    """Return what a file imports from the folders of a course, directly or through other files.
 
-    Those of the framework and of declarations are left out. Raises `UsageError` and `OSError`.
+    The framework and declarations are not looked into. Raises `UsageError` and `OSError`.
     """
     files = {name: file}
     for importer in (names := [name]):
         for imported in imports_of(importer, files[importer].read_bytes(), files[importer], homes):
+            yield imported
             if imported.name not in files and not imported.name.startswith(_GIVEN):
                 files[imported.name] = imported.file
                 names.append(imported.name)
-                yield imported
 
 
 @lru_cache(maxsize=512)

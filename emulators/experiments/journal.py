@@ -7,14 +7,14 @@ removed when the experiment is complete. Where it cannot be written, the experim
 from __future__ import annotations
 
 import contextlib
-import os
+import pickle
 import sys
 from collections.abc import Iterator
 from hashlib import sha256
 
 import msgspec
 
-from emulators.course.used_files import Use, changed, fingerprint
+from emulators.course.used_files import Use, changed
 from emulators.experiments.plan import Plan
 from emulators.experiments.workers import Done
 from emulators.runs.config import exercise_file
@@ -28,11 +28,8 @@ class Journal:
         question = repr([[point.words for point in plan.points], plan.seeds, plan.measures])
         folder = exercise_file(plan.points[0].config).parent / "__pycache__"
         self._path = folder / f"sweep-{_digest(question)}.jsonl"
-        words = sorted({word for point in plan.points for word in point.words})
-        named = [
-            (os.path.abspath(word), fingerprint(word)) for word in words if os.path.isfile(word)
-        ]
-        self._heading = _digest(repr([__version__, sys.version, named])).encode()
+        configs = pickle.dumps([point.config for point in plan.points])  # with their scenarios
+        self._heading = _digest(repr([__version__, sys.version, sha256(configs).digest()])).encode()
         self._uses: set[Use] = set()
         self.is_kept = self._has_runs = False
 

@@ -311,8 +311,10 @@ def check_imports(lecture: int) -> None:
     """Raise `UsageError` if a suite imports a solution, which a submission could then use."""
     course = current_course()
     path, homes = course.suite(lecture), [Path(home) for home in course.homes]
+    beside = [file for known in course.usable() for file in course.solutions_beside(known.number)]
     for imported in all_imports_of(f"tests/lectures/{path.name}", path, homes):
-        if imported.name.startswith(SOLUTIONS) and not imported.in_passing:
+        is_beside = any(map(imported.file.is_relative_to, beside))
+        if (imported.name.startswith(SOLUTIONS) or is_beside) and not imported.in_passing:
             where = shown_path(str(path))
             raise UsageError(f"your suite, {where}, imports {imported.name}: {NO_SOLUTIONS}")
 

@@ -48,7 +48,10 @@ def without_hidden_cases(file: Path) -> bytes:
     texts = _texts(source, tree.body, _kept(list(_parts(tree.body)), names, file))
     hidden = HiddenCases.among(cases_in(suite))
     notice = _NOTICE.format(name=HIDDEN_CASES, values=hidden._asdict(), words=str(hidden))
-    text = f"{''.join(texts).strip()}\n\n\n{notice}".lstrip()
+    text = f"{''.join(texts).strip()}\n" + f"\n\n{notice}" * bool(
+        hidden.cases
+    )  # or all are skipped
+    text = text.lstrip()
     _check(text, file, [case.name for case in cases_in(suite) if not case.hidden])
     return text.encode()
 

@@ -121,10 +121,19 @@ def main() -> int:
 
 
 def _within_the_course(used: UsedFiles) -> dict[str, str]:
-    """Return the files that were used, by paths that stay right when the course is moved."""
-    course = os.path.join(current_course().folder, "")
-    uses = ((path.removeprefix(course).replace(os.sep, "/"), then) for path, then in used.uses())
-    return {path: then for path, then in uses if path.isprintable()}
+    """Return the files that were used, by paths that stay right when the course is moved.
+
+    The templates are left out: the key of every result has them.
+    """
+    course = current_course()
+    inside = os.path.join(course.folder, "")
+    templates = [os.path.join(home, "exercises") for home in course.homes]
+    return {
+        path.removeprefix(inside).replace(os.sep, "/"): then
+        for path, then in used.uses()
+        if path.isprintable()
+        and (os.path.dirname(path) if path.endswith(".py") else path) not in templates
+    }
 
 
 def _private_output() -> Any:

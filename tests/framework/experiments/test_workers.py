@@ -5,6 +5,10 @@ import os
 
 import pytest
 
+from emulators.cli import sweep_options
+from emulators.cli.sweep_plan import plan_from
+from emulators.experiments.journal import Journal
+from emulators.experiments.sampler import Sample
 from emulators.start import bootstrap
 from tests.framework.commands import ROOT, command, process
 from tests.framework.handout.courses import append
@@ -111,6 +115,21 @@ def test_an_edited_file_of_the_program_is_measured_anew(name, interrupted, tmp_p
 def test_again_measures_anew(interrupted):
     interrupted("SIGTERM")
     assert interrupted("", "--again")[1] == 8
+
+
+def test_a_journal_ends_with_a_change_of_a_file_that_its_scenario_names(program, tmp_path):
+    (tmp_path / "net.toml").write_text('[topology]\nfile = "edges.txt"\n')
+    words = [*map(str, program("Copies")), "--network", str(tmp_path / "net.toml")]
+
+    def resumed(edges):
+        (tmp_path / "edges.txt").write_text(edges)
+        options = sweep_options.parser().read([*words, "--devices", "3"])
+        journal = Journal(plan_from(options, sweep_options.take_choices(options), True))
+        finished = journal.begin(anew=False)
+        journal.add((0, 1, Sample(uses=[(str(tmp_path / "none"), "")])))
+        return len(finished)
+
+    assert [*map(resumed, ("0 1\n1 2\n", "0 1\n1 2\n", "0 1\n0 2\n"))] == [0, 1, 0]
 
 
 @pytest.mark.slow
