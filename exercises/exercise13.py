@@ -33,7 +33,7 @@ Sources
 Messages
     Transfer        money on its way
     SnapshotToken   the token of a snapshot
-    Command, Reply  between master, observer and nodes (given, emulators/course/bank_nodes.py)
+    Command, Reply  between master, observer and nodes (given, lectures/lecture13_bank/nodes.py)
 
 The devices: the nodes first, then the observer, which begins and collects snapshots, and last the
 master. Without a script the nodes send money as they like, and SNAPSHOTS snapshots are taken
@@ -45,11 +45,11 @@ Given: everything but the rules. To do: `begin_snapshot`, `receive_token`, and t
     python3 exercise_runner.py --lecture 13 --algorithm Bank --type async --devices 5
 """
 
-from emulators.course.bank_nodes import Command, Node, Observer, Record, Reply
-from emulators.course.bank_script_runner import Master
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.todo import todo
+from lectures.lecture13_bank.nodes import Command, Node, Observer, Record, Reply
+from lectures.lecture13_bank.script_runner import Master
 
 __all__ = ["Bank", "BankNode", "Command", "Record", "Reply", "SnapshotToken", "Transfer"]
 

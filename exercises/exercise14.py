@@ -42,6 +42,9 @@ Given: the states, the programs, `execute` and the waiting in it, the end. To do
     python3 exercise_runner.py --lecture 14 --algorithm BoundedBuffer --type async --devices 3
 """
 
+# pyright: reportOptionalMemberAccess=false
+# mypy: disable-error-code="union-attr"
+
 # ruff: noqa: UP045
 import random
 import struct

@@ -43,11 +43,11 @@ Run it
 import random
 from typing import Any, ClassVar
 
-from emulators.course.replication_game_score import Score
 from emulators.Medium import Medium
 from emulators.operations import invoke, respond
 from emulators.todo import todo
 from exercises.server import Server, ServerMessage, endpoint, every, wait_all, wait_any  # noqa: F401
+from lectures.lecture15_game.score import Score
 
 # Keep these names: the grader reads level, ROUTING and NUMBER_OF_CLIENTS, or sets them.
 level = 1

@@ -41,6 +41,9 @@ Run it (the applications never stop, so a run ends at its limit):
     python3 exercise_runner.py --lecture 5 --algorithm TOSEQMulticast --type async --devices 4
 """
 
+# pyright: reportIncompatibleMethodOverride=false
+# mypy: disable-error-code="var-annotated"
+
 import random
 import threading
 import time

@@ -10,6 +10,7 @@ from emulators.cli.option_types import natural_number, path
 from emulators.cli.parser import Parser, confirm, simple_parser, warn_of_ignored
 from emulators.cli.suggestions import first_runs
 from emulators.course.catalog import LECTURES
+from emulators.course.editor_settings import editor_settings
 from emulators.course.given_files import RECORD, Given, digest, encode
 from emulators.course.update.plan import Plan
 from emulators.course.update.sources import Source, installed_package
@@ -53,6 +54,9 @@ def _copy(options: argparse.Namespace, folder: StudentFolder) -> None:
         for name in missing:
             (folder.path / name).parent.mkdir(parents=True, exist_ok=True)
             write_whole(folder.path / name, source.contents[name])
+        for name, content in editor_settings(folder.path).items():
+            if not (folder.has(name) or folder.has_framework):
+                write_whole(folder.path / name, content)
     except OSError as error:
         where = error.filename or folder.path
         raise UsageError(f"new: cannot write {where}: {error.strerror}") from None

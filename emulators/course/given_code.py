@@ -11,6 +11,8 @@ from types import CodeType
 
 from emulators.course.catalog import current_course
 
+_HINTS = ("annotation", "returns")
+
 
 class GivenCode:
     """Tells given code from a student's own, in the runs of a lecture.
@@ -25,7 +27,8 @@ class GivenCode:
     def is_given(self, code: CodeType) -> bool:
         """Return whether code is, or lies in, a function that is as in a template.
 
-        Comments and docstrings make no difference. Where the template is not known, nothing is.
+        Comments, docstrings and type hints make no difference. Where the template is not known,
+        nothing is.
         """
         file = code.co_filename
         if file not in self._lines:
@@ -78,5 +81,5 @@ def _words(node: object) -> Iterator[str]:
     elif not (isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)):
         yield type(node).__name__
         for name, value in sorted(ast.iter_fields(node)):
-            if value and (words := [*_words(value)]):
+            if value and name not in _HINTS and (words := [*_words(value)]):
                 yield from (f"{name}(", *words, ")")

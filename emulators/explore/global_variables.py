@@ -23,6 +23,7 @@ from typing import Any
 from emulators.explore.device_fingerprint import Fingerprint, fingerprint, is_of_logging
 from emulators.explore.suspended_frame import NotComparable
 from emulators.explore.transition import CannotTell
+from emulators.generated_messages import complete_message_classes
 from emulators.trace.copies import IMMUTABLE
 
 
@@ -52,6 +53,7 @@ class SharedVariables:
 
     def __init__(self, modules: Iterable[ModuleType]) -> None:
         modules = list(modules)
+        complete_message_classes()  # as their first messages would
         self._holders: list[Any] = [*modules, *_classes(modules)]
         for holder in self._holders:
             if isinstance(holder, type):  # as the first copy of an object would

@@ -339,13 +339,13 @@ def set_attributes(value: Any, fields: Any) -> None:
         _refuse("the fields are missing")
     own, named = getattr(value, "__dict__", None), slots(type(value))
     for name, item in fields.items():
-        _check_name(name)
-        if name in named:
+        if name in named:  # pydantic's have special names
             object.__setattr__(value, name, item)
         elif own is not None:
+            _check_name(name)
             own[name] = item
         else:
-            _refuse(f"a {type(value).__name__} has no {name[:80]!r}")
+            _refuse(f"a {type(value).__name__} has no {name!r:.80}")
 
 
 MOST_BYTES = 16 << 20

@@ -25,11 +25,11 @@ from emulators.Medium import CallMedium, Medium
 from emulators.MessageStub import MessageStub
 from emulators.network.scenario import Network
 from emulators.network.topology import Graph
-from emulators.processes.codec import MOST_BYTES, ClassRegistry, Codec, attributes_of
+from emulators.processes.codec import MOST_BYTES, ClassRegistry, Codec
 from emulators.simulation.event_timing import EventTiming
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
-from emulators.trace.copies import all_immutable, copy_fields, has_slots
+from emulators.trace.copies import all_immutable, copy_fields, has_slots, message_fields
 from emulators.trace.events import RawEnvelope
 
 
@@ -222,7 +222,7 @@ class ProcessTiming(EventTiming):
     def pack(self, index: int, message: MessageStub) -> dict[str, Any]:
         """Convert a message of a device to bytes; return its fields for the observers."""
         cls = type(message)
-        fields = attributes_of(message) if has_slots(cls) else message.__dict__.copy()
+        fields = message_fields(message)
         if not all_immutable(map(type, fields.values())):
             copy_fields(fields)  # what its receiver cannot copy, its sender is told
         self.data = self.codecs[index].encode(cls, fields)

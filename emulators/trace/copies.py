@@ -13,6 +13,7 @@ from functools import lru_cache
 from typing import Any
 
 from emulators.errors import StudentError, describe
+from emulators.generated_messages import fields_of_model, is_model, restore_model
 from emulators.legacy_syntax import CallableFlag, CallableInt, CallableList
 from emulators.MessageStub import MessageStub
 from emulators.slots import slots
@@ -105,7 +106,18 @@ def copy_message_fields(message: MessageStub) -> dict[str, Any]:
 
     Raises `StudentError` that names the attribute which cannot be copied.
     """
-    return copy_fields({**_slots(message), **getattr(message, "__dict__", {})})
+    return copy_fields(message_fields(message))
+
+
+def message_fields(message: MessageStub) -> dict[str, Any]:
+    """Return the attributes of a message, slots included, in a new dictionary."""
+    cls = type(message)
+    if not has_slots(cls):
+        return message.__dict__.copy()
+    if is_model(cls):
+        return fields_of_model(message)
+    held = {name: getattr(message, name) for name in slots(cls) if hasattr(message, name)}
+    return {**held, **message.__dict__}
 
 
 def copy_fields(fields: dict[str, Any]) -> dict[str, Any]:
@@ -158,18 +170,14 @@ def has_slots(cls: Any) -> bool:
     return hasattr(cls, "__slots__") or cls.__setattr__ is not object.__setattr__
 
 
-def _slots(message: object) -> dict[str, Any]:
-    if not has_slots(type(message)):
-        return {}
-    names = [name for name in slots(type(message)) if hasattr(message, name)]
-    return {name: getattr(message, name) for name in names}
-
-
 def restore(message: MessageStub, fields: dict[str, Any]) -> None:
     """Give a new message its attributes."""
     own = getattr(message, "__dict__", None)
     if own is not None and not has_slots(type(message)):
         own.update(fields)
+        return
+    if is_model(type(message)):
+        restore_model(message, fields)
         return
     in_slots = slots(type(message))
     for name, value in fields.items():

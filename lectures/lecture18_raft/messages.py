@@ -6,21 +6,9 @@ To give a message more fields, extend its class. A message that means something 
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from emulators.MessageStub import MessageStub
-
-if TYPE_CHECKING:  # a type checker cannot see that sender and destination come before the fields
-
-    @dataclass
-    class Message(MessageStub):
-        """The first two arguments of every message."""
-
-        _source: int
-        _destination: int
-
-else:
-    Message = MessageStub
 
 
 class Entry(NamedTuple):
@@ -55,7 +43,7 @@ def _text(name: str, message: MessageStub, content: object) -> str:
 
 
 @dataclass
-class RequestVote(Message):
+class RequestVote(MessageStub):
     """From a candidate: vote for me in this term; this is where my log ends."""
 
     term: int
@@ -67,7 +55,7 @@ class RequestVote(Message):
 
 
 @dataclass
-class Vote(Message):
+class Vote(MessageStub):
     """The answer to `RequestVote`."""
 
     term: int
@@ -78,7 +66,7 @@ class Vote(Message):
 
 
 @dataclass
-class AppendEntries(Message):
+class AppendEntries(MessageStub):
     """From a leader: these entries follow the one at `prev_log_index`. Without any: a heartbeat."""
 
     term: int
@@ -96,7 +84,7 @@ class AppendEntries(Message):
 
 
 @dataclass
-class AppendReply(Message):
+class AppendReply(MessageStub):
     """The answer to `AppendEntries`. With `success`: my log equals yours up to `match_index`."""
 
     term: int
@@ -110,7 +98,7 @@ class AppendReply(Message):
 
 
 @dataclass
-class InstallSnapshot(Message):
+class InstallSnapshot(MessageStub):
     """Bonus, from a leader: this `state` stands for my entries up to `last_index`."""
 
     term: int
@@ -126,7 +114,7 @@ class InstallSnapshot(Message):
 
 
 @dataclass
-class Submit(Message):
+class Submit(MessageStub):
     """From a proposer: put this command into the log, if you lead."""
 
     command: Any
@@ -136,7 +124,7 @@ class Submit(Message):
 
 
 @dataclass
-class Request(Message):
+class Request(MessageStub):
     """From a client: do this operation, and tell me the result."""
 
     operation: Operation
@@ -146,7 +134,7 @@ class Request(Message):
 
 
 @dataclass
-class Reply(Message):
+class Reply(MessageStub):
     """To a proposer or a client. Without `ok`: ask another server."""
 
     ok: bool

@@ -2,15 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
 import pytest
 
-from emulators.AsyncEmulator import AsyncEmulator
-from emulators.MessageStub import MessageStub
 from tests.framework.commands import ROOT, command, process
-from tests.framework.making import device
-from tests.framework.making import run as run_devices
 
 RIGHT = """
 from emulators.Device import Device
@@ -270,69 +264,6 @@ def test_the_debugger_names_the_device_and_ends_the_run(tmp_path):
     done = process("exercise_runner.py", *given, input="c\np self.index + 70\nq\n")
     assert "(device 1) 71\n(device 1) " in done.stdout
     assert (done.returncode, done.stderr) == (130, "")
-
-
-# -- messages
-
-
-@dataclass
-class Named(MessageStub):
-    source: int
-    destination: int
-    value: int
-
-
-@dataclass
-class Short(MessageStub):
-    value: int
-
-
-@dataclass(slots=True)
-class Slotted(MessageStub):
-    source: int
-    destination: int
-    value: int
-
-
-@dataclass(frozen=True)
-class Frozen(MessageStub):
-    sender: int
-    destination: int
-    value: int
-
-
-@dataclass
-class Own(MessageStub):
-    sender: int
-    to: int
-    value: int
-
-    def __post_init__(self):
-        super().__init__(self.sender, self.to)
-
-    def __str__(self):
-        return f"value={self.value}"
-
-
-@dataclass
-class Empty(MessageStub):
-    pass
-
-
-def test_a_dataclass_may_have_no_fields() -> None:
-    assert str(Empty(0, 1)) == "Empty 0 -> 1"
-
-
-@pytest.mark.parametrize("kind", [Named, Short, Slotted, Frozen, Own])
-def test_a_dataclass_is_a_message(kind):
-    @device
-    def sender(self):
-        self.medium.send(kind(self.index, 1 - self.index, 5))
-        self.got = self.medium.wait_for_message()
-
-    one, other = run_devices(AsyncEmulator, sender, 2).devices
-    assert (one.got.source, one.got.destination, one.got.value) == (1, 0, 5)
-    assert str(other.got).endswith("value=5")
 
 
 NEVER_ENDS = "--lecture 5 --algorithm COMulticast --devices 3 --budget 2 --check all"

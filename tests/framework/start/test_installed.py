@@ -17,7 +17,9 @@ import pytest
 
 from emulators.grading.mutants import mutants
 from tests.framework.handout.courses import files_in, hand_out, own_course
+from tests.framework.type_checkers import CHECKERS, errors
 from tests.running import SOLUTIONS
+from tests.untouched import changed
 
 ROOT = Path(__file__).resolve().parents[3]
 pytestmark = pytest.mark.slow
@@ -102,6 +104,14 @@ def test_a_class_is_graded_without_exercises_and_a_failed_case_names_a_command_t
     report = student.run("exercise-runner", *typed.split(), status=1)
     _, *typed = re.search(r"exercise-runner --replay .*", report)[0].split()
     assert "Results" in student.run("exercise-runner", *typed, status=1)
+
+
+@pytest.mark.parametrize("checker", CHECKERS)
+def test_a_type_checker_finds_the_given_code_from_a_folder_from_new(student, checker):
+    python = shutil.which("python", path=student.bin)
+    files = (student.folder / "exercises").glob("*.py")
+    alone = [file.name for file in files if b"from lectures." not in file.read_bytes()]
+    assert errors(checker, student.folder, [*alone, *changed()], python) == []
 
 
 def test_the_package_has_no_answers_but_the_finished_bank(student):
