@@ -25,6 +25,8 @@ DOCUMENTS = (
     "docs/stepping.md",
     "docs/stress.md",
 )
+WITH_FRAGMENTS = ("docs/device.md",)
+"""Documents in which only an example that shows its output is complete."""
 EXAMPLE = re.compile(
     r"^```python\n(?P<code>.*?)^```\n(?:\n*```text\n(?P<shown>.*?)^```$)?", re.MULTILINE | re.DOTALL
 )
@@ -42,11 +44,12 @@ class Example(NamedTuple):
 
 def examples():
     found = []
-    for document in DOCUMENTS:
+    for document in (*DOCUMENTS, *WITH_FRAGMENTS):
         text = (PROJECT / document).read_text(encoding="utf-8")
         for match in EXAMPLE.finditer(text):
             line = text.count("\n", 0, match.start()) + 1
-            found.append(Example(document, line, match["code"], match["shown"]))
+            if match["shown"] or document in DOCUMENTS:
+                found.append(Example(document, line, match["code"], match["shown"]))
     return found
 
 

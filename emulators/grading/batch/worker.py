@@ -28,7 +28,6 @@ from emulators.course.declaration import Lecture
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.property_registry import properties_of
 from emulators.course.used_files import UsedFiles
-from emulators.generated_messages import complete_message_classes
 from emulators.grading.batch import tamper_detection as integrity
 from emulators.grading.batch.sandbox import Confinement, Limits, close
 from emulators.grading.error_verdicts import verdict_of_error
@@ -37,6 +36,7 @@ from emulators.grading.reports.text_and_json import as_case
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, suite
 from emulators.grading.verdict import Outcome, Verdict
+from emulators.MessageStub import complete_message_classes
 from emulators.simulation import watchdog
 from emulators.start.course_folders import declaration_folders
 from emulators.stdlib.given_programs import give_stand_ins
