@@ -76,7 +76,7 @@ def test_an_example_runs_and_prints_what_is_shown(example, tmp_path, monkeypatch
 
 
 def test_every_document_has_examples():
-    assert {example.document for example in examples()} == set(DOCUMENTS)
+    assert {example.document for example in examples()} == {*DOCUMENTS, *WITH_FRAGMENTS}
 
 
 # -- what docs/running.md shows of changed programs
