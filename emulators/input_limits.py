@@ -74,18 +74,26 @@ def at_most(number: int, most: int, what: str) -> None:
 def check_memory(devices: int) -> None:
     """Raise `UsageError` for more devices than fit into the memory that this process can get."""
     needed = devices * _BYTES_OF_DEVICE
-    if needed < 500 * MB or sys.platform in ("win32", "emscripten"):
-        return
-    import resource
-
-    cap, _ = resource.getrlimit(resource.RLIMIT_AS)
-    built_in = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
-    there = built_in if cap == resource.RLIM_INFINITY else min(cap, built_in)
-    if needed > there:
+    if needed >= 500 * MB and sys.platform != "emscripten" and needed > (there := _most_memory()):
         raise UsageError(
             f"{devices:,} devices need at least {needed // MB:,} MB of memory; "
             f"here are {there // MB:,}"
         )
+
+
+def _most_memory() -> int:
+    """Return the bytes that this process can get. A plain run asks, so psutil is not at hand."""
+    if sys.platform == "win32":
+        import ctypes
+
+        status = (ctypes.c_uint64 * 8)(64)  # MEMORYSTATUSEX, which begins with its size
+        ctypes.windll.kernel32.GlobalMemoryStatusEx(status)
+        return status[1]
+    import resource
+
+    cap, _ = resource.getrlimit(resource.RLIMIT_AS)
+    built_in = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
+    return built_in if cap == resource.RLIM_INFINITY else min(cap, built_in)
 
 
 def too_large(path: Path, what: str, most: int) -> UsageError:

@@ -65,3 +65,17 @@ jobs:
           exercise-runner new course
           cd course
           exercise-runner --lecture 0 --algorithm PingPong --type async --devices 3
+
+  same-as-linux:
+    name: The same recording and grades under Wine
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+      - uses: mamba-org/setup-micromamba@v2
+      - name: Install Wine and a display
+        run: |
+          sudo apt-get update -qq
+          sudo apt-get install -y --no-install-recommends wine wine64 xvfb xauth fonts-dejavu-core
+      - run: python3 .ci/wine.py install
+      - run: xvfb-run --auto-servernum python3 .ci/windows.py

@@ -28,7 +28,8 @@ def main(arguments: list[str]) -> int:
             from emulators.start.bootstrap import ensure
 
             ensure("window")
-            os.environ["QT_QPA_PLATFORM"] = "offscreen"  # a picture needs no display
+            if os.name != "nt":  # where Qt would have no fonts
+                os.environ["QT_QPA_PLATFORM"] = "offscreen"  # a picture needs no display
             from emulators.window.app import write_png
 
             warnings = [write_png(svg(data), options.to), left_out(data, options.to)]

@@ -17,7 +17,11 @@ from types import ModuleType
 
 from emulators.start.file_locations import IN_BROWSER
 
-if sys.platform not in ("win32", "emscripten"):
+if sys.platform == "win32":
+    import ctypes
+
+    _read_counters = ctypes.WinDLL("kernel32").K32GetProcessMemoryInfo
+elif sys.platform != "emscripten":
     import resource
 
 MOST_GROWTH = 300_000_000
@@ -78,7 +82,11 @@ def _resident(file: FileIO) -> int:
 
 def peak_memory() -> int:
     """Return the most bytes that this process has had so far, or 0 where that is not known."""
-    if sys.platform in ("win32", "emscripten"):
+    if sys.platform == "emscripten":
         return 0
+    if sys.platform == "win32":
+        counters = (ctypes.c_size_t * 10)()  # PROCESS_MEMORY_COUNTERS: 8 bytes, then the peak
+        _read_counters(ctypes.c_void_p(-1), counters, ctypes.sizeof(counters))
+        return int(counters[8 // ctypes.sizeof(ctypes.c_size_t)])
     peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
     return peak if sys.platform == "darwin" else 1024 * peak

@@ -2,7 +2,6 @@
 
 import csv
 import json
-import shlex
 import shutil
 import subprocess
 import sys
@@ -10,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.framework.commands import ROOT, command, process, refusal
+from tests.framework.commands import ROOT, command, process, refusal, words_of
 from tests.framework.page.told_runs import story_in
 
 COURSE = Path(__file__).with_name("own_course")
@@ -138,7 +137,7 @@ def test_the_command_below_a_search_shows_the_violation(tmp_path):
     (tmp_path / "exercise42.py").write_text(WRONG)
     asked = ("--exercises", tmp_path, "--check", "all", "--record", tmp_path / "run.jsonl")
     typed = in_course("explore", *LARGEST, *asked).out.split("See it again:\n")[1].splitlines()[0]
-    assert "largest_known is violated" in command(*shlex.split(typed)[2:]).out
+    assert "largest_known is violated" in command(*words_of(typed)[2:]).out
 
 
 def test_no_loss_overrules_the_loss_of_a_lecture_also_in_a_replay(course):
@@ -192,7 +191,7 @@ def test_the_command_below_a_failed_case_plays_the_run(tmp_path, monkeypatch):
     (tmp_path / "mine.py").write_text(WRONG)
     report = json.loads(in_course("grade", "--lecture", 42, "--file", "mine.py", "--json").out)
     assert report["points"] == 0
-    replayed = command(*shlex.split(report["cases"][0]["evidence"]["replay"])[2:])
+    replayed = command(*words_of(report["cases"][0]["evidence"]["replay"])[2:])
     assert "largest_known is violated" in replayed.out
 
 

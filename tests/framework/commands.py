@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import io
 import os
+import shlex
 import subprocess
 import sys
 from collections.abc import Sequence
@@ -16,6 +17,8 @@ from emulators.cli.main import main
 
 ROOT = Path(__file__).resolve().parents[2]
 FAILURES = Path(__file__).resolve().parent / "data" / "failures"
+PYTHON = "python" if os.name == "nt" else "python3"
+"""How printed commands begin."""
 PING = ("--lecture", "0", "--algorithm", "PingPong", "--seed", "1")
 COMMANDS = (
     *(
@@ -57,6 +60,11 @@ def command(*arguments: object) -> Answer:
         except SystemExit as left:  # after --help
             status = int(left.code or 0)
     return Answer(status, out.getvalue(), err.getvalue())
+
+
+def words_of(line: str) -> list[str]:
+    """Split a command that the framework has printed, as the shell of this system would."""
+    return shlex.split(line.replace("\\", "\\\\") if os.name == "nt" else line)
 
 
 def refusal(*arguments: object) -> str:

@@ -9,7 +9,6 @@ from graphlib import TopologicalSorter
 from importlib import import_module
 from pathlib import Path
 
-import grimp
 import pytest
 
 from emulators.course.catalog import LECTURES
@@ -67,6 +66,7 @@ def test_emulators_are_typed_strictly():
 
 
 def test_imports_go_down_only():
+    import_module("grimp")  # which import-linter needs, and a system may lack
     code = "from importlinter.cli import lint_imports_command as lint; lint(['--no-cache'])"
     lint = subprocess.run([sys.executable, "-c", code], cwd=ROOT, capture_output=True, text=True)
     assert lint.returncode == 0, lint.stdout + lint.stderr
@@ -136,6 +136,8 @@ def test_the_engine_names_no_lecture():
 
 
 def test_no_modules_import_each_other_in_a_circle():
+    import grimp
+
     graph = grimp.build_graph("emulators", exclude_type_checking_imports=True, cache_dir=None)
     imports = {one: graph.find_modules_directly_imported_by(one) for one in graph.modules}
     assert set(TopologicalSorter(imports).static_order()) == graph.modules

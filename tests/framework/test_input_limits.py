@@ -4,10 +4,12 @@ import json
 import re
 import sys
 
+import psutil
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from emulators import input_limits
 from tests.framework.commands import PING, ROOT, command, process, refusal, write_exercise
 
 HOSTS = (*PING, "--type", "zeromq", "--index", 0, "--hosts")
@@ -22,7 +24,7 @@ READERS = {
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(sys.platform != "linux", reason="needs a sparse file and a cap on memory")
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux lets a process cap its memory")
 @pytest.mark.parametrize("what", READERS)
 def test_a_file_of_five_gigabytes_is_refused_with_little_memory(what, tmp_path):
     import resource
@@ -85,9 +87,9 @@ def test_an_option_beyond_its_limit_is_refused(arguments, said):
     assert said in refusal(*arguments)
 
 
-@pytest.mark.skipif(sys.platform == "win32", reason="Windows is not asked for its memory")
 def test_more_devices_than_fit_into_memory_are_refused(monkeypatch):
-    monkeypatch.setattr("resource.getrlimit", lambda kind: (2**30, 2**30))
+    assert input_limits._most_memory() <= psutil.virtual_memory().total * 1.1
+    monkeypatch.setattr(input_limits, "_most_memory", lambda: 2**30)
     assert "need at least 4,000 MB of memory" in refusal(*PING, "--devices", 500_000)
 
 

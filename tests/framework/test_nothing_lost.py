@@ -2,7 +2,6 @@
 
 import json
 import os
-import signal
 import subprocess
 import sys
 import time
@@ -11,7 +10,6 @@ import pytest
 
 from tests.framework.commands import PING, ROOT, command, process, write_exercise
 
-pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="limits and signals of POSIX")
 LONG = ("--lecture", "4", "--algorithm", "RicartAgrawala", "--seed", "1")
 GRADE = ("grade", "--lecture", "7", "--seeds", "1")
 
@@ -22,6 +20,7 @@ def full_disk():
     resource.setrlimit(resource.RLIMIT_FSIZE, (200, 200))
 
 
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows has no limit on the size of files")
 @pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("name", "arguments"),
@@ -55,10 +54,11 @@ def test_an_old_file_stays_where_the_new_one_finds_no_room(name, arguments, tmp_
 
 def test_a_replaced_file_keeps_its_link_and_its_permissions(tmp_path):
     (tmp_path / "real.json").touch(0o600)
+    mode = (tmp_path / "real.json").stat().st_mode
     (tmp_path / "link.json").symlink_to("real.json")
     command(*PING, "--json", tmp_path / "link.json")
     assert json.loads((tmp_path / "real.json").read_text())["ended"] == "done"
-    assert (tmp_path / "real.json").stat().st_mode & 0o777 == 0o600
+    assert (tmp_path / "real.json").stat().st_mode == mode
 
 
 def into_closed_pipe(*arguments):
@@ -92,7 +92,7 @@ def test_a_folder_for_recordings_that_cannot_be_made_changes_no_verdict(tmp_path
 
 
 @pytest.mark.sampled(every=2)
-@pytest.mark.parametrize("ending", [signal.SIGTERM, getattr(signal, "SIGKILL", 9)])
+@pytest.mark.parametrize("ending", [subprocess.Popen.terminate, subprocess.Popen.kill])
 def test_a_killed_run_leaves_no_temporary_folder(tmp_path, ending):
     (temporary := tmp_path / "temporary").mkdir()
     slow = (*LONG, "--pace", "1", "--html", tmp_path / "run.html")
@@ -103,7 +103,7 @@ def test_a_killed_run_leaves_no_temporary_folder(tmp_path, ending):
     ) as run:
         run.stdout.readline()
         assert any(temporary.iterdir())
-        run.send_signal(ending)
+        ending(run)
     while any(temporary.iterdir()):  # until the limit of a test
         time.sleep(0.02)
 

@@ -94,6 +94,10 @@ def test_growth_is_measured_without_the_files_of_linux(monkeypatch, tmp_path):
         assert growth() > len(kept) / 2
 
 
+def test_the_peak_of_memory_is_known_without_psutil():
+    assert 0.9 * psutil.Process().memory_info().rss <= memory.peak_memory() < 10**11
+
+
 @pytest.mark.parametrize(("least", "is_short"), [(1, False), (10**18, True)])
 def test_a_search_learns_that_memory_is_short(monkeypatch, least, is_short):
     monkeypatch.setattr(memory, "_LEAST_AVAILABLE", least)

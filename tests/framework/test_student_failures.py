@@ -181,4 +181,7 @@ def test_a_helper_module_is_named_where_the_error_is_in_it(tmp_path):
     exercise = "from emulators.Device import Device\nfrom helper import half\n"
     exercise += "class Halving(Device):\n    def run(self):\n        half(self.index)\n"
     answer = command(*write_exercise(tmp_path, exercise), "--algorithm", "Halving")
-    assert f"at {tmp_path / 'helper.py'}, line 2, in half\n      return number / 0" in answer.err
+    assert (
+        f"at {tmp_path.as_posix()}/helper.py, line 2, in half\n      return number / 0"
+        in answer.err
+    )

@@ -10,6 +10,7 @@ import pytest
 
 from tests.framework.commands import (
     PING,
+    PYTHON,
     ROOT,
     command,
     course_on_paper,
@@ -128,7 +129,7 @@ WORKING = {
 @pytest.mark.sampled(every=6)
 @pytest.mark.parametrize("row", REFUSED.splitlines()[1:])
 def test_what_is_wrong_is_one_line(row):
-    typed, words = row.split(" -> ")
+    typed, words = row.replace("python3", PYTHON).split(" -> ")
     assert words in refusal(*shlex.split(re.sub("[A-Z]{4,}(?= )", lambda w: WORKING[w[0]], typed)))
 
 
@@ -179,7 +180,7 @@ def test_who_asks_for_the_way_gets_one_screen_of_commands_that_work(typed):
     shown = command(*typed)
     assert (shown.status, shown.err) == (0, "")
     assert shown.out.count("\n") <= 23
-    assert "python3 exercise_runner.py --lecture 0 --algorithm PingPong" in shown.out
+    assert f"{PYTHON} exercise_runner.py --lecture 0 --algorithm PingPong" in shown.out
 
 
 @pytest.mark.parametrize("name", ["explore", "grade", "sweep", "game", "export", "keys", "join"])
@@ -224,7 +225,7 @@ def test_a_folder_without_the_file_of_the_lecture_is_refused(typed, file, lectur
 
 
 NO_SUCH = (
-    r"/demo.py, line 2: there is no package 'nonesuch' in .*, where this runs\. "
+    r"[/\\]demo.py, line 2: there is no package 'nonesuch' in .*, where this runs\. "
     r"try: .* -m pip install nonesuch .*"
 )
 
@@ -234,7 +235,7 @@ NO_SUCH = (
     [
         ("pass\n", "^lecture 0 has no algorithm 'PingPong', nor any other device class: is"),
         ("x = 1\nfor i in range(3)\n    pass\n", r"/demo.py, line 2: .*: for i in range\(3\)$"),
-        ("import helper\nclass PingPong: pass\n", "/helper.py, line 1: "),
+        ("import helper\nclass PingPong: pass\n", r"[/\\]helper.py, line 1: "),
         ("x = 1\0\n", r"demo.py((?!line None).)*$"),
         ("x = 1\nimport nonesuch\nclass PingPong: pass\n", f"{NO_SUCH}$"),
         ("import emulators.device\nclass PingPong: pass\n", r"did you mean emulators\.Device\?$"),
@@ -266,7 +267,7 @@ def test_a_recording_replaces_another_recording_and_no_other_file(tmp_path):
 
 
 needs_full_device = pytest.mark.skipif(
-    not Path("/dev/full").exists(), reason="this system has no file that is always full"
+    not Path("/dev/full").exists(), reason="only Linux has a file that is always full"
 )
 
 
@@ -294,7 +295,7 @@ def test_a_full_standard_output_is_one_line(options):
     assert (run.returncode, run.stderr.splitlines()) == (1, [words])
 
 
-@pytest.mark.skipif(sys.platform == "win32", reason="an open file cannot be deleted")
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows deletes no file that is open")
 def test_a_recording_that_is_deleted_during_the_run_is_missed(tmp_path):
     file = tmp_path / "run.jsonl"
     deletes = f"import os\n{MINE[:-5]}\n    def run(self): self.index or os.remove({str(file)!r})"

@@ -226,7 +226,9 @@ def test_a_pace_waits_at_every_message(monkeypatch):
 
 # -- Ctrl-C
 
-needs_signals = pytest.mark.skipif(sys.platform == "win32", reason="no Ctrl-C for a single process")
+needs_signals = pytest.mark.skipif(
+    sys.platform == "win32", reason="Windows has no Ctrl-C for a single process"
+)
 
 
 def started(*options):

@@ -115,7 +115,7 @@ def test_what_the_remote_asks_for_is_done_and_a_press_that_both_hear_counts_once
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(sys.platform == "win32", reason="no pseudo-terminals")
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows has no pseudo-terminals")
 def test_keys_act_at_once_in_a_terminal_and_it_is_left_as_it_was():
     import pty
     import termios

@@ -11,7 +11,7 @@ import pytest
 
 from tests.framework.commands import ROOT, write_exercise
 
-pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="no pseudo-terminals")
+pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="Windows has no pseudo-terminals")
 
 ERASE = "\r\x1b[K"
 HASTY = """

@@ -168,7 +168,7 @@ def test_when_there_is_a_display(platform, environment, there):
     assert (display_check.no_display(platform, environment) == "") is there
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="of X only")
+@pytest.mark.skipif(sys.platform != "linux", reason="Windows and macOS have no X display")
 def test_a_display_that_does_not_exist_ends_no_run(monkeypatch):
     monkeypatch.setenv("DISPLAY", "nowhere")
     monkeypatch.delenv("WAYLAND_DISPLAY", raising=False)

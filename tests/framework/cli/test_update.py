@@ -19,7 +19,7 @@ FILE = "exercises/exercise1.py"
 GIVEN = b'"""Gosip."""\n\nLIMIT = 3\n\n\ndef run():\n    todo()\n'
 RECORD = ".given.json"
 needs_permissions = pytest.mark.skipif(
-    os.name == "nt" or os.geteuid() == 0, reason="permissions do not hold here"
+    os.name == "nt" or os.geteuid() == 0, reason="modes of folders bind neither Windows nor root"
 )
 
 

@@ -1,12 +1,11 @@
 """The command `sweep`: many runs, a row for each combination."""
 
 import json
-import shlex
 import statistics
 
 import pytest
 
-from tests.framework.commands import FAILURES, command, refusal
+from tests.framework.commands import FAILURES, command, refusal, words_of
 from tests.framework.experiments.programs import PING, sweep, tree
 
 SANDERS = ("--lecture", 16, "--algorithm", "Sanders", "--max-rounds", 100)
@@ -148,7 +147,7 @@ def test_a_failing_run_has_its_seed_and_a_command_that_plays_it(program):
     assert answer.status == 1
     assert 0 < row["failed"] == len(row["bad_runs"]) < 4
     for run in row["bad_runs"]:
-        played = command(*shlex.split(run["command"])[2:])
+        played = command(*words_of(run["command"])[2:])
         assert played.status == 1
         assert f"seed {run['seed']}" in played.out
         assert "ValueError: a b" in run["problem"]

@@ -9,7 +9,7 @@ import pytest
 
 from emulators.runs.run import config_of, open_recording, prepared
 from emulators.trace.recording import Recorded
-from tests.framework.commands import command, refusal
+from tests.framework.commands import command, refusal, words_of
 from tests.framework.explore.asking import ask_about, written
 
 EXPLORE = ("explore", "--lecture", "4", "--algorithm")
@@ -149,7 +149,7 @@ def test_a_run_in_rounds_shows_them_and_who_lies_and_is_followed_again():
     done = command(*king.split(), "--budget", 20)
     assert "## ROUND 2 ##" in done.out
     assert "device 0 (byzantine) sends Vote 0 -> 1" in done.out
-    again = shlex.split(done.out.splitlines()[-2])[-2:]
+    again = words_of(done.out.splitlines()[-2])[-2:]
     assert again[1].startswith("rounds 3: ")
     told = done.out.splitlines()
     assert command(*king.split(), *again).out.splitlines() == [*told[:-3], told[-1]]
@@ -204,6 +204,6 @@ ChangRoberts --check 'device[1].leader == device[2].leader'
 @pytest.mark.parametrize("asked", FOLLOWED.strip().splitlines())
 def test_the_command_that_is_printed_shows_the_same_run(asked):
     found = command(*EXPLORE, *shlex.split(asked)).out
-    again = command(*shlex.split(found.splitlines()[-2])[2:])
+    again = command(*words_of(found.splitlines()[-2])[2:])
     assert again.status == 1
     assert found.splitlines()[2:4] == again.out.splitlines()[2:4]

@@ -123,7 +123,6 @@ def test_a_very_long_run_is_not_repeated_but_has_its_command(tmp_path, done, mon
     assert sent(done) == [600]
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="only the peak is known, and tests raise it")
 def test_a_state_that_grows_is_stopped(tmp_path, monkeypatch):
     monkeypatch.setattr(graded_run, "_LOOK", 0)
     monkeypatch.setattr(graded_run, "MOST_GROWTH", 20_000_000)

@@ -2,7 +2,6 @@
 
 import io
 import json
-import shlex
 import sys
 
 import pytest
@@ -11,7 +10,7 @@ from emulators.grading import Submission
 from emulators.grading.grader import judged
 from emulators.grading.mutants import mutants
 from emulators.grading.suites import lectures, suite
-from tests.framework.commands import command
+from tests.framework.commands import command, words_of
 from tests.running import SOLUTIONS
 
 STEPS = ("--type", "stepping", "--no-gui")
@@ -43,7 +42,7 @@ def test_the_command_of_a_failed_case_shows_its_failure(lecture, tmp_path):
     verdict = failed_with_a_command(lecture, tmp_path)
     reason = verdict.happened.splitlines()[0]
     for more in ((), STEPS):
-        status, out, err = command(*shlex.split(verdict.evidence.replay)[2:], "--quiet", *more)
+        status, out, err = command(*words_of(verdict.evidence.replay)[2:], "--quiet", *more)
         assert status == 1
         assert (reason.rpartition(", at ")[0] if verdict.place else reason) in out + err
 
@@ -52,7 +51,7 @@ def test_what_a_case_has_found_is_not_said_of_a_changed_program(tmp_path):
     verdict = failed_with_a_command(1, tmp_path)
     with (tmp_path / "exercise1.py").open("a") as file:
         file.write("\n# mended, perhaps\n")
-    answer = json.loads(command(*shlex.split(verdict.evidence.replay)[2:], "--json").out)
+    answer = json.loads(command(*words_of(verdict.evidence.replay)[2:], "--json").out)
     assert "the program has changed" in json.dumps(answer)
 
 

@@ -2,7 +2,6 @@
 
 import json
 import os
-import shlex
 import shutil
 import subprocess
 import sys
@@ -13,7 +12,7 @@ import pytest
 
 from emulators.grading.mutants import mutants
 from tests.exercises.pasting import pasted
-from tests.framework.commands import ROOT, command
+from tests.framework.commands import ROOT, command, words_of
 from tests.framework.handout.courses import append, hand_out, own_course
 
 slow = pytest.mark.slow
@@ -217,4 +216,4 @@ def test_a_missing_package_is_one_line_with_the_command_that_installs_it(untouch
         (shutil.copy if ".py" in name else shutil.copytree)(f"{site}/{name}", packages / name)
     status, (line,) = typed(untouched, "--lecture", 1, python=python, PYTHONPATH=str(packages))
     assert status == 4
-    assert shlex.split(line)[-6:] == ["-m", "pip", "install", "--upgrade", "greenlet", "msgspec"]
+    assert words_of(line)[-6:] == ["-m", "pip", "install", "--upgrade", "greenlet", "msgspec"]

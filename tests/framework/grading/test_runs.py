@@ -1,12 +1,10 @@
 """Many runs: the smallest and shortest that fails is what a student sees, and can run again."""
 
-import shlex
-
 import pytest
 
 from emulators.grading.verdict import Failed
 from emulators.MessageStub import MessageStub
-from tests.framework.commands import command
+from tests.framework.commands import command, words_of
 from tests.framework.grading.submitting import CASES, GREETER, handed_in, verdicts
 
 
@@ -92,7 +90,7 @@ def test_a_device_that_fails_is_the_guilty_one(tmp_path):
 def test_the_command_replays_the_recording(tmp_path):
     evidence = failing(tmp_path, out=tmp_path / "out")
     assert evidence.recording == tmp_path / "out" / "lecture0-all-say-the-same.jsonl"
-    _, program, *arguments = shlex.split(evidence.replay)
+    _, program, *arguments = words_of(evidence.replay)
     assert program == "exercise_runner.py"
     status, out, _ = command(*arguments)
     assert status == 1

@@ -21,7 +21,8 @@ IMPATIENT = {"PATIENCE": 0.05, "_LEAST_CPU": 0.02, "_LOOK": 0.01}
 
 @pytest.fixture
 def impatient(monkeypatch):
-    """Let the watchdog lose its patience soon."""
+    """Let the watchdog lose its patience soon, once a first run has loaded what any run needs."""
+    run("Greeter")
     for name, value in IMPATIENT.items():
         monkeypatch.setattr(watchdog, name, value)
 
@@ -215,7 +216,7 @@ def loop_until_interrupted():
 
 
 @pytest.mark.usefixtures("impatient")
-@pytest.mark.skipif(not hasattr(os, "fork"), reason="no fork on this system")
+@pytest.mark.skipif(not hasattr(os, "fork"), reason="Windows has no fork")
 @pytest.mark.filterwarnings("ignore:.*multi-threaded.*:DeprecationWarning")
 def test_parent_and_child_are_both_watched_after_a_fork():
     loop_until_interrupted()

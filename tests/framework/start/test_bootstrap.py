@@ -192,18 +192,22 @@ def through_a_zip(folder):
 
 
 def of_a_python_that_is_gone(folder):
+    settings = folder / "pyvenv.cfg"
+    if os.name == "nt":  # which names its Python there, and not in links
+        settings.write_bytes(settings.read_bytes().replace(b"home = ", b"home = nowhere"))
     for program in (folder / "bin").glob("python*"):
         program.unlink()
         program.symlink_to(folder / "nowhere")
 
 
 def of_an_older_python(folder):
+    if os.name == "nt":
+        pytest.skip("Windows has no folder of packages for each version")
     (library,) = (folder / "lib").iterdir()
     library.rename(library.with_name("python3.9"))
 
 
 @pytest.mark.sampled(every=3)
-@pytest.mark.skipif(os.name == "nt", reason="the layout of other systems")
 @pytest.mark.parametrize("change", [through_a_zip, of_a_python_that_is_gone, of_an_older_python])
 def test_an_environment_that_no_longer_works_is_mended_and_keeps_its_files(project, change):
     project.start()
@@ -228,7 +232,7 @@ def test_a_path_in_which_python_makes_no_environment_is_named_with_a_way_out(pro
     assert "colon: rename the folder; or for an environment elsewhere type: " in line
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells")
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells of a disk with noexec")
 def test_a_disk_that_may_not_hold_programs_is_named_before_anything_is_installed(monkeypatch):
     monkeypatch.setattr(os, "statvfs", lambda path: SimpleNamespace(f_flag=os.ST_NOEXEC))
     with pytest.raises(bootstrap.SetupError, match=r"\(noexec\): move the folder; or for an"):

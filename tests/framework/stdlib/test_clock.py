@@ -63,7 +63,7 @@ def test_outside_a_run_the_clock_is_the_real_one():
 @pytest.fixture
 def in_new_york(monkeypatch):
     if not hasattr(time, "tzset"):
-        pytest.skip("this system has no tzset")
+        pytest.skip("Windows has no tzset")
     monkeypatch.setenv("TZ", "America/New_York")
     time.tzset()
     yield

@@ -5,7 +5,6 @@ import errno
 import io
 import json
 import os
-import shlex
 import signal
 import subprocess
 import sys
@@ -23,7 +22,7 @@ from emulators.grading.mutants import mutants
 from emulators.grading.suites import suite
 from emulators.runs.run import EXERCISES
 from tests.exercises.pasting import pasted
-from tests.framework.commands import ROOT, command
+from tests.framework.commands import ROOT, command, words_of
 from tests.framework.grading.many.attacking import RIGHT, entry
 from tests.framework.grading.suites import judging
 
@@ -86,7 +85,7 @@ def test_each_submission_gets_the_grade_that_is_known_and_a_note_of_what_is_wron
     assert found["syntax"]["note"] == "exercise1.py, line 1: invalid syntax"
 
 
-@pytest.mark.skipif(sys.platform == "win32", reason="no Ctrl-C for a single process")
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows has no Ctrl-C for a single process")
 def test_a_class_that_was_interrupted_gets_the_same_gradebook(students, grades, tmp_path):
     options = grade_options(students[0], tmp_path)
     temporary, results = tmp_path / "temporary", tmp_path / "results"
@@ -149,7 +148,9 @@ def test_what_is_kept_is_not_graded_again(handed_in, monkeypatch):
         graded.grade(handed_in("changed = 1").jobs(), 1)
 
 
-@pytest.mark.skipif(sys.platform == "win32", reason="no signals")
+@pytest.mark.skipif(
+    sys.platform == "win32", reason="Windows does not tell that a process was killed"
+)
 @pytest.mark.parametrize("times", [1, 2])
 def test_a_process_that_the_system_kills_is_judged_again_and_nothing_is_kept_of_none(
     times, handed_in, monkeypatch
@@ -190,6 +191,6 @@ def test_the_run_of_a_page_is_run_again_by_its_command(handed_in):
     (record,) = graded.grade(graded.jobs(), 1)
     report = graded.report(record, suite(1))
     words = next(one.evidence.replay for one in report.verdicts if one.evidence)
-    status, out, err = command(*shlex.split(words)[2:])
+    status, out, err = command(*words_of(words)[2:])
     assert ("replayed from" in out, "does something else" in out + err) == (True, False)
     assert status == 1  # everybody waits for ever, as when it was graded

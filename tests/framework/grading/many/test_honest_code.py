@@ -188,7 +188,7 @@ threading.Event().wait(1)"""
     assert list(tmp_path.iterdir()) == []
 
 
-@pytest.mark.skipif(strongest() != BUBBLEWRAP, reason="only bubblewrap hides")
+@pytest.mark.skipif(strongest() != BUBBLEWRAP, reason="only Linux has bubblewrap, which hides")
 def test_a_hidden_file_cannot_be_read(tmp_path):
     (tmp_path / "work").mkdir()
     shown, hidden = SOLUTIONS.parents[1] / "LICENSE", SOLUTIONS.parents[1] / "README.md"

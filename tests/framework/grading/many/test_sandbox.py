@@ -264,7 +264,6 @@ def test_a_submission_is_not_blamed_for_a_busy_machine():
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(sys.platform == "win32", reason="links need rights there")
 def test_packages_that_were_installed_for_the_user_are_found_in_isolation(tmp_path):
     python, home = sys._base_executable, {**os.environ, "PYTHONUSERBASE": str(tmp_path / "user")}
     asked = [python, "-m", "site", "--user-site"]

@@ -1,0 +1,59 @@
+#!/usr/bin/env python3
+"""Opens the start window, begins a run without end, presses Stop, and looks for processes left."""
+
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+sys.path[0] = str(Path(__file__).resolve().parents[1])
+
+from emulators.start.bootstrap import ensure
+
+ensure()
+
+import psutil
+from PyQt6.QtTest import QTest
+
+from emulators.window.app import application
+from emulators.window.start_window import StartWindow
+
+ENDLESS = """from emulators.Device import Device
+from emulators.MessageStub import MessageStub
+
+class Gossip(Device):
+    def run(self):
+        print("has begun")
+        while True:
+            self.medium.send(MessageStub(self.index, self.index))
+            self.medium.wait_for_next_round()
+            self.medium.receive()
+"""
+
+
+def wait_until(condition, what):
+    """Let the window work until something holds, for a minute at most."""
+    end = time.monotonic() + 60
+    while not condition():
+        if time.monotonic() > end:
+            sys.exit(
+                f"Waited in vain until {what}. The run has printed:\n{view.output.toPlainText()}"
+            )
+        QTest.qWait(50)
+
+
+app = application()
+with tempfile.TemporaryDirectory() as folder:
+    Path(folder, "exercise1.py").write_text(ENDLESS, encoding="utf-8")
+    window = StartWindow()
+    window.show()
+    window.set_folder(folder)
+    window.lectures.setCurrentRow(1)
+    window.options.setText("--quiet --max-rounds 1000000000 --max-messages 1000000000")
+    view = window.start()
+    wait_until(lambda: "has begun" in view.output.toPlainText(), "the run has begun")
+    processes = psutil.Process().children(recursive=True)
+    view.button.click()
+    wait_until(lambda: view.state.text() == "Interrupted", "it is shown as interrupted")
+    wait_until(lambda: not any(one.is_running() for one in processes), f"{processes} have ended")
+    window.close()

@@ -1,0 +1,44 @@
+"""Skips a test at the moment when it needs what Windows or Wine lacks, and says which."""
+
+import os
+import sys
+from importlib.machinery import ExtensionFileLoader
+
+import pytest
+
+_OF_RUST = ("cryptography.", "grimp.")
+"""Packages with code in Rust, which needs bcryptprimitives.dll."""
+
+
+def _lacks_library_of_rust():
+    import ctypes
+
+    try:
+        ctypes.WinDLL("bcryptprimitives")
+    except OSError:
+        return True
+    return False
+
+
+def _symlink(target, path, *others, real=os.symlink, **named):
+    try:
+        real(target, path, *others, **named)
+    except OSError as error:
+        if error.winerror != 1314:
+            raise
+        pytest.skip("Windows lets only administrators and developers make symbolic links")
+    if not os.path.lexists(path):
+        pytest.skip("Wine makes no symbolic links")
+
+
+def _create_module(loader, spec, real=ExtensionFileLoader.create_module):
+    if spec.name.startswith(_OF_RUST):
+        needs = f"Wine lacks bcryptprimitives.dll, which {spec.name.partition('.')[0]} needs"
+        pytest.skip(needs, allow_module_level=True)
+    return real(loader, spec)
+
+
+if sys.platform == "win32":
+    os.symlink = _symlink
+    if _lacks_library_of_rust():
+        ExtensionFileLoader.create_module = _create_module
