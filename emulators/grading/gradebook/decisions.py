@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import math
+import re
 import unicodedata
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -148,7 +149,8 @@ def _normal(name: str) -> str:
 
 def _names(student: Student) -> list[str]:
     names = (student.submission, student.name, student.number, student.login, student.group)
-    return [_normal(name).casefold() for name in names]
+    former = re.sub(r'[\\:*?"<>|]', "_", student.submission)  # as releases had it on Windows
+    return [_normal(name).casefold() for name in (*names, former)]
 
 
 def not_one(name: str, found: Sequence[Student], students: Sequence[Student]) -> str:

@@ -401,6 +401,11 @@ def test_names_that_windows_forbids_are_shown_as_they_are_and_their_files_are_no
     assert (grade("--again", "con").status, rows()["con"]["total"]) == (0, "12")
 
 
+def test_a_decision_may_have_the_name_that_an_earlier_release_showed_on_windows():
+    decide('[students."Bo _B_ Ek"]\ntotal = 3\nreason = "seen"')
+    assert totals({'Bo "B" Ek.rar': "x"}) == {'Bo "B" Ek': "3"}
+
+
 def test_the_proposed_decision_can_be_pasted_for_any_name():
     hand_in({'Bo "B" O\'Ek\u200b\x7f [ø].rar': "x", "Cy.rar": "x"})
     for status in (1, 0):
