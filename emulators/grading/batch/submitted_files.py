@@ -38,8 +38,8 @@ class Entry:
     the instructor. `file` is the student's path of the work, which is `taken_for` the exercise file
     if that has another name. `rivals` are other files that may be the work, and `passed_over` those
     that are not, with the reasons. A lower `claim` is a better one. `is_guess`: neither its name
-    nor its classes tell that the file is for this lecture. `is_extract`: it was taken out of a
-    notebook or a page, which may have gone wrong.
+    nor its classes tell that the file is for this lecture. `is_extract`: it is not as it was
+    handed in, since something was extracted, renamed, left out or chosen, perhaps wrongly.
     """
 
     name: str

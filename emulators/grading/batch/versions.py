@@ -1,17 +1,22 @@
 """The choice between versions of a student's work, made by their verdicts.
 
 A file in which nothing was begun never counts, whichever template it is. Of the others, the one
-with the best claim counts, unless that would cost the student a case or was a toss of a coin.
+with the best claim counts, unless that would cost the student a case or was a toss of a coin. A
+version that is not as it was handed in, and does not load, needs a look: the fault may be ours.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from emulators.grading.batch.record import Record
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.verdict import Outcome
+
+_MISSING = re.compile(r"\b(Name|Import|ModuleNotFound|FileNotFound)Error\b")
+"""The errors of a run that needs a module, a statement or a file which is not there."""
 
 
 def version_that_counts(versions: Sequence[Entry], records: Sequence[Record]) -> Record:
@@ -25,9 +30,13 @@ def version_that_counts(versions: Sequence[Entry], records: Sequence[Record]) ->
     if best.is_guess and not begun:
         problem = f"{best.file} has no class that does a task of this lecture"
         return _undecided(record, "; ".join(filter(None, [problem, best.remark])))
-    ends = {(verdict["outcome"], verdict["happened"]) for verdict in record.verdicts}
-    if best.is_extract and not others and [end[0] for end in ends] == [str(Outcome.COULD_NOT_RUN)]:
-        return _undecided(record, f"the program in {best.file} does not load: {ends.pop()[1]}")
+    for version, own in begun:
+        is_beaten = (
+            own is not record and bool(_earned(record)) and _earned(record) >= _all_cases(record)
+        )
+        if version.is_extract and not is_beaten and (cause := _why_not_loaded(own)):
+            problem = f"the program in {version.file} does not load: {cause}"
+            return _undecided(record, "; ".join(filter(None, [problem, version.remark])))
     earned = _earned(record)
     if not all(
         _earned(other) == earned or (best.claim < rival.claim and _earned(other) <= earned)
@@ -49,6 +58,18 @@ def _is_begun(record: Record) -> bool:
     outcomes = {Outcome(verdict["outcome"]) for verdict in record.verdicts if verdict["most"]}
     is_open = Outcome.NOT_YET_IMPLEMENTED in outcomes and not record.problem
     return not is_open or not outcomes.isdisjoint({Outcome.PASSED, Outcome.FAILED})
+
+
+def _why_not_loaded(record: Record) -> str:
+    """Return why no case could run, or what a run did not find; or else an empty text."""
+    asked = [one for one in record.verdicts if one["outcome"] != str(Outcome.NOT_ASKED)]
+    if all(verdict["outcome"] == str(Outcome.COULD_NOT_RUN) for verdict in asked):
+        return str(asked[0]["happened"]) if asked else record.problem
+    return next(filter(_MISSING.search, (str(verdict["happened"]) for verdict in asked)), "")
+
+
+def _all_cases(record: Record) -> set[str]:
+    return {one["name"] for one in record.verdicts if one["most"] and not one.get("bonus")}
 
 
 def _earned(record: Record) -> set[str]:
