@@ -7,7 +7,6 @@ removed when the experiment is complete. Where it cannot be written, the experim
 from __future__ import annotations
 
 import contextlib
-import pickle
 import sys
 from collections.abc import Iterator
 from hashlib import sha256
@@ -28,8 +27,8 @@ class Journal:
         question = repr([[point.words for point in plan.points], plan.seeds, plan.measures])
         folder = exercise_file(plan.points[0].config).parent / "__pycache__"
         self._path = folder / f"sweep-{_digest(question)}.jsonl"
-        configs = pickle.dumps([point.config for point in plan.points])  # with their scenarios
-        self._heading = _digest(repr([__version__, sys.version, sha256(configs).digest()])).encode()
+        configs = [point.config for point in plan.points]  # with what their scenarios say
+        self._heading = _digest(repr([__version__, sys.version, configs])).encode()
         self._uses: set[Use] = set()
         self.is_kept = self._has_runs = False
 

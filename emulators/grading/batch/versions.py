@@ -62,14 +62,14 @@ def _is_begun(record: Record) -> bool:
 
 def _why_not_loaded(record: Record) -> str:
     """Return why no case could run, or what a run did not find; or else an empty text."""
-    asked = [one for one in record.verdicts if one["outcome"] != str(Outcome.NOT_ASKED)]
+    asked = [verdict for verdict in record.verdicts if verdict["outcome"] != str(Outcome.NOT_ASKED)]
     if all(verdict["outcome"] == str(Outcome.COULD_NOT_RUN) for verdict in asked):
         return str(asked[0]["happened"]) if asked else record.problem
     return next(filter(_MISSING.search, (str(verdict["happened"]) for verdict in asked)), "")
 
 
 def _all_cases(record: Record) -> set[str]:
-    return {one["name"] for one in record.verdicts if one["most"] and not one.get("bonus")}
+    return {case["name"] for case in record.verdicts if case["most"] and not case.get("bonus")}
 
 
 def _earned(record: Record) -> set[str]:
