@@ -73,7 +73,7 @@ def _complete(cls: Any) -> None:
     _begun.discard(cls)
     cls.__new__ = _blank  # Python does not let a class give up its `__new__`
     fields = _fields(cls)
-    if fields is None or (is_model(cls) and "destination" in fields):
+    if fields is None or (is_model(cls) and not fields.keys().isdisjoint(ADDRESSES)):
         return
     has_hook = any(hasattr(cls, hook) for hook in _HOOKS)
     if "__attrs_attrs__" in vars(cls):
@@ -123,27 +123,26 @@ def _with_addresses(cls: Any, fields: dict[str, bool], has_hook: bool) -> Callab
     made = _unwrapped(cls.__init__) if is_model(cls) else cls.__init__
     least = len(fields) if has_hook else sum(fields.values())
     may_lead = "destination" not in fields
-    keywords = [name for name in _KEPT_AS if name not in fields] if may_lead else []
+    keywords = frozenset(_KEPT_AS.keys() - fields if may_lead else ())
     among_fields = [name for name in _KEPT_AS if name in fields]
-    is_dataclass = "__dataclass_fields__" in vars(cls) and not hasattr(cls, "__pydantic_config__")
+    is_plain = "__dataclass_fields__" in vars(cls) and not hasattr(cls, "__pydantic_config__")
 
     def init(self: Any, *values: Any, **named: Any) -> None:
-        given = (
-            {_KEPT_AS[name]: named.pop(name) for name in keywords if name in named} if named else {}
-        )
-        if not given and may_lead and len(values) >= 2 and len(values) + len(named) >= 2 + least:
+        given = self.__dict__
+        if named and not keywords.isdisjoint(named):
+            given.update({_KEPT_AS[name]: named.pop(name) for name in [*named] if name in keywords})
+            if values and "_source" not in given:
+                given["_source"], values = values[0], values[1:]
+        elif may_lead and len(values) >= 2 and len(values) + len(named) >= 2 + least:
             given["_source"], given["_destination"], values = values[0], values[1], values[2:]
-        elif values and given.keys() == {"_destination"}:
-            given["_source"], values = values[0], values[1:]
-        self.__dict__.update(given)
         made(self, *values, **named)
-        if among_fields or not is_dataclass:  # pydantic replaces the dictionary
+        if not is_plain:  # pydantic replaces the dictionary, and a frozen class writes into it
             own = self.__dict__
             own.update(given | own)
-            for name in among_fields:
-                if _KEPT_AS[name] not in own:
-                    is_moved = name in ADDRESSES and name in own and not is_dataclass
-                    own[_KEPT_AS[name]] = own.pop(name) if is_moved else getattr(self, name)
+            own.update({f"_{name}": own.pop(name) for name in ADDRESSES if name in own})
+        for name in among_fields:
+            if _KEPT_AS[name] not in self.__dict__:
+                self.__dict__[_KEPT_AS[name]] = getattr(self, name)
 
     init.generated = made  # type: ignore[attr-defined]
     return init

@@ -144,8 +144,8 @@ class Loader:
             listed = vars(module).get("__all__", ()) if "__path__" in vars(module) else ()
             for part in listed if "*" in fromlist else fromlist:
                 self._attach(module, name, part, importer)
-        else:
-            module = self._top(name, module, importer)
+        elif "." in name:  # `import a.b.c` assigns `a`
+            module = self._find(name.partition(".")[0], importer) or module
         if on_import is not None and not is_library_file(importer):
             on_import(name, fromlist or ())
         return module
@@ -174,10 +174,6 @@ class Loader:
         name = resolve_name(name, package)
         importer = sys._getframe(1).f_globals.get("__file__", "")
         return self._find(name, importer) or importlib.import_module(name)
-
-    def _top(self, name: str, module: ModuleType, importer: str) -> ModuleType:
-        """Return the module that ``import a.b.c`` assigns: `a`, which contains `b` and `c`."""
-        return self._find(name.partition(".")[0], importer) or module
 
     def _exercises(self) -> ModuleType:
         """Return the package ``exercises`` of this run, which contains the imported modules."""
@@ -286,8 +282,10 @@ class Loader:
 
         As in Python, an installed module of the same name comes first.
         """
+        if name in sys.stdlib_module_names:
+            return None
         folder = next(filter(os.path.isdir, self._places(name, importer)), None)
-        if folder is None or os.path.isfile(os.path.join(folder, "__init__.py")):
+        if folder is None:
             return None
         top = name.partition(".")[0]
         is_own = top == _PACKAGE or self._student_file(top, importer) or not _is_installed(top)
@@ -319,7 +317,7 @@ def _is_installed(name: str) -> bool:
     except ValueError:  # imported, and made without a file
         return True
     if spec is None:
-        return name in sys.stdlib_module_names
+        return False
     return spec.origin is not None or any(
         map(is_library_file, spec.submodule_search_locations or ())
     )
