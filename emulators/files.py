@@ -80,18 +80,20 @@ def temporary_folder(prefix: str = "run-") -> Iterator[Path]:
     import subprocess
     import tempfile
 
+    # On Windows the program in a virtual environment starts another, which would open a console.
+    python = vars(sys)["_base_executable"] if os.name == "nt" else sys.executable
     with contextlib.ExitStack() as stack:
         cleaners = stack.enter_context(contextlib.ExitStack())
         made = tempfile.TemporaryDirectory(prefix=prefix, ignore_cleanup_errors=True)
         folder = Path(stack.enter_context(made)).resolve()
         with contextlib.suppress(OSError):  # a browser has no processes
             cleaner = subprocess.Popen(
-                [sys.executable, "-I", "-S", "-c", _CLEANER, folder],
+                [python, "-I", "-S", "-c", _CLEANER, folder],
                 stdin=subprocess.PIPE,
                 stdout=subprocess.DEVNULL,
                 stderr=subprocess.DEVNULL,
                 start_new_session=True,
-                creationflags=getattr(subprocess, "CREATE_NO_WINDOW", 0),  # a hidden console
+                creationflags=getattr(subprocess, "DETACHED_PROCESS", 0),
             )
             cleaners.enter_context(cleaner)
             cleaners.callback(cleaner.kill)
