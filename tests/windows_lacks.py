@@ -3,9 +3,11 @@
 import os
 import sys
 from importlib.machinery import ExtensionFileLoader
+from pathlib import Path
 
 import pytest
 
+_NO_PRIVILEGE = 1314
 _OF_RUST = ("cryptography.", "grimp.")
 """Packages with code in Rust, which needs bcryptprimitives.dll."""
 
@@ -20,11 +22,13 @@ def _lacks_library_of_rust():
     return False
 
 
-def _symlink(target, path, *others, real=os.symlink, **named):
+def _symlink_to(path, *arguments, real=Path.symlink_to, **named):
+    if not sys._getframe(1).f_code.co_filename.startswith(os.path.dirname(__file__)):
+        return real(path, *arguments, **named)  # pytest makes links, too, and does without
     try:
-        real(target, path, *others, **named)
+        real(path, *arguments, **named)
     except OSError as error:
-        if error.winerror != 1314:
+        if error.winerror != _NO_PRIVILEGE:
             raise
         pytest.skip("Windows lets only administrators and developers make symbolic links")
     if not os.path.lexists(path):
@@ -39,6 +43,6 @@ def _create_module(loader, spec, real=ExtensionFileLoader.create_module):
 
 
 if sys.platform == "win32":
-    os.symlink = _symlink
+    Path.symlink_to = _symlink_to
     if _lacks_library_of_rust():
         ExtensionFileLoader.create_module = _create_module

@@ -16,14 +16,20 @@ from tests.framework import making
 from tests.framework.commands import FAILURES, process, refusal, write_exercise
 from tests.framework.test_student_failures import line_of, report_of, run
 
-IMPATIENT = {"PATIENCE": 0.05, "_LEAST_CPU": 0.02, "_LOOK": 0.01}
+
+def impatience():
+    """Return times for the watchdog that are short, but in which this machine does a whole run."""
+    run("Greeter")
+    began = time.perf_counter()
+    run("Greeter")
+    seconds = max(0.05, 3 * (time.perf_counter() - began))
+    return {"PATIENCE": seconds, "_LEAST_CPU": 0.4 * seconds, "_LOOK": 0.2 * seconds}
 
 
 @pytest.fixture
 def impatient(monkeypatch):
-    """Let the watchdog lose its patience soon, once a first run has loaded what any run needs."""
-    run("Greeter")
-    for name, value in IMPATIENT.items():
+    """Let the watchdog lose its patience soon."""
+    for name, value in impatience().items():
         monkeypatch.setattr(watchdog, name, value)
 
 
@@ -124,7 +130,7 @@ sys.exit(main(sys.argv[1:]))
 
 def hopeless(algorithm, *options, **patience):
     """Run a loop that cannot be interrupted, in a process of its own."""
-    main = IMPATIENT_MAIN.format({**IMPATIENT, **patience})
+    main = IMPATIENT_MAIN.format({**impatience(), **patience})
     given = ["--exercises", str(FAILURES), "--lecture", "0", "--algorithm", algorithm]
     return process("-c", main, *given, "--seed", "1", *options)
 

@@ -2,6 +2,7 @@
 
 import subprocess
 import sys
+from importlib import import_module
 from importlib.util import find_spec
 from pathlib import Path
 from pkgutil import iter_modules
@@ -144,6 +145,7 @@ BESIDE = (
 
 @pytest.mark.slow
 def test_ordinary_use_of_libraries_and_own_files_is_no_offence():
+    import_module("cryptography.hazmat.primitives.asymmetric.ed25519")  # Wine may lack its DLL
     made = entry(at_load=USE, in_run="if self.index == 0: use(), pickle.dumps(Point())")
     assert_is_honest(Entry(made.name, (*made.files, *BESIDE)))
 
