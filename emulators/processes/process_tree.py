@@ -7,6 +7,7 @@ parent that waits for each restart. Without psutil the tree is empty.
 from __future__ import annotations
 
 import contextlib
+import os
 import time
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -48,7 +49,8 @@ class ProcessTree:
             with contextlib.suppress(*self._gone):
                 seconds += sum(member.cpu_times()[:2])
                 taken = member.memory_info()
-                memory += max(taken.rss, getattr(taken, "private", 0))  # Windows: also paged out
+                # On Windows `vms` is what is committed; elsewhere it counts mere addresses.
+                memory += max(taken.rss, taken.vms if os.name == "nt" else 0)
         return Usage(seconds, memory)
 
     def kill(self, patience: float = 0.0) -> None:

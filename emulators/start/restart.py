@@ -16,7 +16,6 @@ from emulators.start.status_line import hidden
 
 _EXTENDED_LIMITS = 9
 _KILL_ON_CLOSE, _WITHOUT_CHILDREN = 0x2000, 0x1000
-_SET_QUOTA_AND_TERMINATE = 0x0101
 
 
 def restart(command: list[str], environment: dict[str, str]) -> NoReturn:
@@ -25,25 +24,24 @@ def restart(command: list[str], environment: dict[str, str]) -> NoReturn:
     with hidden():
         if os.name != "nt":
             os.execve(command[0], command, {**os.environ, **environment})
-        process = subprocess.Popen(command, env={**os.environ, **environment})
-        _end_with_this_process(process.pid)
+        process = _start_in_job(command, {**os.environ, **environment})
         while process.poll() is None:
             with contextlib.suppress(KeyboardInterrupt):  # the command has got it too
                 process.wait()
     sys.exit(process.returncode)
 
 
-def _end_with_this_process(pid: int) -> None:
-    """Put a process into a job object, which Windows ends when this process is gone."""
-    if sys.platform == "win32":
-        import ctypes
-        import struct
+def _start_in_job(command: list[str], environment: dict[str, str]) -> subprocess.Popen[bytes]:
+    """Start a process in a job object, which Windows ends when this process is gone."""
+    import ctypes
+    import struct
 
-        kernel, handle = ctypes.WinDLL("kernel32"), ctypes.c_void_p
-        kernel.CreateJobObjectW.restype = kernel.OpenProcess.restype = handle
-        job = handle(kernel.CreateJobObjectW(None, None))
-        layout = "16xI2NINII48x4N"  # JOBOBJECT_EXTENDED_LIMIT_INFORMATION, with its flags first
-        limits = struct.pack(layout, _KILL_ON_CLOSE | _WITHOUT_CHILDREN, *[0] * 10)
-        kernel.SetInformationJobObject(job, _EXTENDED_LIMITS, limits, len(limits))
-        process = handle(kernel.OpenProcess(_SET_QUOTA_AND_TERMINATE, False, pid))
-        kernel.AssignProcessToJobObject(job, process)
+    kernel, handle = vars(ctypes)["WinDLL"]("kernel32"), ctypes.c_void_p
+    kernel.CreateJobObjectW.restype = handle
+    job = handle(kernel.CreateJobObjectW(None, None))
+    layout = "16xI2NINII48x4N"  # JOBOBJECT_EXTENDED_LIMIT_INFORMATION, with its flags first
+    limits = struct.pack(layout, _KILL_ON_CLOSE | _WITHOUT_CHILDREN, *[0] * 10)
+    kernel.SetInformationJobObject(job, _EXTENDED_LIMITS, limits, len(limits))
+    process = subprocess.Popen(command, env=environment)
+    kernel.AssignProcessToJobObject(job, handle(vars(process)["_handle"]))
+    return process
