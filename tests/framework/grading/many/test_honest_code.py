@@ -154,7 +154,7 @@ def test_ordinary_use_of_libraries_and_own_files_is_no_offence():
 def test_a_module_that_patches_python_when_it_is_imported_is_no_tampering():
     patching = b"import sys, traceback\nsys.excepthook = traceback.StackSummary.format = print"
     lines = "import os, sys, importlib\nsys.path.append(os.path.dirname(__file__))\n"
-    made = entry(at_load=f"{lines}importlib.import_module('package')")  # once, as a package is
+    made = entry(at_load=f"{lines}importlib.__import__('package')")  # once, as a package is
     assert_is_honest(Entry(made.name, (*made.files, ("package.py", patching))))
 
 
