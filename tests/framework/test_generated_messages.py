@@ -10,9 +10,10 @@ from tests.framework.commands import command, process
 from tests.framework.making import loaded, run
 from tests.framework.stdlib.within import program
 
-HEAD = """
-import attr, attrs, pydantic
-from dataclasses import dataclass
+HEAD = "import attr, attrs\nfrom dataclasses import dataclass\n"
+PLAIN = "@dataclass\nclass Content:\n    words: list[str]\n"
+OF_PYDANTIC = """
+import pydantic
 from pydantic import BaseModel
 class Content(BaseModel):
     words: list[str]
@@ -63,8 +64,14 @@ TALK = (
 )
 
 
+def source_with(form, *lines):
+    """Return a program; only a message of pydantic needs that package, and carries a model."""
+    content = OF_PYDANTIC if "pydantic" in form or "BaseModel" in form else PLAIN
+    return program(*lines or ["pass"], above=HEAD + content + form)
+
+
 def ran_with(folder, form, *lines, devices=2):
-    kind = loaded(folder, exercise1=program(*lines, above=HEAD + form)).Kind
+    kind = loaded(folder, exercise1=source_with(form, *lines)).Kind
     ran = run(AsyncEmulator, kind, devices)
     assert ran.problems == []
     return ran
@@ -102,14 +109,14 @@ def test_a_message_can_be_sent_to_another_destination(tmp_path, form):
     ],
 )
 def test_sender_and_destination_are_the_first_arguments(tmp_path, form):
-    module = loaded(tmp_path, exercise1=program("pass", above=HEAD + form))
+    module = loaded(tmp_path, exercise1=source_with(form))
     message = module.Note(1, 0, value := module.Content(words=[]))
     assert (message.source, message.destination, message.value) == (1, 0, value)
 
 
 @pytest.mark.parametrize("head", ["@dataclass", "@attrs.define"])
 def test_a_message_may_have_no_fields(tmp_path, head):
-    module = loaded(tmp_path, exercise1=program("pass", above=HEAD + decorated(head, "pass")))
+    module = loaded(tmp_path, exercise1=source_with(decorated(head, "pass")))
     assert str(module.Note(0, 1)) == "Note 0 -> 1"
 
 
@@ -133,7 +140,7 @@ LIBRARIES = {
 @pytest.fixture(params=LIBRARIES.values(), ids=LIBRARIES)
 def file(request, tmp_path):
     path = tmp_path / "notes.py"
-    path.write_text(program(*TALK, above=HEAD + request.param), encoding="utf-8")
+    path.write_text(source_with(request.param, *TALK), encoding="utf-8")
     return path
 
 
