@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 _NO_PRIVILEGE = 1314
-_OF_RUST = ("cryptography.", "grimp.")
+_OF_RUST = ("cryptography.", "grimp.", "pydantic_core.")
 """Packages with code in Rust, which needs bcryptprimitives.dll."""
 
 
