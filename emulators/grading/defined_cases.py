@@ -6,10 +6,12 @@ import ast
 import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from functools import lru_cache
 from types import FrameType, ModuleType
 from typing import Any, Protocol
 
 _DEFINED = "__grading_cases__"
+_TOP = "put it at the top level of the file, or leave it out with @pytest.mark.skip"
 
 
 class _Case(Protocol):
@@ -60,15 +62,22 @@ def uncollected(
             name = definition.function
             yield definition.lines[-1], f"{name} is not graded: {_reason(suite, definition)}"
     lines = {line for definition in definitions for line in definition.lines}
-    for function in ast.walk(ast.parse(source)):
-        for call in getattr(function, "decorator_list", ()):
-            is_case = isinstance(call, ast.Call) and _value(call.func, suite) is decorator
-            if is_case and lines.isdisjoint(range(call.lineno, call.end_lineno + 1)):
-                name = getattr(function, "name", "")
-                yield call.lineno, f"{name} is not graded: its @case never runs; {_TOP}"
+    for name, call in _decorators(source):
+        has_run = not lines.isdisjoint(range(call.lineno, (call.end_lineno or 0) + 1))
+        if not has_run and _value(call.func, suite) is decorator:
+            yield call.lineno, f"{name} is not graded: its @case never runs; {_TOP}"
 
 
-_TOP = "put it at the top level of the file, or leave it out with @pytest.mark.skip"
+@lru_cache(maxsize=64)  # also since Python 3.11 cannot parse in two threads at once
+def _decorators(source: str | bytes) -> list[tuple[str, ast.Call]]:
+    """Return the decorators in a text that are calls, each with the name of its function."""
+    functions = (node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.FunctionDef))
+    return [
+        (function.name, call)
+        for function in functions
+        for call in function.decorator_list
+        if isinstance(call, ast.Call)
+    ]
 
 
 def _reason(suite: ModuleType, definition: Definition) -> str:
