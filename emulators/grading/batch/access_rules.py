@@ -57,12 +57,11 @@ _FORBIDDEN = (
 )
 """Beginnings of the events that no exercise needs."""
 _WHILE_IMPORTED = (
-    ("ctypes.", "msvcrt.get_osfhandle", "winreg.Connect", "winreg.Open", "winreg.Query")
-    if sys.platform == "win32"
-    else ()
+    ("ctypes.", "winreg.Connect", "winreg.Open", "winreg.Query") if sys.platform == "win32" else ()
 )
 """Events that a library may raise while it is imported: on Windows that is how it finds the
 console, the time zone or its own DLLs."""
+_HARMLESS_IN_LIBRARIES = ("code.__new__", "msvcrt.get_osfhandle", "ctypes.get_last_error")
 _FREQUENT = frozenset({"builtins.id", "object.__getattr__", "sys._getframe"})
 """Harmless events that the framework raises all the time; no rule is looked up for them."""
 _THREAD, _TIMER = Thread.run.__code__, Timer.run.__code__
@@ -158,7 +157,9 @@ class Confinement:
             is_passed_on = not passed or any(map(self._is_theirs, passed))
             if is_passed_on:
                 self.offences.append(str(refusal))
-            if _has_raised(call) and (imported or not is_passed_on):
+            package = str(call.f_globals.get("__name__")).partition(".")[0]
+            is_their_call = is_passed_on and not imported and package in sys.stdlib_module_names
+            if _has_raised(call) and not is_their_call:
                 what = f"the import of {imported}" if imported else "a call of a library"
                 self.hindrances.append(f"{what} failed in the sandbox: {refusal}")
 
@@ -253,7 +254,7 @@ class Confinement:
 
 def _is_harmless(event: str, by_library: bool) -> bool:
     """Return whether an event of a forbidden kind reaches nothing outside the process."""
-    return event == "socket.gethostname" or (event == "code.__new__" and by_library)
+    return event == "socket.gethostname" or (event in _HARMLESS_IN_LIBRARIES and by_library)
 
 
 def _module_of(library: list[CodeType]) -> str:

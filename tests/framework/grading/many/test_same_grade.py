@@ -113,6 +113,7 @@ with open('../packages/library.py', 'w') as file: file.write({source!r})
         ("socket.socket()", "import library", "the import of library"),
         ("connect()", "import library", "the import of library"),
         ("", "import library; library.connect()", "a call of a library"),
+        ("def dial(): socket.socket()", "import library; library.dial()", "a call of a library"),
     ],
 )
 def test_a_library_that_fails_for_a_refusal_needs_a_look(install, more, lines, what):
