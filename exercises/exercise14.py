@@ -42,14 +42,10 @@ Given: the states, the programs, `execute` and the waiting in it, the end. To do
     python3 exercise_runner.py --lecture 14 --algorithm BoundedBuffer --type async --devices 3
 """
 
-# pyright: reportOptionalMemberAccess=false
-# mypy: disable-error-code="union-attr"
-
-# ruff: noqa: UP045
 import random
 import struct
 from collections.abc import Callable
-from typing import Any, Optional
+from typing import Any
 
 from emulators.Device import WorkerDevice
 from emulators.Medium import Medium
@@ -140,7 +136,7 @@ class MonitorDevice(WorkerDevice):
         super().__init__(index, number_of_devices, medium)
         self.state = self.state_type()
         self.rn = [0] * number_of_devices
-        self.token: Optional[MonitorToken] = None
+        self.token: MonitorToken | Any = None  # None while another device has it
         if index == 0:
             self.token = MonitorToken(0, 0, [], [0] * number_of_devices, self.state.serialize())
         self.wanted = False  # waits for the token or uses it; if not, the token is for others

@@ -4,8 +4,6 @@ The rules are in docs/lectures/18.md. Begin with `Server`: it grows through task
 messages and the base classes are in lectures/lecture18_raft/, in messages.py and given.py.
 """
 
-# mypy: disable-error-code="var-annotated"
-
 import random  # noqa: F401
 
 from emulators.Medium import Medium

@@ -24,8 +24,6 @@ The grader reads what the accounts do. Begin with Coordinator, then Participant.
     python3 exercise_runner.py --lecture 19 --algorithm TwoPhaseCommit --devices 4 --set CLOSED=2
 """
 
-# mypy: disable-error-code="var-annotated"
-
 from emulators.Medium import Medium
 from emulators.System import System
 from emulators.todo import todo

@@ -30,8 +30,8 @@ measure, see where Maekawa stops for ever, and write a HeartbeatTokenRing that s
     python3 exercise_runner.py --lecture 4 --algorithm SuzukiKasami --type sync --devices 5
 """
 
+# Suzuki-Kasami uses its token only while it has it, which a type checker cannot see.
 # pyright: reportOptionalMemberAccess=false
-# mypy: disable-error-code="arg-type, assignment, union-attr"
 
 import enum
 from math import ceil, sqrt

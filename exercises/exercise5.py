@@ -41,8 +41,8 @@ Run it (the applications never stop, so a run ends at its limit):
     python3 exercise_runner.py --lecture 5 --algorithm TOSEQMulticast --type async --devices 4
 """
 
+# `send` and `deliver` call their parameter `content` in some classes and `message` in others.
 # pyright: reportIncompatibleMethodOverride=false
-# mypy: disable-error-code="var-annotated"
 
 import random
 import threading

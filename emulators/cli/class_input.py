@@ -23,6 +23,7 @@ from emulators.grading.gradebook.places import places
 from emulators.grading.gradebook.table import check_gradebook, is_workbook
 from emulators.grading.gradebook.written_files import WrittenFiles, copies_of
 from emulators.grading.sheets import Sheet, check_feedback, read_sheet
+from emulators.grading.sheets.filling import usual_targets
 from emulators.grading.suites import suite
 from emulators.start.file_locations import command_line
 from emulators.usage_error import warn
@@ -46,12 +47,13 @@ class ClassInput:
         self.decisions_file: Path = options.decisions or self.places.decisions
         self.written = WrittenFiles(self.places.results, self.places.overview)
         self.filled: Path | None = options.to
-        self.sheet = self._asking(self._read_sheet) if options.fill else None
-        named = filter(None, (options.fill, self.filled, options.feedback, options.decisions))
+        filled = [options.to] if options.to or not options.fill else usual_targets(options.fill)
+        named = filter(None, (options.fill, *filled, options.feedback, options.decisions))
         self.own_files: tuple[Path, ...] = (*vars(self.places).values(), *named)
         self.own_files += tuple(copy for file in self.own_files for copy in copies_of(file))
         self.download = read_download(options.submissions, opened, self.own_files)
         self._students = [hand_in.student for hand_in in self.download.hand_ins]
+        self.sheet = self._asking(self._read_sheet) if options.fill else None
         self._asking(self._check_files)
         self.again = self._asking(self._named_again) or set()
         self.decisions = self._asking(self._read_decisions) or Decisions()
@@ -105,7 +107,8 @@ class ClassInput:
     def _read_sheet(self) -> Sheet:
         options = self._options
         columns = (options.grade_column or "", options.comment_column or "")
-        sheet = read_sheet(options.fill, *columns, current_course()[options.lecture].title)
+        title = current_course()[options.lecture].title
+        sheet = read_sheet(options.fill, *columns, title, self._students)
         self.filled = self.filled or sheet.usual_target
         sheet.check(self.filled, options.scale)
         return sheet

@@ -19,6 +19,7 @@ from emulators.grading.batch.record import FILES, Record
 from emulators.grading.batch.sandbox import Limits, strongest, weakness
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.batch.supervision import end_all
+from emulators.grading.batch.worker_answer import ISOLATED
 from emulators.grading.downloads.hand_in import HandIn
 from emulators.grading.gradebook.class_results import Class
 from emulators.grading.gradebook.rows import grade_of
@@ -28,7 +29,7 @@ from emulators.grading.reports.html_page import for_student
 from emulators.processes.child_process import cores
 from emulators.start.progress import Progress, counted
 from emulators.start.required_packages import PACKAGES
-from emulators.usage_error import write_text
+from emulators.usage_error import UsageError, write_text
 
 
 def grade_many(options: argparse.Namespace) -> int:
@@ -117,6 +118,9 @@ class _Grading:
         with contextlib.closing(graded), Progress("Grading", len(left), "submissions") as progress:
             for record in graded:
                 progress.update()
+                if record.trouble.endswith(ISOLATED) and not record.verdicts:
+                    end_all()
+                    raise UsageError(record.trouble)  # it would be the same for everybody
                 if record.trouble:
                     troubled[record.name] = record
         return troubled

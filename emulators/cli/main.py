@@ -259,3 +259,14 @@ def _prepare_process() -> None:
     end_with_reader()
     _print_whatever_the_encoding()
     _show_colors()
+    _forget_missing_backend()
+
+
+def _forget_missing_backend() -> None:
+    """Drop a notebook's backend for matplotlib if this Python lacks it: no import would work."""
+    kind, _, module = os.environ.get("MPLBACKEND", "").partition("://")
+    if kind == "module":
+        from importlib.machinery import PathFinder
+
+        if PathFinder.find_spec(module.partition(".")[0]) is None:
+            del os.environ["MPLBACKEND"]

@@ -11,7 +11,9 @@ import hashlib
 import os
 import sys
 from collections.abc import Callable, Iterable, Sequence
+from functools import wraps
 from importlib.util import source_from_cache
+from pathlib import Path
 from traceback import walk_stack
 from typing import Any
 
@@ -24,6 +26,10 @@ Use = tuple[str, str]
 _EVENTS = frozenset({"open", "os.listdir", "os.scandir"})
 _WRITING = os.O_WRONLY | os.O_CREAT | os.O_TRUNC
 _OF_THE_SYSTEM = ("/dev", "/etc", "/proc", "/sys", "/usr/lib", "/usr/share")
+_TESTS_OF_EXISTENCE = (
+    (os.path, ("exists", "isfile", "isdir")),
+    (Path, ("exists", "is_file", "is_dir")),
+)
 _CACHE = "__pycache__"
 
 
@@ -76,6 +82,21 @@ class UsedFiles:
     def uses(self) -> list[Use]:
         """Return what has been used so far."""
         return [(path, then) for path, then in [*self._fingerprints.items()] if then is not None]
+
+    def watch_existence(self) -> None:
+        """Also note the paths that `os.path` and `pathlib` find missing; Python has no event."""
+        for owner, names in _TESTS_OF_EXISTENCE:
+            for name in names:
+                setattr(owner, name, self._noting(getattr(owner, name)))
+
+    def _noting(self, test: Callable[..., bool]) -> Callable[..., bool]:
+        @wraps(test)
+        def noting(path: Any, **options: Any) -> bool:
+            if not (holds := test(path, **options)) and not os.path.lexists(path):
+                self._note("open", (path, "r", os.O_RDONLY))
+            return holds
+
+        return noting
 
     def forget(self) -> None:
         """Begin again."""

@@ -26,7 +26,7 @@ from emulators.check.judgement import holding
 from emulators.errors import legible
 from emulators.experiments.findings import Finding
 from emulators.experiments.labels import short_labels
-from emulators.experiments.measures import OF_CLASS, label_of
+from emulators.experiments.measures import NOT_FINITE, OF_CLASS, label_of
 from emulators.experiments.plan import DEVICES, text_of
 from emulators.experiments.results import Curve, Results, Row
 
@@ -138,6 +138,8 @@ def _title(results: Results, width: int) -> str:
     notes += results.plan.conditions
     if failed := sum(row.failed for row in results.rows):
         notes.append(f"{failed:,} of {runs * len(results.rows):,} runs failed")
+    if infinite := sum(NOT_FINITE in sample.flaws.values() for sample in results.samples):
+        notes.append(f"the values of {infinite:,} runs are not finite, and are left out")
     lines = (results.heading, "; ".join(notes))
     return "\n".join(textwrap.fill(legible(line), width, max_lines=2) for line in lines)
 

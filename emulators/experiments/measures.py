@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from emulators.trace.statistics import Statistics
 
 ROUNDS, TIME, PER_ENTRY, FAILURE_RATE = "rounds", "time", "messages_per_entry", "failure_rate"
+NOT_FINITE = "is not finite, and is left out"
 BY_CLASS, OF_CLASS = "messages_by_class", "messages."
 
 
@@ -120,7 +121,7 @@ class Gauge:
                 values[measure] = _ratio(*map(self._value, parts_of(measure)))
         for name, value in values.items():
             if value is not None and not math.isfinite(value):
-                self.flaws[name] = f"is not finite ({value}), and is left out"
+                self.flaws[name] = NOT_FINITE
         numbers = ((name, finite(value)) for name, value in values.items())
         return {name: _rounded(number) for name, number in numbers if number is not None}
 
@@ -161,6 +162,8 @@ class Gauge:
             )
             if sum(having) > len(found):
                 self.flaws[measure] = "leaves out devices whose value is no number"
+            elif how not in ("", "sum") and len(found) < len(self._devices):
+                self.flaws[measure] = "leaves out devices that have no such number"
             return _combined(_OVER_DEVICES[how or "sum"], found)
         self.unknown.append(measure)
         return None

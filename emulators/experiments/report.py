@@ -10,7 +10,7 @@ from emulators.check.judgement import holding
 from emulators.check.tally import tally_lines
 from emulators.errors import legible
 from emulators.experiments.findings import Finding, has_sizes, needs_fit
-from emulators.experiments.measures import BY_CLASS, GENERAL, OF_CLASS, PER_ENTRY
+from emulators.experiments.measures import BY_CLASS, GENERAL, NOT_FINITE, OF_CLASS, PER_ENTRY
 from emulators.experiments.plan import DEVICES, text_of
 from emulators.experiments.results import Results, Row, name_of
 from emulators.experiments.summary import Summary
@@ -164,7 +164,8 @@ def remarks(results: Results) -> Iterator[str]:
             reason = f"it needs {need}" if need else "no run has a value"
             yield f"{measure} is left out: {reason}"
     for measure in results.measures:
-        if lacking := sum(row.lacking(measure) for row in results.rows):
+        lacking = sum(row.lacking(measure) for row in results.rows)
+        if lacking > flaws[measure, NOT_FINITE]:
             yield f"{lacking:,} of {runs:,} runs have no {measure}, and do not count for its mean"
     yield from _on_load(results)
     yield from _on_misspelt_laws(results)

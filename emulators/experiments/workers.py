@@ -232,6 +232,7 @@ class _Work:
         self._orders, self._reports = orders, reports
         self._waiting: queue.SimpleQueue[Job | None] = queue.SimpleQueue()
         self._places, self._sampler, self._used = Places(), Sampler(), UsedFiles()
+        self._used.watch_existence()
         self._unpacked = contextlib.ExitStack()
 
     def listen(self) -> None:

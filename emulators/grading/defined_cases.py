@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import lru_cache
 from types import FrameType, ModuleType
@@ -22,11 +22,12 @@ class _Case(Protocol):
     def hidden(self) -> bool: ...
 
 
-@dataclass
+@dataclass(frozen=True)
 class Definition:
     """One use of ``@case`` while a module was loaded, and the `cases` that it has made.
 
     `lines` are those of the module that were running: the call itself first, the top level last.
+    The call has a definition of its own, without cases.
     """
 
     lines: list[int]
@@ -34,16 +35,16 @@ class Definition:
     cases: Sequence[_Case] = ()
 
 
-def begin_definition() -> Definition:
-    """Return a new definition, which the module that is being loaded will keep."""
+def begin_definition() -> Callable[[str, Sequence[_Case]], None]:
+    """Note a call of `case` in the module that is being loaded; return what notes its cases."""
     frames: list[FrameType] = [sys._getframe(1)]
     while frames[-1].f_code.co_name != "<module>" and frames[-1].f_back is not None:
         frames.append(frames[-1].f_back)
-    names = frames[-1].f_globals
-    definition = Definition([frame.f_lineno for frame in frames if frame.f_globals is names])
-    if frames[-1].f_code.co_name == "<module>":
-        names.setdefault(_DEFINED, []).append(definition)
-    return definition
+    names, is_loading = frames[-1].f_globals, frames[-1].f_code.co_name == "<module>"
+    lines = [frame.f_lineno for frame in frames if frame.f_globals is names]
+    definitions: list[Definition] = names.setdefault(_DEFINED, []) if is_loading else []
+    definitions.append(Definition(lines))
+    return lambda function, cases: definitions.append(Definition(lines, function, cases))
 
 
 def definitions_in(module: ModuleType) -> list[Definition]:
@@ -62,22 +63,23 @@ def uncollected(
             name = definition.function
             yield definition.lines[-1], f"{name} is not graded: {_reason(suite, definition)}"
     lines = {line for definition in definitions for line in definition.lines}
-    for name, call in _decorators(source):
-        has_run = not lines.isdisjoint(range(call.lineno, (call.end_lineno or 0) + 1))
-        if not has_run and _value(call.func, suite) is decorator:
+    for name, call in _calls(source):
+        if _value(call.func, suite) is not decorator:
+            continue
+        if not name:
+            yield call.lineno, "this case is not graded: write @ before it"
+        elif lines.isdisjoint(range(call.lineno, (call.end_lineno or 0) + 1)):
             yield call.lineno, f"{name} is not graded: its @case never runs; {_TOP}"
 
 
 @lru_cache(maxsize=64)  # also since Python 3.11 cannot parse in two threads at once
-def _decorators(source: str | bytes) -> list[tuple[str, ast.Call]]:
-    """Return the decorators in a text that are calls, each with the name of its function."""
-    functions = (node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.FunctionDef))
-    return [
-        (function.name, call)
-        for function in functions
-        for call in function.decorator_list
-        if isinstance(call, ast.Call)
-    ]
+def _calls(source: str | bytes) -> list[tuple[str, ast.Call]]:
+    """Return the calls that decorate a function, with its name, or are top-level statements."""
+    tree = ast.parse(source)
+    functions = (node for node in ast.walk(tree) if isinstance(node, ast.FunctionDef))
+    found = [(function.name, call) for function in functions for call in function.decorator_list]
+    found += [("", node.value) for node in tree.body if isinstance(node, ast.Expr)]
+    return [(name, call) for name, call in found if isinstance(call, ast.Call)]
 
 
 def _reason(suite: ModuleType, definition: Definition) -> str:

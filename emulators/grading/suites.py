@@ -128,7 +128,7 @@ def case(
     `hidden` case counts, but is in no handout and on no site; only hidden ones can need it.
     """
     names = (of,) if isinstance(of, str) else tuple(of)
-    needed, definition = tuple(needs), begin_definition()
+    needed, note = tuple(needs), begin_definition()
 
     def mark(judge: Judge) -> Judge:
         sentence = inspect.getdoc(judge)
@@ -160,7 +160,7 @@ def case(
             for name in names
         ]
         setattr(judge, _ATTRIBUTE, made)
-        definition.function, definition.cases = judge.__name__, made
+        note(judge.__name__, made)
         return judge
 
     return mark

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import posixpath
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from urllib.parse import unquote, urlsplit
 
 from emulators.handout.markdown import Link, parsed
@@ -16,13 +16,18 @@ def targets(name: str, content: bytes) -> Iterator[tuple[str, bool]]:
             yield path, link.is_shown
 
 
-def without_dead_links(name: str, files: Mapping[str, bytes]) -> bytes:
+def without_dead_links(
+    name: str,
+    files: Mapping[str, bytes],
+    stays: Callable[[str, str], bool] = lambda name, path: False,
+) -> bytes:
     """Return a text in which only the words remain of a link that leads to none of the files.
 
-    All other bytes stay as they are.
+    All other bytes stay as they are; so does a link whose path `stays` in that text.
     """
     text = _decoded(files[name])
     dead = (link for link in parsed(text).links if _is_dead(name, link, files))
+    dead = (link for link in dead if not stays(name, _target(name, link)[0]))
     for start, end in sorted((span for link in dead for span in link.markup), reverse=True):
         text = text[:start] + text[end:]
     return text.encode(errors="surrogateescape")

@@ -49,8 +49,9 @@ def missing_files(numbers: Sequence[int], given: Mapping[str, bytes]) -> Iterato
                 yield f"lecture {number} and later ones were not tried for missing files: {paths}"
                 return
             for file in sorted({Path(path).resolve() for path in paths} - known):
+                is_lacking = file.is_file() or (file.is_dir() and _is_left_behind(file, known))
                 known.add(file)
-                if file.is_file() and not _is_of_the_course(file):
+                if is_lacking and not _is_of_the_course(file):
                     yield (
                         f"{course[number]} uses {shown_path(str(file))}, which is not handed out; "
                         "name it in `data` of the lecture's declaration"
@@ -61,11 +62,16 @@ def _files_of(number: int) -> list[Path]:
     return [file.resolve() for file in current_course().data(number).values()]
 
 
+def _is_left_behind(folder: Path, known: set[Path]) -> bool:
+    """Return whether a folder has files, of which students get none."""
+    return any(folder.iterdir()) and not any(file.is_relative_to(folder) for file in known)
+
+
 def _is_of_the_course(file: Path) -> bool:
     """Return whether the framework reads a file to know the course, or to try its solution."""
     folders = (DECLARATIONS, "exercises", os.path.join("tests", "solutions"))
     homes = [Path(home).resolve() for home in current_course().homes]
-    if file.suffix == ".py":
+    if file.suffix == ".py" or file.is_dir():
         return any(file.is_relative_to(home / folder) for home in homes for folder in folders)
     return any(file == home / SETTINGS for home in homes)
 

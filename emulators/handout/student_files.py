@@ -24,7 +24,7 @@ from emulators.handout.front_pages import INDEX, MANUAL, front_pages
 from emulators.handout.hidden_cases import without_hidden_cases
 from emulators.page.captioned_run import captioned_run
 from emulators.start.course_folders import DECLARATIONS, number_of_declaration
-from emulators.start.file_locations import ORIGINALS, PACKAGE, SCRIPT
+from emulators.start.file_locations import INSTALLED, ORIGINALS, PACKAGE, SCRIPT
 from emulators.usage_error import UsageError
 
 _SUITES = "tests/lectures"
@@ -37,6 +37,8 @@ _OF_THE_PROJECT = (
 _OF_THE_FRAMEWORK = (".py", ".toml", ".css", ".html", ".js", ".txt")
 _WITH_SOLUTIONS = ("monitor", "course/example", "course/files")
 """Folders of the framework that no run needs, and in which a task is solved."""
+_PICTURES = re.compile(r"(?i).*\.(a?png|avif|bmp|gif|ico|jpe?g|svg|tiff?|webp|mp[34]|mov|ogg|webm)")
+_LOOKS_HIDDEN = re.compile(rb"\bcase\((?:(?!\bdef\b).)*\bhidden *= *True", re.DOTALL)
 _NEVER = ("tests/solutions", "tests/mutants", "docs/lectures/teaching.md", ".git")
 """What stays with the instructor, even if a pattern of `data` or an import asks for it."""
 
@@ -66,7 +68,9 @@ def student_files(numbers: Sequence[int], with_hidden: bool = False) -> StudentF
     contents |= records_of_releases(set(contents))
     chosen.check_links()
     texts = [name for name in contents if name.endswith(".md")]
-    contents |= {name: links.without_dead_links(name, contents) for name in texts}
+    contents |= {
+        name: links.without_dead_links(name, contents, chosen.is_unknown) for name in texts
+    }
     return StudentFiles(dict(sorted(contents.items())), list(dict.fromkeys(chosen.warnings)))
 
 
@@ -146,7 +150,16 @@ class _Selection:
 
     def _find(self, name: str) -> Path:
         files = [home / name for home in self.homes]
-        return next((file for file in files if file.is_file()), files[0])
+        return next((file for file in files if os.path.exists(file)), files[0])
+
+    def is_unknown(self, name: str, path: str) -> bool:
+        """Return whether a text's link leads to nothing in the course either, as ``V[i](e)`` does.
+
+        The installed package lacks some files to which its own pages refer.
+        """
+        source = self._sources.get(name, Path(ORIGINALS))
+        is_packaged = INSTALLED and source.is_relative_to(ORIGINALS)
+        return not is_packaged and not os.path.exists(self._find(path))
 
     def _is_secret(self, file: Path) -> bool:
         return any(map(file.resolve().is_relative_to, self._secrets))
@@ -181,13 +194,13 @@ class _Selection:
     def _add_pictures(self, name: str, text: Path) -> None:
         home = text.parents[len(PurePosixPath(name).parts) - 1]
         for path, is_shown in links.targets(name, self.contents[name]):
-            file = home / path if (home / path).is_file() else self._find(path)
-            if not is_shown:
+            file = home / path if os.path.isfile(home / path) else self._find(path)
+            if not is_shown or (os.path.isfile(file) and not _PICTURES.fullmatch(path)):
                 continue
             if path.startswith("../") or self._is_secret(file):
                 reason = "lies outside the course" if path.startswith("../") else "is a solution"
                 self.warnings.append(f"{name} shows {path}, which {reason} and is not handed out")
-            elif file.is_file():
+            elif os.path.isfile(file):
                 self._add(path, file)
             else:
                 self.warnings.append(f"{name} shows {path}, but there is no such file")
@@ -214,6 +227,11 @@ class _Selection:
         for suite in filter(_is_suite, self._sources):
             file = self._sources[suite]
             whole = file.read_bytes()
+            if _LOOKS_HIDDEN.search(self.contents[suite]):
+                what = "a comment or a text that looks like a hidden case"
+                self.warnings.append(
+                    f"students get {what} in {suite}; use @pytest.mark.skip instead"
+                )
             if whole == self.contents[suite]:
                 continue
             given = {source.resolve() for source in self._sources.values()} - {file.resolve()}
@@ -248,12 +266,13 @@ class _Selection:
         for name, file in self._sources.items():
             if name.endswith(".md") and not file.is_relative_to(ORIGINALS + os.sep + "docs"):
                 for path, is_shown in links.targets(name, self.contents[name]):
-                    is_behind = path not in self.contents and self._find(path).is_file()
+                    is_picture = is_shown and _PICTURES.fullmatch(path)
+                    is_behind = path not in self.contents and os.path.isfile(self._find(path))
                     is_expected = path.endswith(".md") and (
                         re.fullmatch(r"docs/lectures/\d+\.md", path)
                         or Path(ORIGINALS, path).exists()
                     )
-                    if is_behind and not (is_expected or is_shown):
+                    if is_behind and not (is_expected or is_picture):
                         self.warnings.append(
                             f"{name} links to {path}, which is not handed out; "
                             "name it in `data` of the lecture's declaration"

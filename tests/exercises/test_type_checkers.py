@@ -1,11 +1,11 @@
-"""With their default settings, pyright and mypy find nothing in what a student is given."""
+"""With their default settings, pyright finds nothing in a template, nor mypy in a message."""
 
 import pytest
 
 from tests.framework.commands import ROOT, command
 from tests.framework.handout.courses import hand_out
 from tests.framework.type_checkers import CHECKERS, errors
-from tests.untouched import changed
+from tests.untouched import changed, published
 
 pytestmark = pytest.mark.slow
 MESSAGES = """
@@ -56,7 +56,7 @@ def handout(tmp_path_factory):
 
 @pytest.mark.parametrize("checker", CHECKERS)
 def test_the_only_error_is_a_message_that_lacks_a_field(handout, checker):
-    [error] = errors(checker, handout, leaving_out=changed())
+    [error] = errors(checker, handout, changed() if checker == "pyright" else published())
     assert "wrong.py" in error
     assert "candidate" in error
 

@@ -67,7 +67,11 @@ def main() -> int:
 
     folder = Path(job["folder"])
     used = UsedFiles([str(folder.parent), *declaration_folders()], job["folder"])
-    cases = suite(job["lecture"])
+    try:
+        cases = suite(job["lecture"])
+    except UsageError as error:
+        tell("unloadable", str(error))
+        return 1
     options = {name: job[name] for name in ("seeds", "in_turns", "rests_on", "sound_cases")}
     submission = Submission(job["lecture"], folder, out=Path(job["out"]), **options)
     submission = submission.named(dict(job["names"]))

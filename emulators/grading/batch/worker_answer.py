@@ -13,6 +13,10 @@ from emulators.errors import legible
 from emulators.grading.batch.record import Record
 from emulators.grading.verdict import Outcome
 
+ISOLATED = (
+    "in a class the suite runs in an empty folder, and sees no solutions and no temporary files: "
+    "put what it needs into tests/lectures, and open it by Path(__file__)"
+)
 _MOST_RECORDING = 20_000_000
 _SLASHES = r"[\\/]+"
 """What is between the names of a path; `repr` doubles a backslash."""
@@ -67,7 +71,12 @@ def _verdict(record: Record, value: dict[str, Any]) -> None:
     if value["outcome"] == str(Outcome.FRAMEWORK_ERROR):
         record.trouble = f"a fault of the framework, please report it: {value['happened']}"
     elif value["outcome"] == str(Outcome.SUITE_ERROR):
-        record.trouble = value["happened"]
+        lacks = re.search(r"\b(FileNotFound|ModuleNotFound)Error\b", value["happened"])
+        record.trouble = value["happened"] + f"; {ISOLATED}" * bool(lacks)
+
+
+def _unloadable(record: Record, value: str) -> None:
+    record.trouble, record.done = f"{value}; {ISOLATED}", True
 
 
 def _offences(record: Record, value: list[str]) -> None:
@@ -118,6 +127,7 @@ _TAKE: dict[str, Callable[[Record, Any], None]] = {
     "hindered": _hindered,
     "remark": _remark,
     "template": _template,
+    "unloadable": _unloadable,
     "uses": _uses,
     "done": _done,
 }

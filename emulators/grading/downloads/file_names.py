@@ -5,7 +5,7 @@ from __future__ import annotations
 import hashlib
 import re
 
-REPEATED = r"-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|-\d+| ?\(\d+\)"
+REPEATED = r"-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|-\d+|[ +]?\(\d+\)"
 """What is added to a name that is taken: by Canvas a number or a UUID, by a browser ``(1)``."""
 _LAST_ENDING = re.compile(rf"(?<=.)(?:{REPEATED})(?=(?:\.[A-Za-z0-9]+)*$)")
 _FORBIDDEN = re.compile(r'[\x00-\x1f/\\:*?"<>|]|[. ]\Z')

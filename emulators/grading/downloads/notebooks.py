@@ -24,6 +24,8 @@ _CELL_MAGIC = re.compile(r"(?:[ \t]*(?:#.*)?\n)*([ \t]*)%%(\w+)(.*)\n")
 _OF_PYTHON = ("time", "capture", "prun")
 """Magic commands whose cell is run all the same."""
 _WRITING = ("writefile", "file")
+_IS_MAIN = ("__name__ == '__main__'", "'__main__' == __name__")
+_ENV = re.compile(r"^([ \t]*)%(?:set_)?env +(\w+)(?: *= *| +)(.*\S)", re.MULTILINE)
 _APPEND = re.compile(r"-a|--a(p(p(e(nd?)?)?)?)?")
 
 
@@ -93,15 +95,25 @@ def program_of(cells: Sequence[str], template: Template) -> tuple[bytes, list[st
     tree, lines = parsed(source), source.split("\n")
     if tree is None:
         return source.encode(), []
+    statements = [*_as_in_a_notebook(tree.body)]
     try:
-        needed, perhaps = needed_statements(tree.body, devices, template.names)
-        parts = [*_texts(tree.body, lines, needed, perhaps)]
+        needed, perhaps = needed_statements(statements, devices, template.names)
+        parts = [*_texts(statements, lines, needed, perhaps)]
     except RecursionError:
         raise Unreadable("has a statement that is nested too deeply") from None
-    left = (part for part in tree.body if part not in needed and part not in perhaps)
-    firsts = [lines[part.lineno - 1] for part in left if not _is_idle(part)]
+    left = (part for part in statements if part not in needed and part not in perhaps)
+    firsts = [lines[part.lineno - 1].strip() for part in left if not _is_idle(part)]
     firsts += [cell.strip().partition("\n")[0] for cell in broken]
     return "\n\n".join(parts).encode() + b"\n", firsts
+
+
+def _as_in_a_notebook(statements: list[ast.stmt]) -> Iterator[ast.stmt]:
+    """Return some statements with those under ``if __name__ == "__main__"``, which holds there."""
+    for statement in statements:
+        if isinstance(statement, ast.If) and ast.unparse(statement.test) in _IS_MAIN:
+            yield from statement.body
+        else:
+            yield statement
 
 
 def _is_idle(statement: ast.stmt) -> bool:
@@ -115,7 +127,11 @@ def _python(cell: str) -> str:
     """Return a cell without magic commands, and without an indentation of the whole."""
     if parsed(cell):
         return cell
-    return _LINE_MAGIC.sub(lambda found: found[1] + (found[2] or "pass"), textwrap.dedent(cell))
+    cell = _ENV.sub(
+        lambda found: f"{found[1]}import os; os.environ[{found[2]!r}] = {found[3]!r}",
+        textwrap.dedent(cell),
+    )
+    return _LINE_MAGIC.sub(lambda found: found[1] + (found[2] or "pass"), cell)
 
 
 def _texts(

@@ -63,7 +63,7 @@ class Sheet:
         """The path of the filled copy, unless the user names one."""
         path, endings = self.path, self.table.endings
         ending = path.suffix if has_ending(path, endings) else endings[0]
-        return path.with_name(f"{path.stem}-filled{ending}")
+        return usual_targets(path)[0].with_suffix(ending)
 
     @property
     def decimal_sign(self) -> str:
@@ -293,3 +293,9 @@ def _as_text(comment: str, is_html: bool, encoding: str) -> str:
     if is_like_formula:
         text = f"&#{ord(text[0])};{text[1:]}"
     return text.encode(encoding, "xmlcharrefreplace").decode(encoding)
+
+
+def usual_targets(sheet: Path) -> list[Path]:
+    """Return the paths that the filled copy of a sheet may get, whatever its format is."""
+    endings = (sheet.suffix or ".csv", ".csv", ".xlsx", ".xlsm")
+    return [sheet.parent / f"{sheet.stem}-filled{ending}" for ending in dict.fromkeys(endings)]

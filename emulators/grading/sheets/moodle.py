@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from itertools import pairwise
 
 from emulators.grading.grades import System
@@ -33,15 +33,20 @@ _NO = {"no", "nein", "nej", "nei", "nee", "non", "não", "ei", "nie", "ne", "nem
 _NO |= {"ні", "όχι", "hayır", "否", "いいえ", "아니오", "아니요", "لا", "לא"}
 
 
-def moodle_layout(columns: Sequence[Column]) -> Layout | None:
-    """Return the layout of a worksheet, or None if the table is none."""
+def moodle_layout(
+    columns: Sequence[Column], fits: Callable[[set[str]], bool] = lambda numbers: True
+) -> Layout | None:
+    """Return the layout of a worksheet, or None if the table is none.
+
+    `fits` tells whether some numbers may be those of the participants in the download.
+    """
     identifier = (headed(columns, "identifier", "id") or columns)[0]
     if not identifier.mostly(_IDENTIFIER.fullmatch):
         return None
     people = [place for place, cell in identifier.cells.items() if _IDENTIFIER.fullmatch(cell)]
     columns = [column.only(people) for column in columns]
     limits = headed(columns, *_LIMITS) or _limits(columns)
-    if not _is_worksheet(columns[identifier.place], columns, limits):
+    if not _is_worksheet(columns[identifier.place], columns, limits, fits):
         return None
     limit = limits[-1] if limits else None
     maximum = number_in(limit.usual) if limit else None
@@ -67,14 +72,19 @@ def moodle_layout(columns: Sequence[Column]) -> Layout | None:
     )
 
 
-def _is_worksheet(identifier: Column, columns: Sequence[Column], limits: Sequence[Column]) -> bool:
-    """Return whether there is firm evidence of Moodle: its own words, or all of its columns.
+def _is_worksheet(
+    identifier: Column,
+    columns: Sequence[Column],
+    limits: Sequence[Column],
+    fits: Callable[[set[str]], bool],
+) -> bool:
+    """Return whether there is firm evidence of Moodle: its words, or its columns and numbers.
 
     An instructor's table may well have logins with numbers, and columns of dashes or times.
     """
     if headed(columns, *_GRADED_AT, *_CAN_BE_CHANGED):
         return True
-    found = filter(None, map(_IDENTIFIER.fullmatch, identifier.values))
+    found = [*filter(None, map(_IDENTIFIER.fullmatch, identifier.values))]
     ((word, count),) = Counter(parts[1] for parts in found).most_common(1)
     if 2 * count <= len(identifier.values):
         return False
@@ -83,7 +93,8 @@ def _is_worksheet(identifier: Column, columns: Sequence[Column], limits: Sequenc
     if not limits or _OF_LOGIN.fullmatch(word) or limits[-1].place < identifier.place + 3:
         return False
     after = "".join(_kind(column) for column in columns[limits[-1].place + 1 :] if column.header)
-    return all(limits[-1].cells.values()) and bool(_AFTER_LIMIT.fullmatch(after))
+    has_columns = all(limits[-1].cells.values()) and bool(_AFTER_LIMIT.fullmatch(after))
+    return has_columns and fits({parts[2] for parts in found})
 
 
 def _kind(column: Column) -> str:

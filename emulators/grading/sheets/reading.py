@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Sequence
+from functools import partial
 from pathlib import Path
 
 from emulators.errors import UsageError
-from emulators.grading.grades import System
+from emulators.grading.grades import Student, System
 from emulators.grading.sheets.delimited import Delimited
 from emulators.grading.sheets.filling import Sheet
 from emulators.grading.sheets.layout import Assignment, Column, Layout, headed
@@ -31,7 +32,6 @@ from emulators.grading.sheets.workbook import Workbook
 from emulators.input_limits import at_most, read_bytes
 from emulators.start.file_locations import command_line
 
-_LAYOUTS = (blackboard_layout, canvas_layout, moodle_layout, brightspace_layout)
 _FOR_SHELLS = re.compile(r'["$`!\\]')
 """Characters that have a meaning between double quotes."""
 _NO_COLUMN = "none"
@@ -40,11 +40,16 @@ _ROWS_TO_TELL_HEADER = 20
 
 
 def read_sheet(
-    path: Path, grade_column: str = "", comment_column: str = "", title: str = ""
+    path: Path,
+    grade_column: str = "",
+    comment_column: str = "",
+    title: str = "",
+    students: Sequence[Student] | None = None,
 ) -> Sheet:
     """Return the sheet in a file. Raises one `UsageError` with all that the user has to decide.
 
-    Of several assignments, that is taken whose name has the `title` in it.
+    Of several assignments, that is taken whose name has the `title` in it. The `students` of the
+    download help to tell a worksheet of Moodle in an unknown language from any other table.
     """
     content = read_bytes(path, "sheet", SHEET_BYTES)
     table: Table = (Workbook if content.startswith(b"PK\3\4") else Delimited)(path, content)
@@ -52,7 +57,9 @@ def read_sheet(
         columns = _columns(table.where, table.rows)
     except UsageError as error:
         raise UsageError(f"{table.where}: {NO_VALUES}") if table.lacks_values else error from None
-    layout = next(filter(None, (recognised(columns) for recognised in _LAYOUTS)), None)
+    of_moodle = partial(moodle_layout, fits=partial(_fit, students, bool(grade_column)))
+    layouts = (blackboard_layout, canvas_layout, of_moodle, brightspace_layout)
+    layout = next(filter(None, (recognised(columns) for recognised in layouts)), None)
     if layout is None:
         layout = any_layout(columns, headed(columns, folded(grade_column), folded(comment_column)))
     choice = _Choice(columns, layout)
@@ -65,6 +72,17 @@ def read_sheet(
     if choice.questions or assignment is None:
         raise UsageError(one_line(f"{table.where}: {'. Also, '.join(choice.questions)}"))
     return Sheet(path, table, columns, layout, assignment, comments, choice.remarks)
+
+
+def _fit(students: Sequence[Student] | None, names_column: bool, numbers: set[str]) -> bool:
+    """Return whether a table with some numbers may be the worksheet of a download from Moodle.
+
+    Groups have other numbers than their members; but a worksheet needs no named column.
+    """
+    if students is None:
+        return True
+    own = {student.number for student in students if student.system is System.MOODLE}
+    return bool(own) and (not names_column or 2 * len(own & numbers) >= len(own))
 
 
 def _columns(where: str, rows: Sequence[Sequence[str]]) -> list[Column]:

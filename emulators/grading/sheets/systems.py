@@ -24,7 +24,7 @@ _MAX_POINTS = re.compile(r"MaxPoints: ?([\d.,]+)", re.IGNORECASE)
 
 _OF_BLACKBOARD = ("last access", "availability", "feedback to learner", "feedback to user")
 
-_FULL_NAME = ("name", "full name", "student", "student name", "vollständiger name")
+_FULL_NAME = ("full name", "vollständiger name", "student name", "name", "student")
 _FIRST_NAME = ("first name", "firstname", "first_name", "given name", "vorname")
 _LAST_NAME = ("last name", "lastname", "last_name", "surname", "family name", "nachname")
 _KEY = re.compile(
@@ -136,7 +136,7 @@ def any_layout(columns: Sequence[Column], written: Sequence[Column]) -> Layout:
 def _names(columns: Sequence[Column]) -> list[Column]:
     """Return the columns whose headers say that together they are the name."""
     first, last = headed(columns, *_FIRST_NAME)[:1], headed(columns, *_LAST_NAME)[:1]
-    whole = headed(columns, *_FULL_NAME)[:1]
+    whole = [column for name in _FULL_NAME for column in headed(columns, name)][:1]
     return [*first, *(last or whole)] if first else whole
 
 

@@ -20,7 +20,7 @@ import json, os, py_compile, sys
 from emulators.course.declaration import NO_LECTURE
 from emulators.course.used_files import UsedFiles
 os.chdir(sys.argv[1]); sys.path.append(os.getcwd()); py_compile.compile("parts/compiled.py")
-used = UsedFiles()
+used = UsedFiles(); used.watch_existence(); os.path.exists("optional.txt")
 import parts.compiled, csv
 open("read.txt").close(); open("log.txt", "w").close(); open("log.txt").close(); os.listdir("parts")
 try: open("missing.txt")
@@ -49,7 +49,10 @@ def test_a_process_uses_what_it_imports_reads_lists_and_misses(tmp_path):
     write(tmp_path, {"parts/compiled.py": "", "read.txt": "1"})
     uses = json.loads(process("-c", OBSERVED, str(tmp_path)).stdout)
     names = sorted(os.path.basename(path) for path, _ in uses)
-    assert (names, changed(uses)) == (["compiled.py", "missing.txt", "parts", "read.txt"], [])
+    assert (names, changed(uses)) == (
+        ["compiled.py", "missing.txt", "optional.txt", "parts", "read.txt"],
+        [],
+    )
     write(tmp_path, {"parts/new.py": "", "read.txt": "2", "missing.txt": "", "log.txt": "more"})
     assert [*map(os.path.basename, changed(uses))] == ["missing.txt", "parts", "read.txt"]
 

@@ -52,7 +52,7 @@ def test_a_number_of_one_algorithm_is_empty_for_another(program):
     assert [row["number"] and row["number"]["mean"] for row in rows] == [None, 3]
 
 
-@pytest.mark.parametrize("name", ["nothing", "messages.Helo", "median:number", "number/none"])
+@pytest.mark.parametrize("name", ["messages.Helo", "median:number", "number/none"])
 def test_what_is_no_number_is_no_measure(name, program):
     answer = sweep(*program("Relay"), "--measures", name)
     assert (answer.status, answer.out) == (2, "")

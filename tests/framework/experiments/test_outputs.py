@@ -121,9 +121,9 @@ def probe(tmp_path, statement):
 @pytest.mark.parametrize(
     ("value", "measure", "mean", "remark"),
     [
-        ("inf", "max:far", None, "In 2 of 2 runs max:far is not finite (inf)"),
-        ("10**400", "far", None, "is not finite (inf)"),
-        ("nan", "min:far", None, "is not finite (nan)"),
+        ("inf", "max:far", None, "In 2 of 2 runs max:far is not finite"),
+        ("10**400", "far", None, "is not finite"),
+        ("nan", "min:far", None, "is not finite"),
         ("inf", "min:far", 1, ""),
         ("None", "max:far", 1, "max:far leaves out devices whose value is no number"),
     ],

@@ -37,6 +37,7 @@ MAKER = f"def made():\n{case('test_a', indent='    ')}    return test_a\n"
     ("text", "told"),
     [
         (case("test_a") * 2, "line 3 .* another @case has a function of that name"),
+        (case("test_a")[1:], "line 3 .* write @ before it"),
         (case("check_a"), "line 3 .* must begin with test_"),
         (case("test_a") + "def test_a(): pass", "line 3 .* has taken its name"),
         (f'@case("Other")\n{case("test_a")}', "line 4 .* another @case"),
@@ -92,3 +93,14 @@ def test_a_class_is_not_graded_with_a_suite_that_imports_a_solution(is_at_top, c
     append(tmp_path / "in/anna/exercise42.py", "")
     options = ("--submissions", tmp_path / "in", "--gradebook", tmp_path / "grades.csv")
     assert "can import from the solutions" in refusal(*GRADE, "--course", course, *options)
+
+
+@pytest.mark.slow
+def test_a_suite_that_loads_only_outside_the_sandbox_is_refused(course, monkeypatch):
+    monkeypatch.chdir(course)
+    append(course / SUITE, f"open({SUITE!r}).close()\n")
+    append(course / "in/anna/exercise42.py", "class Largest: ...")
+    status, _, err = command(*GRADE, "--course", course, "--submissions", "in")
+    assert status == 2
+    assert "FileNotFoundError" in err
+    assert "the suite runs in an empty folder" in err

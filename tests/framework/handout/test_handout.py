@@ -105,6 +105,17 @@ def test_a_template_that_solves_a_later_lecture_is_named(course, out):
     assert "exercise44.py, which already earns 3 of the 3 points of lecture 42" in warnings
 
 
+def test_what_only_looks_like_a_link_a_picture_or_a_case_is_not_mistaken(course):
+    append(course / "docs/lectures/42.md", "\nV[i](e) grows. ![Answers](answers.md)\n")
+    append(course / "docs/lectures/answers.md", "42")
+    append(course / "tests/lectures/test_lecture42.py", '# @case("Largest",\n#   hidden=True)\n')
+    with using_course(course):
+        files, (case, link) = student_files([42])
+    assert files["docs/lectures/42.md"].rstrip().endswith(b"V[i](e) grows. Answers")
+    assert "looks like a hidden case" in case
+    assert "answers.md, which is not handed out" in link
+
+
 def test_a_missing_picture_and_a_run_that_does_not_play_are_named(course, out):
     append(course / "docs/lectures/42.md", "\n![A ring](pictures/ring.png)\n")
     watched = 'algorithm = "Largest"\ndevices = 3\ntype = "async"\nseed = 77\n'

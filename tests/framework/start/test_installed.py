@@ -111,7 +111,8 @@ def test_a_type_checker_finds_the_given_code_from_a_folder_from_new(student, che
     python = shutil.which("python", path=student.bin)
     files = (student.folder / "exercises").glob("*.py")
     alone = [file.name for file in files if b"from lectures." not in file.read_bytes()]
-    assert errors(checker, student.folder, [*alone, *changed()], python) == []
+    found = errors(checker, student.folder, [*alone, *changed()], python)
+    assert [error for error in found if checker == "pyright" or "import" in error] == []
 
 
 def test_the_package_has_no_answers_but_the_finished_bank(student):

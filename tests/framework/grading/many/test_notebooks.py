@@ -138,3 +138,13 @@ def test_the_files_beside_a_notebook_go_with_the_file_that_it_writes(found, tmp_
 def test_a_notebook_in_which_no_program_is_found_needs_a_look(first, found):
     entry = found(f"{first}\n{WORK}")
     assert (entry.undecided, "no program was found" in entry.problem) == (True, True)
+
+
+def test_what_a_notebook_runs_as_the_main_program_counts_unless_it_is_a_trial(found):
+    main = "if __name__ == '__main__':\n    STEPS.extend([1])\n    AsyncEmulator(2, Gossip)"
+    assert value(text(found(RUNNER, "STEPS = []", WORK, main))) == [1]
+
+
+def test_a_variable_of_the_environment_is_set_as_in_the_notebook(found, monkeypatch):
+    monkeypatch.setenv("STEPS", "0")
+    assert value(text(found("%env STEPS=1", "import os\nSTEPS = os.environ['STEPS']", WORK))) == "1"
