@@ -40,7 +40,8 @@ def write_output(
     if undecided := _with_status(grades, Status.NEEDS_A_LOOK):
         _propose_decision(given, undecided, options.lecture)
     if left := _with_status(grades, Status.NOT_GRADED):
-        print(f"Not graded, give the same command again: {', '.join(left)}", file=sys.stderr)
+        first = "correct the suite and " * any("your suite" in grade.note for grade in grades)
+        print(f"Not graded, {first}give the same command again: {', '.join(left)}", file=sys.stderr)
     return is_whole
 
 

@@ -2,6 +2,7 @@
 
 student_files     which files go out; everything else stays
 hidden_cases      a suite without its hidden cases
+leaks             what other files would give away of the hidden cases
 markdown          the links, anchors and code of a text
 links             texts whose links all lead somewhere
 front_pages       the files that are written for a handout, such as its README

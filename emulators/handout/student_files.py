@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import os
 import re
-import sys
 from collections.abc import Iterator, Sequence
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
@@ -17,11 +16,11 @@ from emulators.course.imported_files import Import, imports_of
 from emulators.course.template_choice import TRAITS
 from emulators.course.update.student_folder import records_of_releases
 from emulators.errors import shown_path
-from emulators.grading.defined_cases import definitions_in
-from emulators.grading.suites import cases_of, lecture_of, load_suite
+from emulators.grading.suites import files_beside_suites, lecture_of
 from emulators.handout import links
 from emulators.handout.front_pages import INDEX, MANUAL, front_pages
 from emulators.handout.hidden_cases import without_hidden_cases
+from emulators.handout.leaks import leaks
 from emulators.page.captioned_run import captioned_run
 from emulators.start.course_folders import DECLARATIONS, number_of_declaration
 from emulators.start.file_locations import INSTALLED, ORIGINALS, PACKAGE, SCRIPT
@@ -38,7 +37,6 @@ _OF_THE_FRAMEWORK = (".py", ".toml", ".css", ".html", ".js", ".txt")
 _WITH_SOLUTIONS = ("monitor", "course/example", "course/files")
 """Folders of the framework that no run needs, and in which a task is solved."""
 _PICTURES = re.compile(r"(?i).*\.(a?png|avif|bmp|gif|ico|jpe?g|svg|tiff?|webp|mp[34]|mov|ogg|webm)")
-_LOOKS_HIDDEN = re.compile(rb"\bcase\((?:(?!\bdef\b).)*\bhidden *= *True", re.DOTALL)
 _NEVER = ("tests/solutions", "tests/mutants", "docs/lectures/teaching.md", ".git")
 """What stays with the instructor, even if a pattern of `data` or an import asks for it."""
 
@@ -59,7 +57,10 @@ def student_files(numbers: Sequence[int], with_hidden: bool = False) -> StudentF
         for number in numbers:
             chosen.add_lecture(number)
             chosen.check_captioned_run(number)
-        chosen.check_hidden_cases()
+        if with_hidden:
+            chosen.add_files_of_suites()
+        else:
+            chosen.warnings += leaks(chosen.sources, chosen.contents, chosen.homes)
     except OSError as error:
         raise UsageError(f"cannot read {error.filename}: {error.strerror}") from None
     contents = chosen.contents
@@ -82,7 +83,7 @@ class _Selection:
         self.homes = [Path(home) for home in course.homes]
         self.contents: dict[str, bytes] = {}
         self.warnings: list[str] = []
-        self._sources: dict[str, Path] = {}
+        self.sources: dict[str, Path] = {}
         self._bytes = 0
         self._secrets = [
             path.resolve()
@@ -125,6 +126,16 @@ class _Selection:
             else:
                 self._add(name, file)
 
+    def add_files_of_suites(self) -> None:
+        """Add the data beside the course's suites: in `data`, students would get it."""
+        for file in files_beside_suites():
+            if (
+                file.is_relative_to(self.homes[0])
+                and file.suffix != ".py"
+                and not self._is_secret(file)
+            ):
+                self._add(file.relative_to(self.homes[0]).as_posix(), file)
+
     def check_captioned_run(self, number: int) -> None:
         """Say so if `watch` would fail for students."""
         try:
@@ -157,7 +168,7 @@ class _Selection:
 
         The installed package lacks some files to which its own pages refer.
         """
-        source = self._sources.get(name, Path(ORIGINALS))
+        source = self.sources.get(name, Path(ORIGINALS))
         is_packaged = INSTALLED and source.is_relative_to(ORIGINALS)
         return not is_packaged and not os.path.exists(self._find(path))
 
@@ -173,7 +184,7 @@ class _Selection:
         self._check_lecture(name)
         is_cut = _is_suite(name) and not self.with_hidden
         content = without_hidden_cases(file) if is_cut else file.read_bytes()
-        self.contents[name], self._sources[name] = content, file
+        self.contents[name], self.sources[name] = content, file
         if name.endswith(".py"):
             for imported in imports_of(name, content, file, self.homes):
                 self._add_imported(imported, name)
@@ -219,51 +230,9 @@ class _Selection:
                     "import from a module beside a declaration instead"
                 )
 
-    def check_hidden_cases(self) -> None:
-        """Look for code of hidden cases in files that go out for the sake of other code."""
-        if self.with_hidden:
-            return
-        self._check_modules()
-        for suite in filter(_is_suite, self._sources):
-            file = self._sources[suite]
-            whole = file.read_bytes()
-            if _LOOKS_HIDDEN.search(self.contents[suite]):
-                what = "a comment or a text that looks like a hidden case"
-                self.warnings.append(
-                    f"students get {what} in {suite}; use @pytest.mark.skip instead"
-                )
-            if whole == self.contents[suite]:
-                continue
-            given = {source.resolve() for source in self._sources.values()} - {file.resolve()}
-            for case in (
-                case for value in vars(load_suite(file)).values() for case in cases_of(value)
-            ):
-                code = getattr(case.judge, "__code__", None)
-                if case.hidden and code and Path(code.co_filename).resolve() in given:
-                    raise _hidden_in(code.co_filename, case.name)
-            left = set(imports_of(suite, self.contents[suite], file, self.homes))
-            for imported in imports_of(suite, whole, file, self.homes):
-                if imported.name in self._sources and not (imported.in_passing or imported in left):
-                    self.warnings.append(
-                        f"students get all of {imported.name}, also {imported.wanted}, "
-                        "which a hidden case imports"
-                    )
-
-    def _check_modules(self) -> None:
-        """Raise `UsageError` for a hidden case in a module that goes out, used or not."""
-        for name, file in self._sources.items():
-            module = sys.modules.get(
-                name.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
-            )
-            if module is None or _is_suite(name) or not file.samefile(module.__file__ or os.curdir):
-                continue
-            for definition in definitions_in(module):
-                if any(case.hidden for case in definition.cases):
-                    raise _hidden_in(str(file), definition.function)
-
     def check_links(self) -> None:
         """Say so if an instructor's text refers to a file that stays behind, except a lecture's."""
-        for name, file in self._sources.items():
+        for name, file in self.sources.items():
             if name.endswith(".md") and not file.is_relative_to(ORIGINALS + os.sep + "docs"):
                 for path, is_shown in links.targets(name, self.contents[name]):
                     is_picture = is_shown and _PICTURES.fullmatch(path)
@@ -277,11 +246,6 @@ class _Selection:
                             f"{name} links to {path}, which is not handed out; "
                             "name it in `data` of the lecture's declaration"
                         )
-
-
-def _hidden_in(file: str, case: str) -> UsageError:
-    where = f"{shown_path(file)}, which students get"
-    return UsageError(f"the hidden case {case} lies in {where}; move it to its suite")
 
 
 def _framework() -> Iterator[tuple[str, Path]]:

@@ -4,6 +4,8 @@ import json
 
 import pytest
 
+from emulators.course.catalog import using_course
+from emulators.handout.student_files import student_files
 from tests.framework.commands import command, refusal
 from tests.framework.handout.courses import SUITE, append, files_in, hand_out, own_course, typed_in
 
@@ -128,3 +130,10 @@ def test_one_in_a_module_that_goes_out_is_refused_even_if_no_suite_has_it(course
     append(course / SUITE, "import tests.lectures.spare\n")
     told = refusal("handout", tmp_path / "out", "--course", course, "--lectures", 42)
     assert "the hidden case test_spare lies in" in told
+
+
+def test_only_a_grader_gets_the_data_beside_the_suites(course):
+    append(course / "tests/lectures/secret.json", "[]")
+    with using_course(course):
+        copies = [student_files([42], with_hidden).contents for with_hidden in (False, True)]
+    assert ["tests/lectures/secret.json" in files for files in copies] == [False, True]

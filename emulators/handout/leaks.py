@@ -1,0 +1,68 @@
+"""Leaks of hidden cases: their code in files that go out for the sake of other code."""
+
+from __future__ import annotations
+
+import os
+import re
+import sys
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+
+from emulators.course.imported_files import imports_of
+from emulators.errors import shown_path
+from emulators.grading.defined_cases import definitions_in
+from emulators.grading.suites import cases_of, lecture_of, load_suite
+from emulators.usage_error import UsageError
+
+_LOOKS_HIDDEN = re.compile(rb"\bcase\((?:(?!\bdef\b).)*\bhidden *= *True", re.DOTALL)
+
+
+def leaks(
+    sources: Mapping[str, Path], contents: Mapping[str, bytes], homes: Sequence[Path]
+) -> Iterator[str]:
+    """Return a warning for each possible leak. Raises `UsageError` for a certain one.
+
+    `sources` are the files that go out, and `contents` what students get of them.
+    """
+    for name, file in sources.items():
+        if not name.startswith("tests/lectures/") or lecture_of(file) is None:
+            _check_module(name, file)
+            continue
+        if _LOOKS_HIDDEN.search(contents[name]):
+            what = "a comment or a text that looks like a hidden case"
+            yield f"students get {what} in {name}; use @pytest.mark.skip instead"
+        if (whole := file.read_bytes()) == contents[name]:
+            continue
+        _check_functions(file, {source.resolve() for source in sources.values()})
+        left = set(imports_of(name, contents[name], file, homes))
+        for imported in imports_of(name, whole, file, homes):
+            if imported.name in sources and not (imported.in_passing or imported in left):
+                yield (
+                    f"students get all of {imported.name}, also {imported.wanted}, "
+                    "which a hidden case imports"
+                )
+
+
+def _check_module(name: str, file: Path) -> None:
+    """Refuse a module that defines a hidden case, whether a suite uses that or not."""
+    module = sys.modules.get(name.removesuffix(".py").removesuffix("/__init__").replace("/", "."))
+    source = getattr(module, "__file__", None)
+    if module is not None and source and os.path.realpath(source) == os.path.realpath(file):
+        for definition in definitions_in(module):
+            if any(case.hidden for case in definition.cases):
+                raise _refusal(definition.function, source)
+
+
+def _check_functions(suite: Path, given: set[Path]) -> None:
+    """Refuse a suite that makes a hidden case of a function in one of the `given` files."""
+    others = given - {suite.resolve()}
+    for value in vars(load_suite(suite)).values():
+        for case in cases_of(value):
+            code = getattr(case.judge, "__code__", None)
+            if case.hidden and code and Path(code.co_filename).resolve() in others:
+                raise _refusal(case.name, code.co_filename)
+
+
+def _refusal(case: str, file: str) -> UsageError:
+    where = f"{shown_path(file)}, which students get"
+    return UsageError(f"the hidden case {case} lies in {where}; move it to its suite")
