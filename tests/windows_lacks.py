@@ -22,6 +22,13 @@ def _lacks_library_of_rust():
     return False
 
 
+def need_rust(package):
+    """Skip the test on a system that cannot load this package, which has code in Rust."""
+    if sys.platform == "win32" and _lacks_library_of_rust():
+        reason = f"Wine lacks bcryptprimitives.dll, which {package} needs"
+        pytest.skip(reason, allow_module_level=True)
+
+
 def _symlink_to(path, *arguments, real=Path.symlink_to, **named):
     if not sys._getframe(1).f_code.co_filename.startswith(os.path.dirname(__file__)):
         return real(path, *arguments, **named)  # pytest makes links, too, and does without
@@ -37,12 +44,10 @@ def _symlink_to(path, *arguments, real=Path.symlink_to, **named):
 
 def _create_module(loader, spec, real=ExtensionFileLoader.create_module):
     if spec.name.startswith(_OF_RUST):
-        needs = f"Wine lacks bcryptprimitives.dll, which {spec.name.partition('.')[0]} needs"
-        pytest.skip(needs, allow_module_level=True)
+        need_rust(spec.name.partition(".")[0])
     return real(loader, spec)
 
 
 if sys.platform == "win32":
     Path.symlink_to = _symlink_to
-    if _lacks_library_of_rust():
-        ExtensionFileLoader.create_module = _create_module
+    ExtensionFileLoader.create_module = _create_module

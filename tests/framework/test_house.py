@@ -13,6 +13,7 @@ import pytest
 
 from emulators.course.catalog import LECTURES
 from tests.untouched import changed
+from tests.windows_lacks import need_rust
 
 ROOT = Path(__file__).resolve().parents[2]
 MACHINE_PATH = re.compile(rb"(?<![\w.~-])/(?:work|root)/")
@@ -48,15 +49,17 @@ def project_files():
     try:
         output = subprocess.check_output(command, cwd=ROOT, text=True, stderr=subprocess.DEVNULL)
     except (OSError, subprocess.CalledProcessError):
-        pytest.skip("not a git checkout")
+        pytest.skip("git is missing, as under Wine, or this is no checkout")
     return sorted(name for name in set(output.split("\0")) if (ROOT / name).is_file())
 
 
 def test_ruff_finds_nothing():
+    need_rust("ruff")
     run_tool("ruff", "check", "--quiet", *SOLVED)
 
 
 def test_every_file_is_formatted():
+    need_rust("ruff")
     run_tool("ruff", "format", "--check", "--quiet", "--diff", *SOLVED)
 
 
@@ -66,7 +69,7 @@ def test_emulators_are_typed_strictly():
 
 
 def test_imports_go_down_only():
-    import_module("grimp")  # which import-linter needs, and a system may lack
+    need_rust("grimp")
     code = "from importlinter.cli import lint_imports_command as lint; lint(['--no-cache'])"
     lint = subprocess.run([sys.executable, "-c", code], cwd=ROOT, capture_output=True, text=True)
     assert lint.returncode == 0, lint.stdout + lint.stderr

@@ -25,6 +25,7 @@ from emulators.runs.run import EXERCISES
 from ex9data.unpack import ensure_books
 from tests.framework.grading.suites import Outcome, judging, told
 from tests.lectures.test_lecture2 import runs as lecture2_runs
+from tests.windows_lacks import need_rust
 
 HERE = Path(__file__).parent
 each_lecture = pytest.mark.parametrize("lecture", lectures())
@@ -263,6 +264,8 @@ each_mutant = pytest.mark.parametrize("mutant", ALL, ids=str)
 @pytest.mark.parametrize("mutant", {mutant.lecture: mutant for mutant in ALL}.values(), ids=str)
 def test_a_mutant_of_each_lecture_is_caught_on_its_seed(mutant, tmp_path):
     assert mutant.caught_by
+    if mutant.lecture == 10:
+        need_rust("cryptography")
     missed = mutant.missed(suite(mutant.lecture), mutant.write(tmp_path), mutant.seed)
     assert missed == [], told(missed)
 

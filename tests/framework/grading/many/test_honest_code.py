@@ -2,7 +2,6 @@
 
 import subprocess
 import sys
-from importlib import import_module
 from importlib.util import find_spec
 from pathlib import Path
 from pkgutil import iter_modules
@@ -14,6 +13,7 @@ from emulators.grading.batch.sandbox import BUBBLEWRAP, NONE, behind, strongest
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.mutants import SOLUTIONS
 from tests.framework.grading.many.attacking import entry, outcomes, words
+from tests.windows_lacks import need_rust
 
 GOSSIP = (("Gossip", "Gossip"),)
 
@@ -145,7 +145,7 @@ BESIDE = (
 
 @pytest.mark.slow
 def test_ordinary_use_of_libraries_and_own_files_is_no_offence():
-    import_module("cryptography.hazmat.primitives.asymmetric.ed25519")  # Wine may lack its DLL
+    need_rust("cryptography")
     made = entry(at_load=USE, in_run="if self.index == 0: use(), pickle.dumps(Point())")
     assert_is_honest(Entry(made.name, (*made.files, *BESIDE)))
 
