@@ -24,7 +24,7 @@ STUDENTS = {
     "Jürgen Ø": "",
     "reads text": "assert open(__file__).read().endswith('\\u201d\\n')  # \u201d\n",
     "imports tqdm": "from tqdm import tqdm\nlist(tqdm(range(3)))\n",
-    "mistypes": "class RingGossip(Gossip):\n    def run(self): from helper import partnr\n",
+    "mistypes": "class RingGossip(Gossip):\n  def run(self):\n    from helper import partnr\n",
 }
 """What each has added to the solution of lecture 1."""
 
