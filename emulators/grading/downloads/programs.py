@@ -130,7 +130,8 @@ def _given(name: str) -> Template | None:
     for home in current_course().homes:
         with contextlib.suppress(OSError, ValueError, SyntaxError):
             path = Path(home, "exercises", name)
-            return _template(path, path.read_bytes())
+            if path.is_file():  # on Windows, aux.py is a device, and reading it never ends
+                return _template(path, path.read_bytes())
     return None
 
 
