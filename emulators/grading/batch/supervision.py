@@ -95,38 +95,26 @@ class _Guard:
 
     def _watch(self) -> None:
         limits, end = self._limits, time.monotonic() + self._limits.wall
-        tree = ProcessTree(self._process.pid)
+        tree, halfway = ProcessTree(self._process.pid), 0.0
         while not self.passed and not self._over.wait(_LOOK):
             usage = tree.usage()
+            halfway = usage.seconds if time.monotonic() < end - limits.wall / 2 else halfway
             if usage.memory > limits.memory * 2**20:
                 self.passed = "memory"
             elif usage.seconds > limits.cpu:
                 self.passed = "cpu"
             elif time.monotonic() > end:
-                self.passed, self.starved = "wall", _is_starved(self._process.pid, limits.wall)
+                self.passed, self.starved = "wall", _is_starved(limits.wall, usage.seconds, halfway)
         if self.passed:
             _kill(self._process)
 
 
-def _is_starved(session: int, seconds: float) -> bool:
-    """Return whether a session is at work but had a core for less than half of its time.
+def _is_starved(seconds: float, used: float, used_at_half_time: float) -> bool:
+    """Return whether a process had a core for less than half of its time, but is still at work.
 
-    Only Linux tells.
+    One that waits for something uses next to nothing.
     """
-    at_work, used = False, 0
-    for file in Path("/proc").glob("[0-9]*/stat"):
-        with contextlib.suppress(OSError):  # it has ended meanwhile
-            fields = _fields(file)
-            if fields[3] == str(session):
-                used += sum(map(int, fields[11:15]))
-                threads = file.parent.glob("task/*/stat")
-                at_work = at_work or any(_fields(thread)[0] == "R" for thread in threads)
-    return at_work and used / os.sysconf("SC_CLK_TCK") < seconds / 2
-
-
-def _fields(file: Path) -> list[str]:
-    """Return what Linux tells of a process or thread: its state, parent, group, session, …"""
-    return file.read_text("utf-8", "replace").rpartition(")")[2].split()
+    return used < seconds / 2 and used - used_at_half_time > max(0.1, seconds / 100)
 
 
 def _waited(process: subprocess.Popen[bytes]) -> tuple[int, float]:

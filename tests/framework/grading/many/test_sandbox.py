@@ -255,10 +255,10 @@ def test_nobody_speaks_in_the_place_of_the_grader(lines):
     assert "passed" not in outcomes(record), words(record)
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="only Linux says who waits for a core")
 def test_a_submission_is_not_blamed_for_a_busy_machine():
-    assert _is_starved(os.getsid(0), seconds=10**9)  # this test is at work
-    assert not _is_starved(os.getsid(0), seconds=0)
+    assert _is_starved(300, used=60, used_at_half_time=30)
+    assert not _is_starved(300, used=200, used_at_half_time=100)
+    assert not _is_starved(300, used=60, used_at_half_time=59.5)  # it waits
     ended = Ending(b"begun", -9, too_slow=True, used=0.0, starved=True)
     assert "because other programs were at work" in ended.trouble(Path(), Limits())
 
