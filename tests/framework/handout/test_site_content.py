@@ -212,7 +212,7 @@ def test_only_the_help_and_pages_that_a_text_links_to_are_on_the_site(files, sho
     pages = [name for name in files if name.startswith("texts/")]
     assert sorted(pages) == ["texts/docs/device.md", "texts/docs/on-the-site.md"]
     assert not re.search(rb"\]\((?!device)\w+\.md", files["texts/docs/device.md"])
-    assert "and nothing." in shown[45]["text"]
+    assert "and [nothing](nowhere.md)." in shown[45]["text"]  # the page shows only its words
 
 
 def test_a_run_of_the_template_has_as_many_devices_as_its_lecture_needs(files, shown):
