@@ -55,5 +55,7 @@ with tempfile.TemporaryDirectory() as folder:
     processes = psutil.Process().children(recursive=True)
     view.button.click()
     wait_until(lambda: view.state.text() == "Interrupted", "it is shown as interrupted")
-    wait_until(lambda: not any(one.is_running() for one in processes), f"{processes} have ended")
+    wait_until(
+        lambda: not any(child.is_running() for child in processes), f"{processes} have ended"
+    )
     window.close()

@@ -92,7 +92,7 @@ def _fields(cls: Any) -> dict[str, bool] | None:
     if "__attrs_attrs__" in vars(cls):
         from attr import NOTHING
 
-        return {one.name: one.init and one.default is NOTHING for one in cls.__attrs_attrs__}
+        return {part.name: part.init and part.default is NOTHING for part in cls.__attrs_attrs__}
     if "__dataclass_fields__" not in vars(cls):
         return None
     from dataclasses import MISSING

@@ -1,4 +1,4 @@
-"""Files on which a result depends: all that the process which made it has imported, read or listed.
+"""Dependencies of a result: the files that its process has imported, read or listed.
 
 They are observed with an audit hook (PEP 578), since no reading of source code can find them all.
 Kept grades, resumed sweeps, handouts and clusters rely on this one answer.

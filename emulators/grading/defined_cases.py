@@ -1,4 +1,4 @@
-"""Cases that a module defines, and the first of them that the grader would not collect."""
+"""Cases that a module defines, and those among them that the grader would not collect."""
 
 from __future__ import annotations
 

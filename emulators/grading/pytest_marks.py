@@ -1,4 +1,4 @@
-"""What pytest's marks and outcomes mean in a suite, so that `grade` and pytest agree."""
+"""Marks and outcomes of pytest in a suite, read so that `grade` and pytest agree."""
 
 from __future__ import annotations
 
@@ -8,6 +8,8 @@ import sys
 from collections.abc import Iterator
 from types import ModuleType
 from typing import Any
+
+from emulators.errors import UsageError, describe, shown_path
 
 _LEAVING_OUT = ("skip", "skipif", "xfail")
 
@@ -33,7 +35,14 @@ def _applies(mark: Any, suite: ModuleType) -> bool:
     if mark.name == "skip" or not conditions:
         return True
     names = {"os": os, "sys": sys, "platform": platform, **vars(suite)}
-    return any(eval(holds, names) if isinstance(holds, str) else holds for holds in conditions)
+    try:
+        return any(eval(holds, names) if isinstance(holds, str) else holds for holds in conditions)
+    except Exception as error:  # such as pytest's name `config`, which `grade` does not have
+        where = f"your suite, {shown_path(str(suite.__file__))}"
+        raise UsageError(
+            f"{where}: a condition of pytest.mark.{mark.name} cannot be evaluated "
+            f"({describe(error)}); write it as an expression, not as a string"
+        ) from None
 
 
 def pytest_outcomes() -> tuple[type[BaseException], ...]:

@@ -124,7 +124,7 @@ class _Notebook:
             set[str]().union(*map(_read, uses)),
             lambda name: () if name in self._devices else self._sources.get(name, ()),
         )
-        return [one for name in names - {*self._devices} for one in self._definitions[name]]
+        return [node for name in names - {*self._devices} for node in self._definitions[name]]
 
     def _is_trial(self, statement: ast.stmt, nodes: list[ast.AST], called: list[ast.AST]) -> bool:
         waits = any(isinstance(node, (ast.Await, ast.AsyncFor, ast.AsyncWith)) for node in nodes)
@@ -165,11 +165,11 @@ class _Notebook:
             return set()
         arguments = set[str]().union(*map(_held, (*call.args, *call.keywords)))
         if name not in ("setattr", "delattr"):
-            arguments = {one for one in arguments if not self._definitions[one]}
+            arguments = {given for given in arguments if not self._definitions[given]}
             arguments -= {*self._devices}
         if isinstance(call.func, ast.Name) and self._definitions[owner]:
             return arguments
-        siblings = {one for one in self._imports if self._is_of_helper_with(one, owner)}
+        siblings = {other for other in self._imports if self._is_of_helper_with(other, owner)}
         return arguments | siblings | _held(call.func)
 
     def _is_of_helper_with(self, name: str, other: str) -> bool:

@@ -1,4 +1,4 @@
-"""Gives a student's files names that every system can write, in the code that uses them too."""
+"""Renaming of a student's files that some system cannot write, also in the code that uses them."""
 
 from __future__ import annotations
 

@@ -54,7 +54,7 @@ class Workbook:
             book = self._opened(has_formulas=False)
             sheet = book.active or book.worksheets[0]
             self._title: str = sheet.title
-            self._parts: dict[str, str] = {one.title: one._worksheet_path for one in book}
+            self._parts: dict[str, str] = {tab.title: tab._worksheet_path for tab in book}
             shown = f' (its sheet "{legible(sheet.title)}", which was shown when it was saved)'
             self.where = f"{path}{shown if len(book.sheetnames) > 1 else ''}"
             self.rows = [[_text(value) for value in values] for values in self._values(sheet)]

@@ -1,4 +1,4 @@
-"""Changes cells in the XML of a workbook, so that all else stays: charts, macros, stored values.
+"""Cells of a workbook, changed in its XML so that all else stays: charts, macros, stored values.
 
 openpyxl would write the whole workbook anew, without what it does not understand.
 """

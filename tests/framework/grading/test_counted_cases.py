@@ -71,6 +71,11 @@ def test_a_mark_decides_whether_a_case_counts(mark, counts, loaded):
     assert (len(cases), cases[-1].needs) == ((3, ("b",)) if counts else (2, ("a",)))
 
 
+def test_a_condition_that_cannot_be_evaluated_is_the_mistake_of_the_suite(loaded):
+    with pytest.raises(UsageError, match="skipif cannot be evaluated"):
+        loaded(f"@pytest.mark.skipif('config.option', reason='a')\n{case('test_a')}")
+
+
 def test_grade_says_which_case_a_mark_leaves_out(course):
     append(course / SUITE, f"{HEAD}@pytest.mark.skip('next term')\n{case('test_off', '', '1 / 0')}")
     status, out, err = command(
