@@ -179,6 +179,7 @@ test("a new edition passes caches of a year, whole, and an open page keeps its o
   const early = await host.stay();
   [host.sites["a/"], host.asked] = [SECOND, []];
   await untilOffered(early);
+  await until(async () => host.asked.includes("offline.js")); // the browser asks for it in its own time
   assert.deepEqual([...new Set(host.asked)].sort(), [...NAMING, LECTURE, "offline.js", "site.css"].sort());
   const late = await host.visit();
   assert.deepEqual([await editionsOf(late), await editionsOf(early)], [["second", "second"], ["first", "first"]]);
