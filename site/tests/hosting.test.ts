@@ -30,13 +30,14 @@ const FIRST: Files = Object.fromEntries(names.map((name) => [name, readFileSync(
 const course = JSON.parse(String(FIRST["course.json"]));
 const LAST: number = course.lectures.at(-1).number;
 const LECTURE = `lectures/${LAST}.json`;
+const SECOND_VERSION = "2".repeat(16);
 
 /** The next edition: its style and its last lecture say "second". */
 const SECOND = ((): Files => {
   const files: Files = { ...FIRST, "site.css": `${FIRST["site.css"]}body{--edition:second}`,
     [LECTURE]: JSON.stringify({ ...JSON.parse(String(FIRST[LECTURE])), source: "# second" }) };
   const digest = (content: Buffer | string) => `${createHash("sha256").update(content).digest("base64url")}=`;
-  const changes = [[course.version, "2".repeat(16)], ...["site.css", LECTURE].map((name) => [digest(FIRST[name]!), digest(files[name]!)])];
+  const changes = [[course.version, SECOND_VERSION], ...["site.css", LECTURE].map((name) => [digest(FIRST[name]!), digest(files[name]!)])];
   for (const name of NAMING)
     for (const [old, next] of changes) files[name] = String(files[name]).replaceAll(old, next).replaceAll(old.slice(0, 16), next.slice(0, 16));
   return files;
@@ -179,9 +180,11 @@ test("a new edition passes caches of a year, whole, and an open page keeps its o
   const early = await host.stay();
   [host.sites["a/"], host.asked] = [SECOND, []];
   await untilOffered(early);
-  await until(async () => host.asked.includes("offline.js")); // the browser asks for it in its own time
-  assert.deepEqual([...new Set(host.asked)].sort(), [...NAMING, LECTURE, "offline.js", "site.css"].sort());
+  const downloaded = new Set(host.asked.filter((name) => name !== "offline.js"));
+  assert.deepEqual([...downloaded].sort(), [...NAMING, LECTURE, "site.css"].sort());
   const late = await host.visit();
+  // If the old service worker finds the edition before the open page does, the next visit installs the new one.
+  await until(() => late.page.evaluate((version) => navigator.serviceWorker.controller?.scriptURL.endsWith(version), SECOND_VERSION));
   assert.deepEqual([await editionsOf(late), await editionsOf(early)], [["second", "second"], ["first", "first"]]);
   await early.page.close();
   await late.page.reload();
