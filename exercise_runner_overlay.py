@@ -15,11 +15,11 @@ if __name__ == "__main__":
     library_first()
 ensure()
 
-from emulators.cli.course_option import course_of
-from emulators.cli.display_check import no_display, no_window
+from emulators.base.usage_error import UsageError
+from emulators.cli.options.course_option import course_of
+from emulators.cli.terminal.display_check import no_display, no_window
 from emulators.course.catalog import current_course
 from emulators.start.file_locations import command
-from emulators.usage_error import UsageError
 
 
 def main():

@@ -16,7 +16,7 @@ import psutil
 from PyQt6.QtTest import QTest
 
 from emulators.window.app import application
-from emulators.window.start_window import StartWindow
+from emulators.window.start.start_window import StartWindow
 
 ENDLESS = """from emulators.Device import Device
 from emulators.MessageStub import MessageStub

@@ -11,8 +11,8 @@ from multiprocessing.connection import Connection
 from pathlib import Path
 from typing import Any
 
+from emulators.base.files import temporary_folder
 from emulators.course.catalog import current_course
-from emulators.files import temporary_folder
 from emulators.grading.batch.sandbox import Limits
 from emulators.grading.grader import Judging, judged
 from emulators.grading.submission import Submission

@@ -28,13 +28,13 @@ from pathlib import Path
 from benchmarks.first_failure import Trial, first_failure, write_submission
 from benchmarks.measuring import ROOT, report
 from benchmarks.mutation import Change, changes, dependents, sample
+from emulators.base.errors import UsageError
+from emulators.base.files import write_whole
+from emulators.base.input_limits import read_text, read_toml
 from emulators.course.catalog import current_course
-from emulators.errors import UsageError
-from emulators.files import write_whole
 from emulators.grading.grader import prepare_data
 from emulators.grading.suites import Case, lectures, suite
 from emulators.grading.verdict import Outcome
-from emulators.input_limits import read_text, read_toml
 
 LABELS = ROOT / "benchmarks" / "data" / "survivors"
 FATES = ("caught", "harmless", "harmful", "unread")

@@ -109,7 +109,7 @@ def in_window(events: int, steps: int = STEPS) -> tuple[float, float]:
 
     from emulators.window.app import application, destroy_windows
     from emulators.window.main_window import MainWindow
-    from emulators.window.session import Session
+    from emulators.window.model.session import Session
 
     with TemporaryDirectory() as folder:
         os.environ["EMULATORS_SETTINGS"] = str(Path(folder) / "settings.ini")

@@ -14,8 +14,8 @@ from pathlib import Path
 from statistics import mean
 
 from benchmarks.measuring import report
+from emulators.base.input_limits import read_toml
 from emulators.course.declaration import NO_LECTURE
-from emulators.input_limits import read_toml
 from emulators.runs.config import RunConfig
 from emulators.stress.finds import made_short
 from emulators.stress.model import Model, models_of

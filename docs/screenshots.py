@@ -23,12 +23,12 @@ from PyQt6.QtWidgets import QWidget
 
 from emulators.network.scenario import Network
 from emulators.runs.run import RunConfig
-from emulators.window import theme as themes
 from emulators.window.app import application, destroy_windows
 from emulators.window.main_window import MainWindow
-from emulators.window.session import Session
-from emulators.window.start_window import StartWindow
-from emulators.window.theme import VARIABLE
+from emulators.window.model.session import Session
+from emulators.window.start.start_window import StartWindow
+from emulators.window.widgets import theme as themes
+from emulators.window.widgets.theme import VARIABLE
 
 FOLDER = ROOT / "docs" / "pictures"
 FAMILY = "DejaVu Sans"

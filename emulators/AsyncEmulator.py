@@ -4,8 +4,8 @@ from collections.abc import Callable
 from typing import Any
 
 from emulators.Medium import Medium
-from emulators.simulation.event_timing import LATENCY, EventTiming
 from emulators.simulation.simulation import Simulation
+from emulators.simulation.timing.event_timing import LATENCY, EventTiming
 
 
 class AsyncEmulator(Simulation):

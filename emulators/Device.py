@@ -7,10 +7,10 @@ from functools import cache
 from types import CodeType, FunctionType
 from typing import TYPE_CHECKING, Any
 
-from emulators.errors import Failure, NotInitialised, location_of_function, warning
-from emulators.legacy_syntax import CallableFlag, CallableInt, class_uses_calls
+from emulators.base.errors import Failure, NotInitialised, location_of_function, warning
+from emulators.base.usage_error import closest_match
+from emulators.inspection.legacy_syntax import CallableFlag, CallableInt, class_uses_calls
 from emulators.Medium import Medium, callable_medium
-from emulators.usage_error import closest_match
 
 
 class Device:

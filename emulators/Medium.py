@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import Any
 
+from emulators.base.blame import calls_program
+from emulators.base.errors import StudentError, kind_of
 from emulators.EmulatorStub import EmulatorStub
-from emulators.errors import StudentError, kind_of
+from emulators.inspection.legacy_syntax import CallableList
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import ROUND, TICKS_PER_SECOND
-from emulators.legacy_syntax import CallableList
 from emulators.MessageStub import MessageStub
 
 _ROUNDS_PER_SECOND = TICKS_PER_SECOND // ROUND
@@ -41,6 +42,7 @@ class Timer:
             self.is_running = False
             self._medium._emulator.cancel_timer(self._ring)
 
+    @calls_program
     def _ring(self) -> None:
         self.is_running = False
         self._function()

@@ -6,11 +6,16 @@ import re
 from typing import TYPE_CHECKING, Any
 
 from emulators.EmulatorStub import repeats_first_release
-from emulators.generated_messages import ADDRESSES, Address, expect_fields, may_be_generated
-from emulators.generated_messages import (
+from emulators.inspection.generated_messages import (
+    ADDRESSES,
+    Address,
+    expect_fields,
+    may_be_generated,
+)
+from emulators.inspection.generated_messages import (
     complete_message_classes as complete_message_classes,  # noqa: PLC0414
 )
-from emulators.slots import own_slots
+from emulators.inspection.slots import own_slots
 
 _LONGEST = 60
 

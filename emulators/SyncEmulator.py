@@ -4,8 +4,8 @@ from collections.abc import Callable
 from typing import Any
 
 from emulators.Medium import Medium
-from emulators.simulation.round_timing import RoundTiming
 from emulators.simulation.simulation import Simulation
+from emulators.simulation.timing.round_timing import RoundTiming
 
 
 class SyncEmulator(Simulation):

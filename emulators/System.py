@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from types import EllipsisType
 from typing import Any, ClassVar
 
+from emulators.base.errors import StudentError
 from emulators.Device import Device
-from emulators.errors import StudentError
 from emulators.Medium import Medium
 
 _EXAMPLE = "roles = {Server: ..., Client: 2}"

@@ -24,7 +24,7 @@ if sys.version_info < (3, 10):  # noqa: UP036  (it is told so, whatever a script
 
     ensure()
 
-from emulators import former_names as former_names
+from emulators.compat import import_hook as import_hook
 from emulators.simulation import notebook_hook
 from emulators.start.version import __version__ as __version__
 

@@ -33,7 +33,7 @@ def main(arguments=None):  # type: (list[str] | None) -> int
 def run_file(path):  # type: (str) -> int
     """Run the algorithm of an exercise file that was started by itself; return the status."""
     ensure("run")
-    from emulators.cli.suggestions import suggestion
+    from emulators.cli.options.suggestions import suggestion
     from emulators.start.file_locations import command
     from emulators.start.hashing import fix_hashes
 

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from emulators.blame import calls_program
+from emulators.base.blame import calls_program
+from emulators.base.errors import StudentError, kind_of
 from emulators.Device import Device
-from emulators.errors import StudentError, kind_of
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 

@@ -7,13 +7,13 @@ import sys
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
-from emulators.cli import sweep_options
-from emulators.cli.course_option import course_of
-from emulators.cli.sweep import experiment_from, interruption
+from emulators.base.files import temporary_folder
+from emulators.base.usage_error import UsageError
+from emulators.cli.commands.sweep import experiment_from, interruption
+from emulators.cli.options import sweep_options
+from emulators.cli.options.course_option import course_of
 from emulators.experiments.experiment import Experiment
 from emulators.experiments.report import remarks
-from emulators.files import temporary_folder
-from emulators.usage_error import UsageError
 
 __all__ = ["Experiment", "sweep"]
 

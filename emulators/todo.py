@@ -1,10 +1,8 @@
 """`todo`: marks a part of an exercise that is not implemented yet."""
 
 import sys
-from typing import TYPE_CHECKING
 
 from emulators.EmulatorStub import active_emulator
-from emulators.former_names import moved_names
 
 
 def todo(text: str) -> None:
@@ -15,7 +13,3 @@ def todo(text: str) -> None:
     if emulator is not None:
         caller = sys._getframe(1)
         emulator.todo(text, caller.f_code.co_filename, caller.f_lineno)
-
-
-if not TYPE_CHECKING:  # new code imports them from where they are
-    __getattr__ = moved_names(__name__)

@@ -7,8 +7,8 @@ from collections import Counter
 from collections.abc import Mapping
 from pathlib import Path
 
+from emulators.base.usage_error import decode_text
 from emulators.start.file_locations import ORIGINALS
-from emulators.usage_error import decode_text
 from ex9data.unpack import BOOKS, PROJECT, BooksError, ensure_books
 
 

@@ -9,9 +9,9 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
+from emulators.base.errors import Failure
 from emulators.check.property import Violation
 from emulators.Device import Device
-from emulators.errors import Failure
 from emulators.runs.run import EXERCISES, RunConfig, prepared
 from emulators.trace.events import Trace
 

@@ -17,7 +17,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from emulators.check.linearizable import Linearizable
+from emulators.check.linearizability.linearizable import Linearizable
 from emulators.check.property import Property
 from emulators.network.scenario import Network
 from emulators.runs.run import RunConfig, prepared

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
+from emulators.base.errors import devices
 from emulators.course.declaration import NO_LECTURE
-from emulators.errors import devices
 from emulators.kernel.time_units import seconds, ticks
 from emulators.picture.description import EventRow
 from emulators.runs.config import RunConfig

@@ -7,10 +7,10 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from emulators.base.errors import SourceLocation, is_library_file
 from emulators.browser.failed_runs import failed_run
 from emulators.browser.messages import CaseResult, Place
 from emulators.browser.wording import sentence, sentences
-from emulators.errors import SourceLocation, is_library_file
 from emulators.grading.grader import Judging
 from emulators.grading.verdict import Evidence, Outcome, Verdict
 

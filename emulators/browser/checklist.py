@@ -9,6 +9,7 @@ from functools import lru_cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from emulators.base.errors import UsageError, listed
 from emulators.browser.case_results import OF_COURSE, result_of, with_run
 from emulators.browser.failed_runs import evidence_of
 from emulators.browser.messages import CaseNews, CaseResult, Check, Outcome, Tell, Verdict
@@ -17,7 +18,6 @@ from emulators.browser.verdicts import refusal
 from emulators.browser.wording import sentence
 from emulators.check.judgement import GOOD, OPEN
 from emulators.course.catalog import default_exercises
-from emulators.errors import UsageError, listed
 from emulators.grading import verdict as graded
 from emulators.grading.grader import Judging, prepare_data
 from emulators.grading.submission import Submission

@@ -6,6 +6,7 @@ import argparse
 import tempfile
 from pathlib import Path
 
+from emulators.base.usage_error import UsageError, warn
 from emulators.browser.guilty_line import guilty_line
 from emulators.browser.handles import MOST_SHOWN, handle_of
 from emulators.browser.messages import Command, Outcome, Row, Run, Table
@@ -21,7 +22,6 @@ from emulators.runs.advice import advice_on
 from emulators.runs.config import RunConfig, UnknownAlgorithm, exercise_file
 from emulators.runs.verdict import verdict_of
 from emulators.start.progress import Progress
-from emulators.usage_error import UsageError, warn
 
 _MOST_OF_PLAIN_RUN = 2_000
 """Events in the picture of a run that has neither a failure nor a score to explain."""

@@ -6,11 +6,11 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from emulators.base.errors import SourceLocation
 from emulators.browser.guilty_line import guilty_line
 from emulators.browser.handles import handle_of
 from emulators.browser.messages import Run
 from emulators.check.violation import Violation
-from emulators.errors import SourceLocation
 from emulators.grading.evidence import MOST_PLAYED, described, is_costly
 from emulators.grading.graded_run import GradedRun, graded_run
 from emulators.grading.verdict import Evidence

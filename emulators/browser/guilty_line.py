@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from itertools import takewhile
 from pathlib import Path
 
-from emulators.errors import SourceLocation, shown_path
+from emulators.base.errors import SourceLocation, shown_path
 from emulators.page.run_data import RunRecorder
 from emulators.picture.description import EventRow
 from emulators.picture.story import Story

@@ -9,16 +9,16 @@ from contextlib import ExitStack, contextmanager, redirect_stderr, redirect_stdo
 
 import msgspec
 
-from emulators.blame import fault
+from emulators.base.blame import fault
+from emulators.browser.heartbeat import Pulse
 from emulators.browser.last_line import LastLine
 from emulators.browser.leftovers import Imports, put_files
 from emulators.browser.limits import Breakpoints
 from emulators.browser.messages import Outcome, Tainted, Verdict
-from emulators.browser.pulse import Pulse
 from emulators.browser.requests import as_json, outcome_of
 from emulators.browser.wording import sentences
 from emulators.check.judgement import BAD
-from emulators.cli.signal_handlers import handling
+from emulators.cli.terminal.signal_handlers import handling
 from emulators.simulation.watchdog import strictly
 from emulators.stdlib import loader
 

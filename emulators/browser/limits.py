@@ -11,7 +11,7 @@ import sys
 from collections.abc import Callable, Sized
 from typing import NoReturn
 
-from emulators.errors import StudentError, location_of_frame
+from emulators.base.errors import StudentError, location_of_frame
 
 _LACKING = (
     (

@@ -7,17 +7,18 @@ from collections.abc import Sequence
 
 import msgspec
 
+from emulators.base.errors import DEADLOCK
+from emulators.base.usage_error import UsageError
 from emulators.browser.assumptions import broken_assumptions, is_unforeseen
+from emulators.browser.continuation import Sequel
 from emulators.browser.guilty_line import guilty_line
 from emulators.browser.handles import MOST_SHOWN, Deed, Handle
 from emulators.browser.messages import Act, Outcome, Run
-from emulators.browser.sequel import Sequel
 from emulators.browser.verdicts import refusal, verdict_from
 from emulators.check.judgement import BAD
 from emulators.cli.caller import Caller, Ending
-from emulators.cli.options_to_config import prepare_data
-from emulators.cli.run_summary import print_all
-from emulators.errors import DEADLOCK
+from emulators.cli.commands.run_summary import print_all
+from emulators.cli.options.options_to_config import prepare_data
 from emulators.page.html_page import page_of
 from emulators.page.run_data import RunRecorder, about_run
 from emulators.picture.description import EventRow
@@ -25,7 +26,6 @@ from emulators.runs.config import exercise_file
 from emulators.runs.prepared_run import Result, prepared
 from emulators.simulation.stepping_emulator import LINK, Action, SteppingEmulator
 from emulators.start.progress import Progress
-from emulators.usage_error import UsageError
 
 _OVER = "the run is over; go back before you act"
 

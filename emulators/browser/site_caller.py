@@ -5,9 +5,9 @@ from __future__ import annotations
 import argparse
 from pathlib import Path
 
+from emulators.base.usage_error import UsageError, warn
 from emulators.cli.caller import Caller
 from emulators.runs.config import EMULATORS, REAL
-from emulators.usage_error import UsageError, warn
 
 _EDITOR = "here you write in the editor, and the menu File saves your program"
 _SIMULATED = "here the devices are simulated, with --type sync or async"

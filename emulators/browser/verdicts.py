@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+from emulators.base.errors import is_library_file
+from emulators.base.usage_error import UsageError, closest_match
 from emulators.browser.messages import Place, Verdict
 from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.cli.caller import Ending
 from emulators.course.device_classes import find_algorithms
-from emulators.errors import is_library_file
 from emulators.runs.config import RunConfig, UnloadableFile, exercise_file
-from emulators.usage_error import UsageError, closest_match
 
 _LONGEST = 1200
 """Characters of a verdict; an exception or an input that it quotes may have any number."""

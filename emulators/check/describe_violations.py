@@ -8,9 +8,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from types import CodeType, FrameType
 from typing import Any
 
-from emulators.check.judgement import HOLDS, Judgement, exempt_in_words
-from emulators.check.violation import Violation
-from emulators.errors import (
+from emulators.base.errors import (
     IsGiven,
     SourceLocation,
     calls_devices,
@@ -23,6 +21,8 @@ from emulators.errors import (
     safe_str,
     wait,
 )
+from emulators.check.judgement import HOLDS, Judgement, exempt_in_words
+from emulators.check.violation import Violation
 from emulators.kernel.time_units import seconds
 from emulators.trace.console_and_log_files import DEVICE_EVENTS, from_liar, groups_as_text, marked
 from emulators.trace.events import MESSAGE_KINDS, Observer, RawEvent, open_envelope

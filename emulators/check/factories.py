@@ -9,16 +9,16 @@ from inspect import cleandoc
 from types import ModuleType
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.check.deadlock_and_termination import Deadlock, MessageBudget, Termination
+from emulators.base.usage_error import UsageError, closest_match
 from emulators.check.guard import without_endless_loop
-from emulators.check.linearizable import Linearizable
+from emulators.check.linearizability.linearizable import Linearizable
+from emulators.check.linearizability.sequential_objects import SPECIFICATIONS, is_specification
 from emulators.check.mistakes import PropertyMistake, is_outside, mistake_in, mistakes_of
-from emulators.check.mutex import EntryOrder, EveryoneEnters, Fairness, MutualExclusion
-from emulators.check.order import Causal, Fifo, TotalOrder
+from emulators.check.properties.deadlock_and_termination import Deadlock, MessageBudget, Termination
+from emulators.check.properties.mutex import EntryOrder, EveryoneEnters, Fairness, MutualExclusion
+from emulators.check.properties.order import Causal, Fifo, TotalOrder
 from emulators.check.property import Property
-from emulators.check.sequential_objects import SPECIFICATIONS, is_specification
 from emulators.trace.events import CALL, CHANGE, KINDS, QUIET
-from emulators.usage_error import UsageError, closest_match
 
 if TYPE_CHECKING:  # what most runs do not need is imported where it is used
     from emulators.check.property_files import Reference
@@ -68,7 +68,7 @@ def factory_of(declared: Declared) -> PropertyFactory:
         raise mistake_in(f"{declared!r:.60} is {_NO_PROPERTY}", declared)
     if isinstance(declared, type):
         return plain(declared)
-    from emulators.check.invariant import invariant
+    from emulators.check.properties.invariant import invariant
 
     return plain(invariant(declared))
 

@@ -9,12 +9,8 @@ from functools import cached_property, partial
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
+from emulators.base.errors import Unresponsive, UsageError, describe, listed
 from emulators.check.allowance import Allowance, Exhausted
-from emulators.check.device_copies import (
-    DeviceCopies,
-    shown_devices,
-    translation_into,
-)
 from emulators.check.judgement import (
     BLOCKED,
     HOLDS,
@@ -27,8 +23,12 @@ from emulators.check.judgement import (
 )
 from emulators.check.mistakes import RAISED, PropertyMistake, blamed, is_outside, mistake_in
 from emulators.check.setbacks import Setbacks
+from emulators.check.snapshots.device_copies import (
+    DeviceCopies,
+    shown_devices,
+    translation_into,
+)
 from emulators.check.violation import CannotTell
-from emulators.errors import Unresponsive, UsageError, describe, listed
 from emulators.kernel.this_thread import in_this_thread
 from emulators.simulation.watchdog import Watchdog
 from emulators.trace.events import CALL, CHANGE, KINDS, QUIET, Event, Observer, RawEvent
@@ -223,7 +223,7 @@ class SafeProperty(Observer):
         """Return a function that calls a method with a named event, the devices, and no run."""
         judge, copies = self.judge, self._copies_events
         if copies:
-            from emulators.check.value_snapshot import private_subject
+            from emulators.check.snapshots.value_snapshot import private_subject
 
         def asking(event: RawEvent) -> None:
             if kind == QUIET:

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from emulators.base.errors import devices
 from emulators.check.violation import Violation
-from emulators.errors import devices
 
 HOLDS = "holds"
 VIOLATED = "violated"

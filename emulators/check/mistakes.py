@@ -8,11 +8,17 @@ from inspect import unwrap
 from traceback import walk_tb
 from types import CodeType
 
+from emulators.base.errors import (
+    Unresponsive,
+    describe,
+    is_engine_file,
+    missing_package,
+    shown_path,
+)
+from emulators.base.usage_error import UsageError, closest_match
 from emulators.check.violation import CannotTell
 from emulators.Device import Device
-from emulators.errors import Unresponsive, describe, is_engine_file, missing_package, shown_path
 from emulators.trace.events import is_of_framework
-from emulators.usage_error import UsageError, closest_match
 
 RAISED = (Exception, SystemExit, Unresponsive)
 """What the code of a property may raise."""

@@ -11,7 +11,6 @@ from collections import deque
 from collections.abc import Callable, Hashable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
-from emulators.check.device_copies import DeviceCopies, shown_devices
 from emulators.check.guard import SafeProperty
 from emulators.check.mistakes import PropertyMistake, given_code, is_outside
 from emulators.check.readers import (
@@ -25,8 +24,8 @@ from emulators.check.readers import (
     required_field,
     table,
 )
+from emulators.check.snapshots.device_copies import DeviceCopies, shown_devices
 from emulators.check.violation import CannotTell, Missing, Violation
-from emulators.former_names import moved_names
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import seconds
 from emulators.trace.copies import IMMUTABLE, all_immutable
@@ -312,7 +311,3 @@ def when_quiet(function: _Function) -> _Function:
     """Decorator: a function of the devices has to be true only when the network is quiet."""
     function.when_quiet = True  # type: ignore[attr-defined]
     return function
-
-
-if not TYPE_CHECKING:  # new code imports them from where they are
-    __getattr__ = moved_names(__name__)

@@ -14,11 +14,11 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, NamedTuple
 
-from emulators import input_limits
+from emulators.base import input_limits
+from emulators.base.usage_error import UsageError, closest_match
 from emulators.check.guard import without_endless_loop
 from emulators.check.mistakes import RAISED, PropertyMistake, mistake_of
 from emulators.stdlib.loader import compile_file
-from emulators.usage_error import UsageError, closest_match
 
 Namespace = Mapping[str, Any]
 _REFERENCE = re.compile(r"(?P<file>.+\.py)(?::(?P<name>[^:/\\]*))?", re.IGNORECASE)

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterable
 
-from emulators.check.value_snapshot import snapshot_of
-from emulators.errors import is_framework_file
+from emulators.base.errors import is_framework_file
+from emulators.check.snapshots.value_snapshot import snapshot_of
 from emulators.kernel.scheduler import Task
 
 _MOST_PLACES = 16

@@ -10,14 +10,14 @@ from collections import defaultdict
 from collections.abc import Callable, Collection
 from typing import TYPE_CHECKING
 
-from emulators.check.plain_snapshot import Lens, PlainSnapshot
+from emulators.base.errors import Unresponsive
 from emulators.check.rest import Rest
-from emulators.errors import Unresponsive
+from emulators.check.snapshots.plain_snapshot import Lens, PlainSnapshot
 from emulators.kernel.scheduler import Resumable, Task
 from emulators.trace.events import CHANGE, QUIET, Observer, RawEvent
 
 if TYPE_CHECKING:
-    from emulators.check.value_snapshot import Snapshot
+    from emulators.check.snapshots.value_snapshot import Snapshot
     from emulators.simulation.simulation import Simulation
 
 Tell = Callable[[RawEvent], object]

@@ -6,8 +6,8 @@ import textwrap
 from collections.abc import Collection
 from typing import TYPE_CHECKING, NamedTuple
 
+from emulators.base.errors import devices
 from emulators.check.describe_violations import message_label
-from emulators.errors import devices
 from emulators.trace.events import Observer, RawEvent
 
 if TYPE_CHECKING:

@@ -13,9 +13,9 @@ if TYPE_CHECKING:
     import argparse
     from pathlib import Path
 
-    from emulators.errors import SourceLocation
+    from emulators.base.errors import SourceLocation
+    from emulators.base.usage_error import UsageError
     from emulators.picture.story import Story
-    from emulators.usage_error import UsageError
 
 
 class Ending(NamedTuple):

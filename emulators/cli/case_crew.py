@@ -11,10 +11,10 @@ import time
 from collections.abc import Generator, Sequence
 from typing import IO, Any
 
+from emulators.base.errors import SourceLocation
 from emulators.cli import case_worker
 from emulators.cli.case_worker import Channel
-from emulators.cli.signal_handlers import handling
-from emulators.errors import SourceLocation
+from emulators.cli.terminal.signal_handlers import handling
 from emulators.grading.case_order import next_case
 from emulators.grading.grader import Judging
 from emulators.grading.suites import Case

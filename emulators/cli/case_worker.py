@@ -22,8 +22,8 @@ from dataclasses import replace
 from types import FrameType
 from typing import IO, Any, NoReturn
 
-from emulators.cli.signal_handlers import handling, suspend
-from emulators.errors import is_engine_file, is_library_file
+from emulators.base.errors import is_engine_file, is_library_file
+from emulators.cli.terminal.signal_handlers import handling, suspend
 from emulators.grading.grader import Judging
 from emulators.grading.suites import Case, suite
 from emulators.grading.verdict import Outcome

@@ -9,13 +9,13 @@ import sys
 from collections.abc import Sequence
 from typing import Any
 
-from emulators import input_limits
+from emulators.base import input_limits
+from emulators.base.usage_error import UnknownArgument, UsageError
 from emulators.cli.caller import caller, hand_over_verdict
-from emulators.cli.commands import COMMANDS, all_commands
-from emulators.cli.course_option import course_of
+from emulators.cli.commands.table import COMMANDS, all_commands
+from emulators.cli.options.course_option import course_of
 from emulators.course.catalog import current_course
 from emulators.start.file_locations import PROGRAM, command
-from emulators.usage_error import UnknownArgument, UsageError
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -67,7 +67,7 @@ def _explain(error: Exception) -> int:
         return 2
     if sys.flags.dev_mode:  # python -X dev: whoever mends it wants the traceback
         raise error
-    from emulators.blame import fault
+    from emulators.base.blame import fault
 
     failure = fault(error)
     hand_over_verdict(failure.headline, "bad", failure.hint)
@@ -158,7 +158,9 @@ def _command(given: list[str], arguments_of_process: bool) -> int:
     if described is None:
         raise _unknown(name)
     home, _, function = described.home.partition(":")
-    module = _module_of(f"emulators.cli.{home}" if name in COMMANDS else home, arguments_of_process)
+    module = _module_of(
+        f"emulators.cli.commands.{home}" if name in COMMANDS else home, arguments_of_process
+    )
     # The command of a lecture may use the terminal in any way, so it shows its progress itself.
     with _working() if name in COMMANDS else contextlib.nullcontext():
         status: int = getattr(module, function or "main")(options)
@@ -173,8 +175,8 @@ def _working() -> contextlib.AbstractContextManager[object]:
 
 
 def _unknown(name: str) -> UsageError:
-    from emulators.cli.run_options import parser
-    from emulators.cli.suggestions import suggestion
+    from emulators.cli.options.run_options import parser
+    from emulators.cli.options.suggestions import suggestion
 
     meant = suggestion(name, [*all_commands(), *parser()._option_string_actions])
     caller().admit(meant)
@@ -184,12 +186,13 @@ def _unknown(name: str) -> UsageError:
 
 def _commands_with(option: str) -> list[str]:
     """Return which of the commands that make runs have an option; only `run` if that has it."""
-    from emulators.cli import run_options
+    from emulators.cli.options import run_options
 
     if option in run_options.parser()._option_string_actions:
         return ["run"]
     try:
-        from emulators.cli import explore, grade, stress_options, sweep_options
+        from emulators.cli.commands import explore, grade
+        from emulators.cli.options import stress_options, sweep_options
     except ImportError:  # their packages are not installed yet
         return []
     homes = {"grade": grade, "explore": explore, "stress": stress_options, "sweep": sweep_options}
@@ -198,24 +201,24 @@ def _commands_with(option: str) -> list[str]:
 
 def _run(given: list[str], arguments_of_process: bool) -> int:
     """Print a list, for which no package has to be installed, or run an algorithm."""
-    from emulators.cli import listing
+    from emulators.cli.commands import listing
 
     if given == ["--list"]:  # what is mostly asked for without options needs no parser of them
         listing.print_lectures()
         return 0
-    from emulators.cli.run_options import parser
+    from emulators.cli.options.run_options import parser
 
     options = parser().read(given)
     if listing.print_if_asked(options):
         return 0
     with _working():
-        status: int = _module_of("emulators.cli.run", arguments_of_process).run(options)
+        status: int = _module_of("emulators.cli.commands.run", arguments_of_process).run(options)
     return status
 
 
 def _show_the_way() -> int:
     """Print examples to begin with, and a line for each command; return exit status 0."""
-    from emulators.cli.suggestions import first_runs
+    from emulators.cli.options.suggestions import first_runs
 
     first, task = first_runs()
     ways = {
@@ -253,7 +256,7 @@ def _module_of(name: str, arguments_of_process: bool) -> Any:
 
 
 def _prepare_process() -> None:
-    from emulators.cli.closed_pipe import end_with_reader
+    from emulators.cli.terminal.closed_pipe import end_with_reader
 
     _print_even_without_a_console()
     end_with_reader()

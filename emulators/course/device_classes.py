@@ -14,7 +14,7 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
-from emulators.input_limits import MB, TEXT_BYTES, read_at_most
+from emulators.base.input_limits import MB, TEXT_BYTES, read_at_most
 from emulators.start.course_folders import homes
 
 if TYPE_CHECKING:

@@ -17,10 +17,10 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import NamedTuple
 
-from emulators.files import write_whole
-from emulators.input_limits import GIVEN_FILES, MERGED_BYTES, at_most
+from emulators.base.files import write_whole
+from emulators.base.input_limits import GIVEN_FILES, MERGED_BYTES, at_most
+from emulators.base.usage_error import UsageError, decode_text
 from emulators.start.version import __version__
-from emulators.usage_error import UsageError, decode_text
 
 RECORD = ".given.json"
 FORMAT = 1

@@ -8,10 +8,10 @@ from contextlib import ExitStack, suppress
 from functools import cache, lru_cache
 from pathlib import Path
 
+from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
 from emulators.course.given_files import RECORD, Given, decode, plain
 from emulators.start.course_folders import DECLARATIONS
-from emulators.usage_error import UsageError
 
 LIST = f"{DECLARATIONS}/given_templates.json"
 """Does for a checkout of the project what the record of given files does for a handout."""
@@ -59,7 +59,7 @@ def _decoded(content: bytes) -> Given:
 @cache
 def _copy(name: str, text: bytes) -> Path:
     """Write a template into a folder that lasts as long as this process."""
-    from emulators.files import temporary_folder
+    from emulators.base.files import temporary_folder
 
     folders = ExitStack()
     atexit.register(folders.close)

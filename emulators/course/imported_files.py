@@ -9,10 +9,10 @@ from functools import lru_cache
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
-from emulators.errors import shown_path
-from emulators.former_names import FORMER
+from emulators.base.errors import shown_path
+from emulators.base.former_names import FORMER
+from emulators.base.usage_error import UsageError
 from emulators.start.file_locations import PACKAGE
-from emulators.usage_error import UsageError
 
 _ABOVE_PACKAGE = Path(PACKAGE).parent
 _GIVEN = ("emulators/", "lectures/")

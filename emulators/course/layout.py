@@ -9,12 +9,12 @@ from collections.abc import Callable, Iterable, Mapping, Sequence, Sized
 from statistics import fmean
 from typing import TYPE_CHECKING, TypeVar
 
+from emulators.base.errors import describe
+from emulators.base.usage_error import warn
 from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.course.declaration import Picture, Score
 from emulators.course.mistakes import mistake_in_course
-from emulators.errors import describe
 from emulators.network.topology import circle
-from emulators.usage_error import warn
 
 if TYPE_CHECKING:
     from emulators.Device import Device

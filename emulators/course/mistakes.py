@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from traceback import walk_tb
 
-from emulators.errors import describe, shown_path
+from emulators.base.errors import describe, shown_path
 from emulators.start.course_folders import DECLARATIONS, SUITES, homes
 
 _PARTS = {SUITES: "suite", DECLARATIONS: "declaration"}

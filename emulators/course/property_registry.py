@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from typing import TYPE_CHECKING
 
+from emulators.base.usage_error import UsageError, closest_match
 from emulators.check.factories import (
     GENERAL_PROPERTIES,
     ChosenProperty,
@@ -20,8 +21,6 @@ from emulators.check.factories import (
 from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture
 from emulators.course.earlier_templates import ORIGINAL, earlier_templates
-from emulators.former_names import moved_names
-from emulators.usage_error import UsageError, closest_match
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -154,7 +153,7 @@ def print_properties(lecture: int | None, algorithm: str | None, file: File = No
 
 
 def _print_all() -> None:
-    from emulators.check.sequential_objects import SPECIFICATIONS
+    from emulators.check.linearizability.sequential_objects import SPECIFICATIONS
 
     print("Of any program:")
     _print(GENERAL_PROPERTIES)
@@ -169,7 +168,3 @@ def _print(offers: dict[str, PropertyFactory], stars: tuple[str, ...] = ()) -> N
     for name, offer in offers.items():
         number = "=N" if offer.numbered else ""
         print(f"{'*' if name in stars else ' '} {name + number:21} {offer.kind.sentence}")
-
-
-if not TYPE_CHECKING:  # new code imports them from where they are
-    __getattr__ = moved_names(__name__)

@@ -7,10 +7,10 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
+from emulators.base.usage_error import UsageError
 from emulators.course.declaration import Lecture
 from emulators.course.device_classes import find_algorithms, find_bases, source_of_file
 from emulators.System import System
-from emulators.usage_error import UsageError
 
 if TYPE_CHECKING:
     from pathlib import Path

@@ -6,8 +6,8 @@ from collections.abc import Collection
 from pathlib import Path
 from typing import NamedTuple
 
-from emulators.input_limits import read_toml
-from emulators.usage_error import UsageError
+from emulators.base.input_limits import read_toml
+from emulators.base.usage_error import UsageError
 
 
 class Settings(NamedTuple):

@@ -17,7 +17,7 @@ from pathlib import Path
 from traceback import walk_stack
 from typing import Any
 
-from emulators.errors import is_library_file
+from emulators.base.errors import is_library_file
 from emulators.start.file_locations import PACKAGE
 
 Use = tuple[str, str]

@@ -7,6 +7,7 @@ import sys
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
+from emulators.base.usage_error import UsageError, closest_match
 from emulators.experiments.journal import Journal
 from emulators.experiments.measures import BY_CLASS, GENERAL
 from emulators.experiments.plan import DEVICES, Plan, Point, first_of_each_program
@@ -15,7 +16,6 @@ from emulators.experiments.sampler import Sample
 from emulators.experiments.workers import InThisProcess, Job, OnCluster, OnThisMachine, Workers
 from emulators.processes.child_process import cores
 from emulators.start.progress import Progress
-from emulators.usage_error import UsageError, closest_match
 
 
 class Means(NamedTuple):

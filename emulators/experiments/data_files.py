@@ -8,6 +8,7 @@ from collections.abc import Container, Sequence
 from dataclasses import asdict
 from typing import Any
 
+from emulators.base.spreadsheet_cells import harmless
 from emulators.course.declaration import NO_LECTURE
 from emulators.experiments.findings import Finding
 from emulators.experiments.measures import ROUNDS, TIME
@@ -15,7 +16,6 @@ from emulators.experiments.plan import Point, is_number, text_of
 from emulators.experiments.report import options_of
 from emulators.experiments.results import BadRun, Results, Row
 from emulators.experiments.summary import Summary
-from emulators.spreadsheet_cells import harmless
 
 Record = dict[str, Any]
 _NO_ROUNDS = Summary(0.0, 0.0, 0.0, 0.0, None, None, 0)

@@ -12,15 +12,15 @@ from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from emulators import input_limits
+from emulators.base import input_limits
+from emulators.base.files import write_whole
+from emulators.base.usage_error import UsageError, write_text
 from emulators.experiments import data_files, report
 from emulators.experiments.findings import Finding, finding_of
 from emulators.experiments.plan import DEVICES, PROGRAM_OPTIONS
 from emulators.experiments.results import Results
-from emulators.files import write_whole
 from emulators.start.bootstrap import install
 from emulators.start.required_packages import SetupError
-from emulators.usage_error import UsageError, write_text
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure

@@ -22,8 +22,8 @@ from matplotlib.style import context as style_context
 from matplotlib.ticker import FuncFormatter, MaxNLocator, NullLocator, PercentFormatter
 from matplotlib.transforms import ScaledTranslation
 
+from emulators.base.errors import legible
 from emulators.check.judgement import holding
-from emulators.errors import legible
 from emulators.experiments.findings import Finding
 from emulators.experiments.labels import short_labels
 from emulators.experiments.measures import NOT_FINITE, OF_CLASS, label_of

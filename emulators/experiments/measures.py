@@ -9,6 +9,7 @@ from functools import cached_property
 from numbers import Real
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from emulators.base.usage_error import UsageError
 from emulators.course.declaration import Measure, MeasuredRun
 from emulators.course.layout import Layout
 from emulators.experiments.device_numbers import (
@@ -22,7 +23,6 @@ from emulators.experiments.meters import CausalChains, CostOfEntries, Requests
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
 from emulators.trace.events import Trace
-from emulators.usage_error import UsageError
 
 if TYPE_CHECKING:
     from emulators.runs.prepared_run import Result

@@ -6,15 +6,15 @@ import math
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
+from emulators.base.errors import legible
+from emulators.base.usage_error import closest_match
 from emulators.check.judgement import holding
 from emulators.check.tally import tally_lines
-from emulators.errors import legible
 from emulators.experiments.findings import Finding, has_sizes, needs_fit
 from emulators.experiments.measures import BY_CLASS, GENERAL, NOT_FINITE, OF_CLASS, PER_ENTRY
 from emulators.experiments.plan import DEVICES, text_of
 from emulators.experiments.results import Results, Row, name_of
 from emulators.experiments.summary import Summary
-from emulators.usage_error import closest_match
 
 MOST_BAD_RUNS = 10
 """So many bad runs are named in words; files have all of them."""

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import msgspec
 
-from emulators.blame import raise_if_ours
+from emulators.base.blame import raise_if_ours
 from emulators.check.guard import raise_mistake
 from emulators.check.judgement import VIOLATED
 from emulators.check.tally import Vote

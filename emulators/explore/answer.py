@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from emulators.base.errors import Failure, SourceLocation, listed
 from emulators.check.judgement import (
     BAD,
     GOOD,
@@ -17,8 +18,7 @@ from emulators.check.judgement import (
     exempt_in_words,
 )
 from emulators.check.property import Violation
-from emulators.errors import Failure, SourceLocation, listed
-from emulators.explore.schedule_notation import Schedule
+from emulators.explore.counterexample.schedule_notation import Schedule
 from emulators.kernel.decisions import Decision
 from emulators.runs.run import RunConfig
 from emulators.start.file_locations import IN_BROWSER, command

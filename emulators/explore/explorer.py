@@ -15,30 +15,36 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from emulators.base.errors import UsageError
 from emulators.check.factories import exempt_byzantine
 from emulators.check.judgement import HOLDS as KEPT
 from emulators.check.judgement import NOTHING, UNDECIDED, Judgement
 from emulators.check.method_calls import report_method_calls
-from emulators.errors import UsageError
 from emulators.explore import budget
 from emulators.explore.answer import BOUNDED, HOLDS, REACHED, UNKNOWN, UNVIOLATED, VIOLATED, Answer
-from emulators.explore.default_search import search_by_default
+from emulators.explore.counterexample.schedule_notation import Schedule, schedule_of
+from emulators.explore.counterexample.schedule_replay import replay_schedule, save_recording
+from emulators.explore.counterexample.shrink import answer_for_schedule, short_path, shortest
+from emulators.explore.device.global_variables import SharedVariables, UnsupportedSharing
+from emulators.explore.device.isolated_device import BatchCallMedium, BatchMedium, ProgramModel
 from emulators.explore.fault_model import FaultModel, Faults, fault_model_of, with_byzantine_devices
-from emulators.explore.global_states import RoundBasedSystem, TransitionSystem
-from emulators.explore.global_variables import SharedVariables, UnsupportedSharing
-from emulators.explore.isolated_device import BatchCallMedium, BatchMedium, ProgramModel
-from emulators.explore.liveness import Judge, bounds_of_devices, find_livelock, incomparable_devices
-from emulators.explore.parallel import ParallelSearch
-from emulators.explore.property_monitors import (
+from emulators.explore.monitors.property_monitors import (
     Condition,
     NoFailure,
     PropertyMonitors,
     bounds_by_conditions,
 )
-from emulators.explore.schedule_notation import Schedule, schedule_of
-from emulators.explore.schedule_replay import replay_schedule, save_recording
-from emulators.explore.search_options import CAN_FINISH, LIVELOCK, SearchOptions
-from emulators.explore.search_strategies import (
+from emulators.explore.monitors.vacuity import exempt_from_start
+from emulators.explore.search.default_search import search_by_default
+from emulators.explore.search.global_states import RoundBasedSystem, TransitionSystem
+from emulators.explore.search.liveness import (
+    Judge,
+    bounds_of_devices,
+    find_livelock,
+    incomparable_devices,
+)
+from emulators.explore.search.parallel import ParallelSearch
+from emulators.explore.search.strategies import (
     MOST_HISTORIES,
     BreadthFirst,
     DepthFirst,
@@ -47,7 +53,7 @@ from emulators.explore.search_strategies import (
     RandomWalks,
     Search,
 )
-from emulators.explore.shorten_counterexample import answer_for_schedule, short_path, shortest
+from emulators.explore.search_options import CAN_FINISH, LIVELOCK, SearchOptions
 from emulators.explore.transition import (
     Abstraction,
     CannotTell,
@@ -55,10 +61,9 @@ from emulators.explore.transition import (
     RestartSearch,
     SearchStopped,
 )
-from emulators.explore.vacuity import exempt_from_start
+from emulators.inspection.legacy_syntax import factory_uses_calls
 from emulators.kernel.decisions import Recording, Seeded
 from emulators.kernel.scheduler import Scheduler, active
-from emulators.legacy_syntax import factory_uses_calls
 from emulators.Medium import CallMedium, Medium
 from emulators.network.scenario import byzantine_devices as byzantine_indices
 from emulators.runs.config import load, network_of

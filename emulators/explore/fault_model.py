@@ -12,6 +12,7 @@ from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
+from emulators.base.usage_error import UsageError
 from emulators.check.describe_violations import devices as in_words
 from emulators.explore import budget
 from emulators.explore.transition import FAULTS
@@ -28,9 +29,14 @@ from emulators.network.topology import Graph
 from emulators.runs.config import RunConfig
 from emulators.runs.run import prepared
 from emulators.runs.stepper import without_output
-from emulators.simulation.untimed import ANYWHERE, Bounds, Channel, FaultScope, ScheduleOptions
+from emulators.simulation.timing.untimed import (
+    ANYWHERE,
+    Bounds,
+    Channel,
+    FaultScope,
+    ScheduleOptions,
+)
 from emulators.trace.events import Observer, RawEvent
-from emulators.usage_error import UsageError
 
 _UNDECIDED = 0.5
 """Probability for a byzantine device that makes both results of its random draw possible."""

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
+from emulators.base.usage_error import UsageError
 from emulators.check.judgement import UNDECIDED, Judgement
 from emulators.explore import budget
 from emulators.explore.answer import UNKNOWN, Answer
 from emulators.explore.search_options import SearchOptions
 from emulators.runs.verdict import untouched_parts
-from emulators.usage_error import UsageError
 
 _ANYWAY = ("deadlock", "no_failure")
 """What every search looks for."""

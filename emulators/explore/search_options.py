@@ -9,14 +9,14 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, NamedTuple
 
-from emulators.check.deadlock_and_termination import Deadlock, Termination
+from emulators.base.errors import UsageError
 from emulators.check.factories import PropertyFactory, make_properties
+from emulators.check.properties.deadlock_and_termination import Deadlock, Termination
 from emulators.check.property import Property
-from emulators.errors import UsageError
 from emulators.explore.fault_model import Faults
-from emulators.explore.property_monitors import Condition, Predicate, is_condition, is_name
+from emulators.explore.monitors.property_monitors import Condition, Predicate, is_condition, is_name
 from emulators.runs.run import RunConfig
-from emulators.simulation.untimed import Bounds
+from emulators.simulation.timing.untimed import Bounds
 
 STRATEGIES = ("auto", "bfs", "dfs", "random", "pct")
 QUIESCENT_CHECKS = {

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable
 from typing import Any, NamedTuple, TypeVar
 
-from emulators.simulation.untimed import STOPS
+from emulators.simulation.timing.untimed import STOPS
 
 FAULTS = ("lose", "duplicate", "crash", "restart")
 SENDS = ("send", "undeliverable")

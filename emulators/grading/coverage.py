@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING
 
-from emulators.errors import devices
+from emulators.base.errors import devices
 
 if TYPE_CHECKING:
     from emulators.grading.graded_run import GradedRun

@@ -17,7 +17,7 @@ from emulators.Device import Device
 from emulators.kernel.coroutines import GreenletBackend, Killed
 from emulators.kernel.this_thread import in_this_thread
 from emulators.kernel.time_units import seconds
-from emulators.simulation.adversary import Adversary
+from emulators.simulation.faults.adversary import Adversary
 from emulators.trace.events import Event, RawEvent
 
 STORY = "story"

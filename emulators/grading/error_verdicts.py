@@ -11,14 +11,8 @@ from collections.abc import Callable
 from pathlib import Path
 from types import ModuleType
 
-from emulators.blame import FrameworkFault
-from emulators.check.property import CannotTell, Missing, PropertyMistake
-from emulators.check.readers import missing_in
-from emulators.course.catalog import current_course
-from emulators.course.declaration import Lecture
-from emulators.course.mistakes import located, mistake_in_course, part_of_course
-from emulators.Device import Device
-from emulators.errors import (
+from emulators.base.blame import FrameworkFault
+from emulators.base.errors import (
     SourceLocation,
     describe,
     is_engine_file,
@@ -26,11 +20,17 @@ from emulators.errors import (
     location_of_error,
     shown_path,
 )
+from emulators.base.usage_error import UsageError
+from emulators.check.property import CannotTell, Missing, PropertyMistake
+from emulators.check.readers import missing_in
+from emulators.course.catalog import current_course
+from emulators.course.declaration import Lecture
+from emulators.course.mistakes import located, mistake_in_course, part_of_course
+from emulators.Device import Device
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Outcome, Verdict
 from emulators.MessageStub import MessageStub
-from emulators.usage_error import UsageError
 
 REPORT = "this is a fault of the framework and not of the submission: please report it"
 _GRADING = Path(__file__).parent

@@ -10,9 +10,9 @@ from itertools import islice
 from pathlib import Path
 from typing import Any
 
+from emulators.base.errors import UsageError, shown_path
 from emulators.check.describe_violations import SourceLocations, describe_event
 from emulators.course.catalog import default_exercises
-from emulators.errors import UsageError, shown_path
 from emulators.grading.coverage import in_words
 from emulators.grading.graded_run import FAILS, GradedRun, graded_run
 from emulators.grading.verdict import Evidence

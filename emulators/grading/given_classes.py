@@ -10,9 +10,9 @@ from pathlib import Path
 from types import CodeType, ModuleType, SimpleNamespace
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
+from emulators.base.errors import Unresponsive
 from emulators.course.catalog import current_course
 from emulators.course.given_templates import given_text
-from emulators.errors import Unresponsive
 from emulators.grading.alike import are_alike
 from emulators.grading.runs import Runs
 from emulators.grading.stress_case import Stress

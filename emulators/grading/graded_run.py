@@ -16,11 +16,11 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from emulators.blame import raise_if_ours
+from emulators.base.blame import raise_if_ours
+from emulators.base.errors import Failure, Unresponsive
 from emulators.check.mistakes import mistakes_of
 from emulators.check.property import CannotTell, Missing, Property, Violation
 from emulators.Device import Device
-from emulators.errors import Failure, Unresponsive
 from emulators.grading.director import STORY, Director
 from emulators.grading.long_runs import work_of
 from emulators.grading.verdict import NotPassed
@@ -31,7 +31,7 @@ from emulators.page.run_data import RunRecorder
 from emulators.runs.config import exercise_file
 from emulators.runs.recorded_violation import identity
 from emulators.runs.run import Result, Run, RunConfig, prepared
-from emulators.simulation.adversary import Adversary
+from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.memory import MOST_GROWTH
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.watchdog import strictly

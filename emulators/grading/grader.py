@@ -8,15 +8,14 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import TYPE_CHECKING
 
+from emulators.base.errors import Unresponsive, location_of_error
+from emulators.base.usage_error import UsageError
 from emulators.check.property import CannotTell
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import earlier_templates
 from emulators.course.template_choice import has_original
 from emulators.course.unfinished import has_given_mistake, is_given
-from emulators.errors import Unresponsive, location_of_error
-from emulators.former_names import moved_names
 from emulators.grading.error_verdicts import (
     could_not_tell,
     is_theirs,
@@ -31,7 +30,6 @@ from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, Fits, suite
 from emulators.grading.verdict import NotAsked, NotPassed, Outcome, Verdict
 from emulators.simulation.watchdog import OBJECTS_OF_MANY_RUNS, rare_garbage_collection
-from emulators.usage_error import UsageError
 
 
 @dataclass(frozen=True)
@@ -320,7 +318,3 @@ def _is_sound(case: Case, submission: Submission) -> bool:
     runs = {name: getattr(submission, name) for name in ("seeds", "first", "in_turns")}
     reference = Submission(lecture, solution.parent, evidence=False, sound_cases=(), **runs)
     return judged(same[0], reference).outcome is Outcome.PASSED
-
-
-if not TYPE_CHECKING:  # new code imports them from where they are
-    __getattr__ = moved_names(__name__)

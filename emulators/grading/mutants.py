@@ -11,14 +11,14 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+from emulators.base.errors import UsageError
+from emulators.base.files import write_whole
+from emulators.base.input_limits import read_text, read_toml
 from emulators.course.catalog import current_course
-from emulators.errors import UsageError
-from emulators.files import write_whole
 from emulators.grading.grader import judged
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Outcome, Verdict
-from emulators.input_limits import read_text, read_toml
 from emulators.start.file_locations import ORIGINALS
 
 MUTANTS = Path(ORIGINALS, "tests", "mutants")

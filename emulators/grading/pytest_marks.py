@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from types import ModuleType
 from typing import Any
 
-from emulators.errors import UsageError, describe, shown_path
+from emulators.base.errors import UsageError, describe, shown_path
 
 _LEAVING_OUT = ("skip", "skipif", "xfail")
 

@@ -11,14 +11,13 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import count, groupby, islice
 from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
+from emulators.base.errors import Failure, SourceLocation, UsageError, shown_path
 from emulators.check.property import CannotTell, PropertyMistake, Violation
 from emulators.course.catalog import current_course
 from emulators.course.given_templates import given_template
 from emulators.course.unfinished import UNTOUCHED, open_lines, with_line
-from emulators.errors import Failure, SourceLocation, UsageError, shown_path
-from emulators.former_names import moved_names
 from emulators.grading.coverage import Coverage
 from emulators.grading.evidence import evidence
 from emulators.grading.graded_run import (
@@ -36,7 +35,7 @@ from emulators.grading.suites import Case
 from emulators.grading.verdict import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
 from emulators.runs.config import NO_CHECKS, UnknownAlgorithm, exercise_file
 from emulators.runs.run import RunConfig
-from emulators.simulation.adversary import Adversary
+from emulators.simulation.faults.adversary import Adversary
 from emulators.stress.finds import GoOn, shorten
 
 EFFORT = 8_000
@@ -449,7 +448,3 @@ def _as_violation(failure: Failure, run: GradedRun) -> Violation:
         events,
         failure.hint,
     )
-
-
-if not TYPE_CHECKING:  # new code imports them from where they are
-    __getattr__ = moved_names(__name__)

@@ -7,13 +7,13 @@ from contextlib import contextmanager
 from random import Random
 from typing import Any, NoReturn, TypeVar
 
+from emulators.base.errors import listed
 from emulators.check.violation import Violation
 from emulators.Device import Device
-from emulators.errors import listed
 from emulators.grading.director import STORY, Director
 from emulators.kernel.time_units import seconds as in_seconds
-from emulators.simulation.adversary import duration_in_ticks
-from emulators.simulation.cues import in_words
+from emulators.simulation.faults.adversary import duration_in_ticks
+from emulators.simulation.faults.cues import in_words
 from emulators.trace.events import Event
 
 Devices = list[Any]

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
+from emulators.base.errors import UsageError, listed
 from emulators.check.mistakes import PropertyMistake
-from emulators.errors import UsageError, listed
 from emulators.grading.graded_run import Judgement
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.runs import EFFORT, LONGEST, Runs, affordable
@@ -15,7 +15,7 @@ from emulators.simulation.watchdog import strictly
 from emulators.stress.finds import made_short
 from emulators.stress.model import Model, named_checks
 from emulators.stress.series import Attacker, Found, Series, Tally
-from emulators.stress.shorten import FailingRun, Shortener, only
+from emulators.stress.shrink import FailingRun, Shortener, only
 from emulators.stress.trial import Flaw
 
 SEED = 0

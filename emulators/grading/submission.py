@@ -9,13 +9,13 @@ from itertools import cycle, islice, product
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course, default_exercises
 from emulators.course.class_source import defines
 from emulators.course.device_classes import find_algorithms
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.template_choice import template_of_file
 from emulators.course.unfinished import adds_nothing_to, is_given, is_open, open_parts
-from emulators.errors import UsageError
 from emulators.grading.coverage import Coverage
 from emulators.grading.director import LONGEST_STORY, Director
 from emulators.grading.former_methods import FormerMethods
@@ -28,7 +28,7 @@ from emulators.grading.verdict import CouldNotRun, Evidence, NotPassed, NotYetIm
 from emulators.network.scenario import Network
 from emulators.runs.config import UnknownAlgorithm, check_options, constant_of, exercise_file
 from emulators.runs.run import RunConfig, check
-from emulators.simulation.adversary import Adversary
+from emulators.simulation.faults.adversary import Adversary
 from emulators.stress.model import models_of
 
 if TYPE_CHECKING:  # few suites need the model checker, which takes a while to import

@@ -10,7 +10,7 @@ from enum import Enum
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from emulators.errors import SourceLocation, legible
+from emulators.base.errors import SourceLocation, legible
 
 if TYPE_CHECKING:
     from emulators.grading.suites import Case

@@ -9,12 +9,12 @@ from collections.abc import Mapping
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
-from emulators import input_limits
+from emulators.base import input_limits
+from emulators.base.files import write_whole
+from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
 from emulators.course.given_files import RECORD, decode, digest, remember_given
-from emulators.files import write_whole
 from emulators.start.file_locations import PACKAGE
-from emulators.usage_error import UsageError
 
 
 class Changes(NamedTuple):

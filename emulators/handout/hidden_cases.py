@@ -11,10 +11,10 @@ from importlib.util import decode_source
 from pathlib import Path
 from types import ModuleType
 
+from emulators.base.errors import describe
+from emulators.base.usage_error import UsageError
 from emulators.course.mistakes import located
-from emulators.errors import describe
 from emulators.grading.suites import HIDDEN_CASES, HiddenCases, cases_in, cases_of, load_suite
-from emulators.usage_error import UsageError
 
 _NOTICE = '''{name} = {values}
 

@@ -13,9 +13,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import IO, NamedTuple
 
+from emulators.base.errors import shown_path
+from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
 from emulators.course.used_files import UsedFiles
-from emulators.errors import shown_path
 from emulators.grading.grader import Judging, prepare_data
 from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_in, files_beside_suites, load_suite
@@ -23,7 +24,6 @@ from emulators.processes.worker_process import WorkerProcess, serve, write
 from emulators.start.course_folders import DECLARATIONS, SETTINGS
 from emulators.start.progress import counted
 from emulators.stdlib.loader import capture_output
-from emulators.usage_error import UsageError
 
 
 class _Trial(NamedTuple):

@@ -13,17 +13,18 @@ from typing import Any
 
 import msgspec
 
+from emulators.base.errors import shown_path
+from emulators.base.input_limits import read_toml
+from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
 from emulators.course.declaration import USUAL_DEVICES
 from emulators.course.imported_files import imports_of
 from emulators.Device import Device
-from emulators.errors import shown_path
 from emulators.grading.suites import Case, HiddenCases, cases_in, left_out_of, load_suite
 from emulators.handout import links
 from emulators.handout.front_pages import USUAL_TITLE, algorithms_and_parts, first_algorithm
 from emulators.handout.site_tasks import SiteTask, site_tasks
 from emulators.handout.task_texts import TaskText, tasks_in
-from emulators.input_limits import read_toml
 from emulators.Medium import Medium
 from emulators.page.captioned_run import captioned_run
 from emulators.page.html_page import page
@@ -32,7 +33,6 @@ from emulators.page.run_data import data_of
 from emulators.runs.config import RunConfig
 from emulators.runs.run import prepared
 from emulators.runs.stepper import without_output
-from emulators.usage_error import UsageError
 
 _MOST_DEVICES = 12
 """Of an example."""

@@ -16,8 +16,8 @@ from pathlib import Path, PurePosixPath
 
 import msgspec
 
-from emulators.files import write_whole
-from emulators.usage_error import UsageError
+from emulators.base.files import write_whole
+from emulators.base.usage_error import UsageError
 
 PAGE = "emulators/page/site/"
 """Where the framework has the page and its code."""

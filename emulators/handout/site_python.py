@@ -12,12 +12,12 @@ import zipfile
 from collections.abc import Mapping
 from pathlib import Path
 
-from emulators.files import temporary_folder
+from emulators.base.files import temporary_folder
+from emulators.base.usage_error import UsageError
 from emulators.handout.site_edition import PAGE
 from emulators.start.progress import Progress
 from emulators.start.required_packages import SetupError
 from emulators.start.virtualenv import pip_install_into
-from emulators.usage_error import UsageError
 
 PYODIDE = "pyodide@314.0.8"
 """The npm package with Python for browsers …"""

@@ -13,6 +13,7 @@ from contextvars import copy_context
 from heapq import heappop, heappush, heappushpop
 from typing import Any, Protocol
 
+from emulators.base.blame import calls_program
 from emulators.kernel.coroutines import (
     Coroutine,
     CoroutineBackend,
@@ -210,6 +211,7 @@ class Scheduler:
             except Killed:
                 return
 
+    @calls_program
     def _body(self, task: Task, function: Callable[[], Any]) -> bool:
         """Run a task; return whether it has ended by itself."""
         error: BaseException | None = None

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from types import MappingProxyType
 from typing import Any
 
+from emulators.base.usage_error import UsageError
 from emulators.Device import Device
 from emulators.EmulatorStub import repeats_first_release
 from emulators.kernel.decisions import DecisionSource
@@ -22,7 +23,6 @@ from emulators.network.checked_fields import (
     read_probability,
 )
 from emulators.network.faults import different_value
-from emulators.usage_error import UsageError
 
 
 class Liar:

@@ -11,9 +11,9 @@ from collections.abc import Callable, Mapping
 from dataclasses import MISSING, Field, field, fields
 from typing import TYPE_CHECKING, Any
 
-from emulators.input_limits import LARGEST_NUMBER, LONGEST_TIME
+from emulators.base.input_limits import LARGEST_NUMBER, LONGEST_TIME
+from emulators.base.usage_error import UsageError, closest_match
 from emulators.kernel.time_units import ROUND, ticks
-from emulators.usage_error import UsageError, closest_match
 
 if TYPE_CHECKING:
     from typing_extensions import Self

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from random import Random
 
-from emulators.input_limits import LONGEST_TIME
+from emulators.base.input_limits import LONGEST_TIME
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.network.checked_fields import (
     ConfigTable,

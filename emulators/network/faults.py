@@ -1,7 +1,7 @@
 """Faults of a network: crashes, pauses, partitions, unreliable channels, corrupted messages.
 
 Each class is one kind of table in a scenario file and holds plain data. The simulation makes the
-faults happen (`emulators/simulation/fault_injector.py`).
+faults happen (`emulators/simulation/faults/fault_injector.py`).
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
+from emulators.base.usage_error import UsageError
 from emulators.kernel.decisions import DecisionSource
 from emulators.network.checked_fields import (
     ConfigTable,
@@ -30,7 +31,6 @@ from emulators.network.checked_fields import (
 from emulators.network.latency import Latency, read_latency
 from emulators.trace.copies import all_immutable
 from emulators.trace.events import RawEnvelope
-from emulators.usage_error import UsageError
 
 
 @dataclass(frozen=True)

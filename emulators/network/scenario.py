@@ -10,7 +10,8 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from emulators import input_limits
+from emulators.base import input_limits
+from emulators.base.usage_error import UsageError, closest_match
 from emulators.kernel.decisions import DecisionSource
 from emulators.network.byzantine import Byzantine
 from emulators.network.checked_fields import (
@@ -30,7 +31,6 @@ from emulators.network.faults import Corruption, Crash, LinkRule, Partition, Pau
 from emulators.network.latency import Latency, read_latency
 from emulators.network.topology import SHAPES, Topology, read_edges, read_topology
 from emulators.start.course_folders import declaration_folders
-from emulators.usage_error import UsageError, closest_match
 
 SCENARIOS = Path(__file__).resolve().parent / "scenarios"
 """The folder of the scenarios that come with the framework."""

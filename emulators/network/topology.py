@@ -10,7 +10,8 @@ from itertools import combinations
 from pathlib import Path
 from typing import Any
 
-from emulators import input_limits
+from emulators.base import input_limits
+from emulators.base.usage_error import UsageError, closest_match
 from emulators.kernel.decisions import DecisionSource
 from emulators.network.checked_fields import (
     ConfigTable,
@@ -21,7 +22,6 @@ from emulators.network.checked_fields import (
     read_index,
     shortened,
 )
-from emulators.usage_error import UsageError, closest_match
 
 Edge = tuple[int, int]
 SHAPES = ("complete", "ring", "line", "star", "grid", "tree", "random", "geometric", "edges")

@@ -15,23 +15,23 @@ from typing import Any, TypeVar
 from msgspec import Struct
 from msgspec.structs import replace
 
+from emulators.base.errors import legible
+from emulators.base.input_limits import TEXT_BYTES, at_most, read_bytes
+from emulators.base.usage_error import UsageError
 from emulators.check.judgement import BAD
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
-from emulators.errors import legible
-from emulators.input_limits import TEXT_BYTES, at_most, read_bytes
 from emulators.page.run_data import MOST_SEEN, RunRecorder
 from emulators.page.watch_file import WatchFile, read_watch_file
 from emulators.picture import description
 from emulators.picture.description import DeviceView, Step
 from emulators.picture.packing import packed, unpacked
 from emulators.picture.story import Caption, Story, story_from
+from emulators.runs.default_checks import with_promises
 from emulators.runs.run import RunConfig, prepared
 from emulators.runs.stepper import without_output
-from emulators.runs.unasked import with_promises
 from emulators.runs.verdict import untouched_parts, verdict_of
 from emulators.start.file_locations import command
-from emulators.usage_error import UsageError
 
 FORMAT = 1
 _STORED = {

@@ -4,16 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from emulators.files import write_whole
-from emulators.former_names import moved_names
+from emulators.base.files import write_whole
+from emulators.base.usage_error import UsageError, closest_match
 from emulators.page.html_page import page
 from emulators.page.repeated_run import recorded_data
 from emulators.page.run_data import MOST_EVENTS
 from emulators.page.svg_diagram import MOST_DRAWN, svg
 from emulators.page.text_formats import MERMAID_CHARACTERS, mermaid, shiviz, spreadsheet
-from emulators.usage_error import UsageError, closest_match
 
 __all__ = ["FORMATS", "check_path", "left_out", "recorded_data", "svg", "write"]
 
@@ -59,7 +58,3 @@ def left_out(data: dict[str, Any], path: Path) -> str:
     if events >= MOST_EVENTS:
         return f"{path} has only the first {MOST_EVENTS:,} events of the run"
     return ""
-
-
-if not TYPE_CHECKING:  # new code imports them from where they are
-    __getattr__ = moved_names(__name__)

@@ -16,8 +16,8 @@ from emulators.course.declaration import NO_LECTURE
 from emulators.page.html_page import page
 from emulators.page.run_data import RunRecorder
 from emulators.runs.config import RunConfig
+from emulators.runs.default_checks import PATIENCE, promised_properties, undecided, with_promises
 from emulators.runs.run import Run
-from emulators.runs.unasked import PATIENCE, promised_properties, undecided, with_promises
 from emulators.simulation.simulation import Simulation
 
 _MOST_IN_NOTEBOOK = 20_000

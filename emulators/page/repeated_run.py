@@ -10,11 +10,11 @@ from typing import Any
 
 from emulators.page.run_data import MOST_EVENTS, RunRecorder
 from emulators.runs.config import RunConfig, exercise_file
+from emulators.runs.default_checks import with_promises
 from emulators.runs.recording_header import with_finding
 from emulators.runs.recording_reader import check_damage, read_recording
 from emulators.runs.run import Result, config_of, prepared
 from emulators.runs.stepper import without_output
-from emulators.runs.unasked import with_promises
 from emulators.simulation.watchdog import rare_garbage_collection
 from emulators.trace.recording import Recorded
 

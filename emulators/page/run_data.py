@@ -6,12 +6,11 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import cache
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from emulators.check.judgement import BAD, GOOD, VIOLATED, Judgement
 from emulators.check.violation import Violation
 from emulators.course.declaration import NO_LECTURE, Picture
-from emulators.former_names import moved_names
 from emulators.page.event_table import event_table
 from emulators.picture.description import EventRow
 from emulators.picture.failure.findings import findings_of
@@ -149,7 +148,3 @@ def about_run(config: RunConfig, seed: int) -> str:
     title = "" if is_script else f"{config.declaration.title}, "
     kind = OWN_CLOCKS if config.has_own_clocks else f"{config.type} network"
     return f"{title}{config.devices} devices, {kind}, seed {seed}"
-
-
-if not TYPE_CHECKING:  # new code imports them from where they are
-    __getattr__ = moved_names(__name__)

@@ -8,8 +8,8 @@ from typing import Annotated, Literal
 import msgspec
 from msgspec import Meta, Struct
 
-from emulators.input_limits import read_toml
-from emulators.usage_error import UsageError, closest_match
+from emulators.base.input_limits import read_toml
+from emulators.base.usage_error import UsageError, closest_match
 
 _Positive = Annotated[int, Meta(ge=1)]
 

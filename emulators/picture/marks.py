@@ -8,9 +8,9 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from emulators.errors import legible, safe_str
+from emulators.base.errors import legible, safe_str
+from emulators.base.usage_error import closest_match
 from emulators.picture.description import Cell, Mark
-from emulators.usage_error import closest_match
 
 KINDS = ("role", "holds", "values", "dots", "pips", "cells", "points")
 LOOKS = ("text", "color", "shape", "name")

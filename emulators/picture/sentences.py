@@ -9,7 +9,7 @@ from functools import lru_cache
 from string import Formatter
 from typing import Any
 
-from emulators.errors import Failure, legible, listed, safe_str
+from emulators.base.errors import Failure, legible, listed, safe_str
 from emulators.picture.description import DeviceView, EventRow, Part, Sentence
 from emulators.trace.console_and_log_files import LIAR, groups_as_text
 from emulators.trace.events import is_of_framework

@@ -23,7 +23,7 @@ from typing import IO, Any, BinaryIO
 
 import msgspec
 
-from emulators.errors import Failure
+from emulators.base.errors import Failure
 from emulators.start.bootstrap import calling_main
 from emulators.start.file_locations import IN_BROWSER
 from emulators.stdlib.loader import PROJECT

@@ -11,7 +11,7 @@ from concurrent.futures import FIRST_COMPLETED, Future, wait
 from itertools import islice
 from typing import Any, NamedTuple, TypeVar
 
-from emulators.errors import UsageError, describe
+from emulators.base.errors import UsageError, describe
 from emulators.start.virtualenv import pip_install
 
 PATIENCE = 60

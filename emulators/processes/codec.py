@@ -16,11 +16,11 @@ from typing import Any, NoReturn, Protocol
 import msgspec
 from msgspec.msgpack import Ext
 
+from emulators.base.errors import StudentError
 from emulators.Device import Device
-from emulators.errors import StudentError
-from emulators.legacy_syntax import CallableFlag, CallableInt, CallableList
+from emulators.inspection.legacy_syntax import CallableFlag, CallableInt, CallableList
+from emulators.inspection.slots import slots
 from emulators.MessageStub import MessageStub
-from emulators.slots import slots
 from emulators.trace.copies import IMMUTABLE, all_immutable
 
 _TUPLE, _SET, _FROZENSET, _BIG, _TEXT, _COMPLEX, _BYTES, _ENUM, _RECORD, _OBJECT, _DICT = range(

@@ -18,8 +18,9 @@ from typing import Any, BinaryIO
 
 import msgspec
 
-from emulators import input_limits
-from emulators.files import Replacement
+from emulators.base import input_limits
+from emulators.base.files import Replacement
+from emulators.base.usage_error import UsageError
 from emulators.kernel.decisions import Decision
 from emulators.kernel.time_units import seconds
 from emulators.processes.real_time_scheduler import NEVER
@@ -33,7 +34,6 @@ from emulators.trace.recording import (
     line_of_event,
     write_recording,
 )
-from emulators.usage_error import UsageError
 
 
 class RecordKind(IntEnum):

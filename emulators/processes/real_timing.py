@@ -12,7 +12,7 @@ from typing import Any
 
 import msgspec
 
-from emulators.errors import Failure, StudentError, location_of_function
+from emulators.base.errors import Failure, StudentError, location_of_function
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import seconds
@@ -23,9 +23,9 @@ from emulators.processes.real_time_scheduler import NEVER, RealTimeScheduler
 from emulators.processes.rendezvous import Greeting, Rendezvous
 from emulators.processes.separate_memory import LOST, IsolatedDevices, ProcessTiming, derive_seed
 from emulators.simulation.device_lifecycle import not_storable, stable_attributes
-from emulators.simulation.event_timing import PAUSE, POLL
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
+from emulators.simulation.timing.event_timing import PAUSE, POLL
 from emulators.trace.events import RawEnvelope
 
 _LIFE = 32

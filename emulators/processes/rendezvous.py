@@ -16,12 +16,12 @@ from typing import Any
 
 import msgspec
 
-from emulators import input_limits
+from emulators.base import input_limits
+from emulators.base.usage_error import UsageError, closest_match
 from emulators.kernel.time_units import seconds
 from emulators.processes.codec import Frame, Malformed, Transport
 from emulators.start.file_locations import command
 from emulators.start.virtualenv import pip_install
-from emulators.usage_error import UsageError, closest_match
 
 _KEYS = ("devices", "keys")
 EXAMPLE = 'devices = ["192.168.0.10:5550", "192.168.0.11:5550"]'

@@ -18,10 +18,10 @@ from emulators.network.scenario import Network, only_clocks
 from emulators.processes.real_time_scheduler import NEVER
 from emulators.processes.real_timing import restore_stable
 from emulators.processes.separate_memory import LOST, IsolatedDevices, ProcessTiming
-from emulators.simulation.event_timing import LATENCY, POLL
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.stepping_emulator import SteppingEmulator
+from emulators.simulation.timing.event_timing import LATENCY, POLL
 from emulators.trace.events import CALL, RawEnvelope, RawEvent
 
 _NOT_LOGGED = frozenset({"todo", "crash", "restart", "lose", "duplicate"})

@@ -14,21 +14,21 @@ from functools import partial
 from types import ModuleType
 from typing import Any, NamedTuple
 
-from emulators.blame import calls_program, is_ours
+from emulators.base.blame import calls_program, is_ours
+from emulators.base.errors import StudentError, Unresponsive
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
-from emulators.errors import StudentError, Unresponsive
+from emulators.inspection.legacy_syntax import factory_uses_calls
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active_scheduler
 from emulators.kernel.time_units import ticks
-from emulators.legacy_syntax import factory_uses_calls
 from emulators.Medium import CallMedium, Medium
 from emulators.MessageStub import MessageStub
 from emulators.network.scenario import Network
 from emulators.network.topology import Graph
 from emulators.processes.codec import MOST_BYTES, ClassRegistry, Codec
-from emulators.simulation.event_timing import EventTiming
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
+from emulators.simulation.timing.event_timing import EventTiming
 from emulators.trace.copies import all_immutable, copy_fields, has_slots, message_fields
 from emulators.trace.events import RawEnvelope
 

@@ -19,7 +19,7 @@ from dataclasses import dataclass
 from operator import itemgetter
 from typing import Any
 
-from emulators.errors import Failure, UsageError
+from emulators.base.errors import Failure, UsageError
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.time_units import seconds, ticks
 from emulators.network.checked_fields import DeviceChoice, in_ticks

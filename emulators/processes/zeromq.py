@@ -19,7 +19,7 @@ import zmq
 import zmq.utils.monitor
 from zmq.utils import z85
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
 from emulators.processes.codec import MOST_BYTES, PATIENCE
 from emulators.start.file_locations import command
 

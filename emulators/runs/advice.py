@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from emulators.errors import DEADLOCK, SourceLocation
+from emulators.base.errors import DEADLOCK, SourceLocation
 from emulators.trace.events import Observer, RawEvent
 
 if TYPE_CHECKING:

@@ -6,12 +6,12 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
-from emulators.errors import Unresponsive, UsageError, describe
+from emulators.base.errors import Unresponsive, UsageError, describe
+from emulators.base.usage_error import closest_match
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
 from emulators.runs.condition_expressions import MISSING, Evaluation, Expression
 from emulators.trace.events import Envelope, Event
-from emulators.usage_error import closest_match
 
 if TYPE_CHECKING:
     from emulators.simulation.stepping_emulator import SteppingEmulator

@@ -16,10 +16,10 @@ from enum import Enum
 from types import MemberDescriptorType
 from typing import Any
 
+from emulators.base.errors import StudentError, UsageError, describe
+from emulators.base.usage_error import closest_match
 from emulators.Device import Device, WorkerDevice
-from emulators.errors import StudentError, UsageError, describe
 from emulators.MessageStub import MessageStub
-from emulators.usage_error import closest_match
 
 
 class _Missing:

@@ -13,15 +13,9 @@ from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
-from emulators import input_limits
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.course.catalog import current_course, default_exercises
-from emulators.course.declaration import NO_LECTURE, USUAL_DEVICES, Algorithm, Lecture
-from emulators.course.device_classes import find_algorithms, title_of
-from emulators.course.property_registry import choose_properties, declared, properties_of
-from emulators.course.roles import count_roles_anew, is_system, role_tables, roles_in
-from emulators.Device import Device
-from emulators.errors import (
+from emulators.base import input_limits
+from emulators.base.errors import (
     SourceLocation,
     Unresponsive,
     UsageError,
@@ -31,22 +25,28 @@ from emulators.errors import (
     missing_package,
     shown_path,
 )
+from emulators.base.usage_error import closest_match, missing_folder
+from emulators.course.catalog import current_course, default_exercises
+from emulators.course.declaration import NO_LECTURE, USUAL_DEVICES, Algorithm, Lecture
+from emulators.course.device_classes import find_algorithms, title_of
+from emulators.course.property_registry import choose_properties, declared, properties_of
+from emulators.course.roles import count_roles_anew, is_system, role_tables, roles_in
+from emulators.Device import Device
 from emulators.kernel.decisions import Decision, DecisionSource, PrescribedThenRandom, Seeded
 from emulators.kernel.scheduler import Scheduler, active
 from emulators.kernel.time_units import ROUND, Limits, seconds
 from emulators.network.scenario import Network, without_timing
 from emulators.simulation import watchdog
-from emulators.simulation.event_timing import LATENCY
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.stepping_emulator import Action, SteppingEmulator
-from emulators.simulation.untimed import (
+from emulators.simulation.timing.event_timing import LATENCY
+from emulators.simulation.timing.untimed import (
     ScheduleOptions,
     UntimedScheduler,
     scheduled_emulator,
 )
 from emulators.stdlib.loader import PROJECT, Loader, Program, capture_output
 from emulators.SyncEmulator import SyncEmulator
-from emulators.usage_error import closest_match, missing_folder
 
 if TYPE_CHECKING:
     from emulators.check.factories import ChosenProperty, PropertyFactory
@@ -216,7 +216,7 @@ class RunConfig:
         if self.plan is not None:
             return partial(scheduled_emulator, plan=self.plan, **options)
         if self.attack is not None and (steps := self.attack.steps) is not None:
-            from emulators.simulation.own_clocks import StepTiming
+            from emulators.simulation.timing.own_clocks import StepTiming
 
             return partial(EMULATORS[self.type], timing=partial(StepTiming, steps=steps), **options)
         return partial(EMULATORS[self.type], attack=self.attack, **options)
@@ -229,7 +229,7 @@ class RunConfig:
     def scheduler(self, choices: DecisionSource) -> Scheduler:
         """Return a new scheduler for this type of run."""
         if self.has_own_clocks:
-            from emulators.simulation.own_clocks import OwnClocks
+            from emulators.simulation.timing.own_clocks import OwnClocks
 
             return OwnClocks(choices)
         return Scheduler(choices) if self.plan is None else UntimedScheduler(choices)

@@ -17,15 +17,15 @@ import time
 from pathlib import Path
 from typing import Any, BinaryIO
 
-from emulators.blame import fault
-from emulators.course.given_code import GivenCode
-from emulators.Device import lingers, serves
-from emulators.errors import (
+from emulators.base.blame import fault
+from emulators.base.errors import (
     Failure,
     SourceLocation,
     UsageError,
     location_of_frame,
 )
+from emulators.course.given_code import GivenCode
+from emulators.Device import lingers, serves
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import Limits

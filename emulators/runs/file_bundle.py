@@ -15,18 +15,18 @@ from functools import cache
 from itertools import islice
 from pathlib import Path
 
-from emulators import input_limits
+from emulators.base import input_limits
+from emulators.base.errors import shown_path
+from emulators.base.files import temporary_folder
+from emulators.base.usage_error import UsageError, warn
 from emulators.check.property_files import reference_in
 from emulators.course.catalog import current_course, using_course
 from emulators.course.used_files import Use, changed, fingerprint
-from emulators.errors import shown_path
-from emulators.files import temporary_folder
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.prepared_run import prepared
 from emulators.start.file_locations import ORIGINALS
 from emulators.start.version import __version__
 from emulators.stdlib.loader import Program, capture_output
-from emulators.usage_error import UsageError, warn
 
 _MOST_NAMES = 1000
 """Of each folder: a program may lie in a home folder."""

@@ -16,7 +16,7 @@ from emulators.kernel.scheduler import Scheduler, active
 from emulators.network.scenario import byzantine_devices
 from emulators.runs.advice import FirstTodo
 from emulators.runs.config import RunConfig, digest, load, network_of
-from emulators.runs.unasked import PATIENCE, FirstSourceLocations, promised_properties
+from emulators.runs.default_checks import PATIENCE, FirstSourceLocations, promised_properties
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import Loader, Program
 from emulators.trace.console_and_log_files import Console

@@ -10,11 +10,11 @@ from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING
 
+from emulators.base.errors import Failure, UsageError
+from emulators.base.files import Replacement
 from emulators.check.describe_violations import SourceLocations
 from emulators.check.property import Property, Violation
 from emulators.Device import Device
-from emulators.errors import Failure, UsageError
-from emulators.files import Replacement
 from emulators.kernel.decisions import DecisionSource, Recording, ReplayDiverged, Seeded
 from emulators.kernel.scheduler import Scheduler, active
 from emulators.runs.config import REAL, RunConfig, check
@@ -28,7 +28,7 @@ from emulators.trace.statistics import Statistics
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.runs.replay import Replay
-    from emulators.simulation.adversary import Adversary
+    from emulators.simulation.faults.adversary import Adversary
     from emulators.trace.recording import Recorded, Recorder
 
 

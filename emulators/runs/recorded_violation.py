@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from emulators.base.errors import legible
 from emulators.check.property import Property, Violation
-from emulators.errors import legible
 from emulators.trace.events import MESSAGE_KINDS, RawEvent
 from emulators.trace.header_shape import EventKey, Finding
 

@@ -7,15 +7,15 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from emulators.base.errors import legible
+from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course, default_exercises
 from emulators.course.declaration import NO_LECTURE, Lecture
-from emulators.errors import legible
 from emulators.network.scenario import Network
 from emulators.runs.config import NO_CHECKS, RealRunRecord, RunConfig, digest
-from emulators.simulation.event_timing import LATENCY
 from emulators.simulation.stepping_emulator import Action
-from emulators.simulation.untimed import ScheduleOptions
-from emulators.usage_error import UsageError
+from emulators.simulation.timing.event_timing import LATENCY
+from emulators.simulation.timing.untimed import ScheduleOptions
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.trace.recording import Header

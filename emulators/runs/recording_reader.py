@@ -9,9 +9,9 @@ from itertools import islice, zip_longest
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from emulators.base.errors import UsageError
+from emulators.base.files import temporary_folder
 from emulators.course.catalog import default_exercises
-from emulators.errors import UsageError
-from emulators.files import temporary_folder
 from emulators.kernel.time_units import seconds
 from emulators.runs.config import RunConfig, digest
 from emulators.runs.prepared_run import prepared, replay_silently

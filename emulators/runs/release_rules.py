@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from emulators.runs.config import RELEASES
-from emulators.simulation.round_timing import LONG_SLEEP
+from emulators.simulation.timing.round_timing import LONG_SLEEP
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.trace.recording import Recorded

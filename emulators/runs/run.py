@@ -1,8 +1,5 @@
 """The entrance to runs, for scripts and the layers above: configure, run, step, replay."""
 
-from typing import TYPE_CHECKING
-
-from emulators.former_names import moved_names
 from emulators.runs.config import EMULATORS, EXERCISES, RunConfig, check, digest, load
 from emulators.runs.prepared_run import Result, Run, prepared
 from emulators.runs.recording_header import config_of, header_of
@@ -24,7 +21,3 @@ __all__ = [
     "prepared",
     "save_recording",
 ]
-
-
-if not TYPE_CHECKING:  # new code imports them from where they are
-    __getattr__ = moved_names(__name__)

@@ -13,11 +13,11 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, BinaryIO
 
-from emulators import input_limits
+from emulators.base import input_limits
+from emulators.base.errors import Failure, UsageError
+from emulators.base.files import Replacement, temporary_folder
 from emulators.check.property import SafeProperty
 from emulators.Device import Device
-from emulators.errors import Failure, UsageError
-from emulators.files import Replacement, temporary_folder
 from emulators.kernel.decisions import ReplayDiverged, Seeded, draw_seed
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import ticks
@@ -29,13 +29,13 @@ from emulators.processes.rendezvous import Hosts
 from emulators.processes.separate_memory import derive_seed
 from emulators.processes.supervisor import Supervisor, check_scenario_for_processes, plan_crashes
 from emulators.runs.config import NO_CHECKS, RealRunRecord, RunConfig, check, digest
+from emulators.runs.default_checks import undecided
 from emulators.runs.loaded_run import LoadedRun
 from emulators.runs.prepared_run import open_for_writing
 from emulators.runs.run import Result, config_of, header_of
 from emulators.runs.run import prepared as simulated
 from emulators.runs.stepper import without_output
-from emulators.runs.unasked import undecided
-from emulators.simulation.event_timing import LATENCY
+from emulators.simulation.timing.event_timing import LATENCY
 from emulators.start.virtualenv import pip_install
 from emulators.trace.console_and_log_files import LogFiles, wants_color
 from emulators.trace.recording import Recorded, why_missing, write_recording

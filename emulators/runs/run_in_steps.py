@@ -7,7 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from emulators.errors import UsageError, shown_path
+from emulators.base.errors import UsageError, shown_path
 from emulators.kernel.decisions import Seeded
 from emulators.runs.config import RunConfig, check, exercise_file
 from emulators.runs.loaded_run import LoadedRun, with_seed

@@ -17,8 +17,8 @@ from enum import Enum
 from itertools import islice
 from typing import Any
 
+from emulators.base.errors import SourceLocation, UsageError, describe, safe_str
 from emulators.Device import Device
-from emulators.errors import SourceLocation, UsageError, describe, safe_str
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.simulation.stepping_emulator import (

@@ -6,7 +6,7 @@ import contextlib
 import sys
 from collections.abc import Callable, Iterator
 
-from emulators.errors import SourceLocation
+from emulators.base.errors import SourceLocation
 from emulators.simulation import watchdog
 
 ENDLESS = "let the loop end, and do not catch every exception in it"

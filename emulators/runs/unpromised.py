@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator
 
+from emulators.base.errors import listed
 from emulators.course.declaration import NO_LECTURE
-from emulators.errors import listed
 from emulators.network.scenario import Network
 from emulators.runs.config import RunConfig
-from emulators.simulation.untimed import ScheduleOptions
+from emulators.simulation.timing.untimed import ScheduleOptions
 from emulators.trace.statistics import Statistics
 
 _FAULT_WORDS = {

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Algorithm, Lecture
 from emulators.course.roles import role_tables, roles_in
 from emulators.runs.config import REAL, RunConfig, exercise_file
-from emulators.usage_error import UsageError
 
 
 def only_a_role(config: RunConfig) -> str:

@@ -10,6 +10,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
+from emulators.base.errors import DEADLOCK, UsageError, devices, listed, wait
 from emulators.check.describe_violations import mentioned
 from emulators.check.judgement import (
     BAD,
@@ -24,7 +25,6 @@ from emulators.check.judgement import (
 from emulators.check.setbacks import Setback, Setbacks
 from emulators.check.violation import Violation
 from emulators.course.unfinished import UNTOUCHED, open_parts
-from emulators.errors import DEADLOCK, UsageError, devices, listed, wait
 from emulators.runs.config import NO_CHECKS, REAL, RunConfig, exercise_file
 from emulators.runs.unpromised import unpromised
 

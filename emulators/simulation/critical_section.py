@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
-from emulators.blame import OF_THE_RELEASE
-from emulators.errors import MutualExclusionViolated, listed
-from emulators.errors import devices as named
+from emulators.base.blame import OF_THE_RELEASE
+from emulators.base.errors import MutualExclusionViolated, listed
+from emulators.base.errors import devices as named
 from emulators.simulation.observers import Observers
 from emulators.trace.events import Envelope, Observer, RawEnvelope, RawEvent
 

@@ -16,14 +16,14 @@ from types import (
 )
 from typing import TYPE_CHECKING, Any
 
+from emulators.base.errors import DEADLOCK, Failure, SourceLocation, is_framework_file, wait
+from emulators.base.errors import devices as named
 from emulators.EmulatorStub import EmulatorStub
-from emulators.errors import DEADLOCK, Failure, SourceLocation, is_framework_file, wait
-from emulators.errors import devices as named
 from emulators.kernel.coroutines import Coroutine
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.kernel.time_units import NEVER, ticks
 from emulators.Medium import Medium
-from emulators.simulation.suspicious_lines import hidden_errors
+from emulators.simulation.hints.suspicious_lines import hidden_errors
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation

@@ -6,16 +6,16 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager
 from typing import Any
 
-from emulators.blame import calls_program
+from emulators.base.blame import calls_program
+from emulators.base.errors import Failure, Unresponsive, location_of_function, warning
 from emulators.Device import Device, misspelt_methods
 from emulators.EmulatorStub import EmulatorStub
-from emulators.errors import Failure, Unresponsive, location_of_function, warning
 from emulators.kernel.scheduler import Scheduler
 from emulators.MessageStub import MessageStub
 from emulators.simulation.findings import Findings
+from emulators.simulation.hints.shared_variables import SharedVariables
+from emulators.simulation.hints.suspicious_lines import slips
 from emulators.simulation.port import Port
-from emulators.simulation.shared_variables import SharedVariables
-from emulators.simulation.suspicious_lines import slips
 from emulators.stdlib.patch_imported_files import ActiveRun, PatchedNames, StandIns
 
 

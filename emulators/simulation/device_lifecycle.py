@@ -6,9 +6,8 @@ from collections.abc import Callable
 from heapq import heapify
 from typing import TYPE_CHECKING, Any
 
-from emulators.blame import calls_program
-from emulators.Device import Device
-from emulators.errors import (
+from emulators.base.blame import calls_program
+from emulators.base.errors import (
     StudentError,
     Unresponsive,
     describe,
@@ -17,6 +16,7 @@ from emulators.errors import (
     location_of_function,
     warning,
 )
+from emulators.Device import Device
 from emulators.kernel.scheduler import Task, Timer
 from emulators.requests import LAST_REQUEST
 from emulators.simulation.port import Port, StoppedDeviceStub

@@ -5,9 +5,8 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable
 
-from emulators.blame import fault, is_ours
-from emulators.Device import explain_missing_init
-from emulators.errors import (
+from emulators.base.blame import fault, is_ours
+from emulators.base.errors import (
     Failure,
     IsGiven,
     PollingError,
@@ -20,9 +19,10 @@ from emulators.errors import (
     safe_str,
     shown_path,
 )
+from emulators.Device import explain_missing_init
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import ticks
-from emulators.simulation.hints_for_exceptions import hint_of
+from emulators.simulation.hints.exceptions import hint_of
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import Port
 from emulators.trace.events import FAULT, open_envelope

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from emulators.blame import fault_of_observer
-from emulators.errors import Failure
+from emulators.base.blame import fault_of_observer
+from emulators.base.errors import Failure
 from emulators.kernel.scheduler import Scheduler
 from emulators.trace.events import CALL, FAULT, KINDS, Event, Listeners, RawEvent, add_observer
 

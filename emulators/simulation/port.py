@@ -12,10 +12,10 @@ from collections.abc import Callable, Collection, Coroutine, Generator, Iterable
 from inspect import iscoroutinefunction, isgeneratorfunction
 from typing import TYPE_CHECKING, Any, Protocol
 
-from emulators.blame import calls_program
+from emulators.base.blame import calls_program
+from emulators.base.errors import StudentError, kind_of
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
-from emulators.errors import StudentError, kind_of
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Task
 from emulators.Medium import Medium
@@ -25,7 +25,7 @@ from emulators.trace.events import RawEnvelope, new, open_envelope
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
-    from emulators.simulation.timing import Timing
+    from emulators.simulation.timing.interface import Timing
 
 
 Transmit = Callable[["Port", RawEnvelope], None]

@@ -13,9 +13,7 @@ from collections.abc import Callable, Collection, Iterable
 from contextlib import AbstractContextManager, nullcontext
 from typing import TYPE_CHECKING, Any
 
-from emulators.Device import Device, serves
-from emulators.EmulatorStub import EmulatorStub
-from emulators.errors import (
+from emulators.base.errors import (
     Failure,
     IsGiven,
     SourceLocation,
@@ -23,12 +21,14 @@ from emulators.errors import (
     location_of_frames,
     nothing_given,
 )
+from emulators.Device import Device, serves
+from emulators.EmulatorStub import EmulatorStub
+from emulators.inspection.legacy_syntax import factory_uses_calls
 from emulators.kernel.coroutines import CoroutineBackend
 from emulators.kernel.decisions import Seeded, draw_seed
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import Limits, ticks
-from emulators.legacy_syntax import factory_uses_calls
 from emulators.Medium import CallMedium, Medium
 from emulators.MessageStub import MessageStub
 from emulators.network.clocks import draw_clocks
@@ -39,8 +39,9 @@ from emulators.simulation.critical_section import CriticalSection, failing_after
 from emulators.simulation.deadlock import DeadlockDetector
 from emulators.simulation.device_code import DeviceCode, print_result
 from emulators.simulation.device_lifecycle import DeviceLifecycle
-from emulators.simulation.fault_injector import FaultInjector
+from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.findings import Findings
+from emulators.simulation.hints.wrong_addresses import WrongAddresses
 from emulators.simulation.judges import Judge, Judges, traitors
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import (
@@ -52,9 +53,8 @@ from emulators.simulation.port import (
     check_message,
 )
 from emulators.simulation.servers import Servers
-from emulators.simulation.timing import Timing
+from emulators.simulation.timing.interface import Timing
 from emulators.simulation.watchdog import rare_garbage_collection
-from emulators.simulation.wrong_addresses import WrongAddresses
 from emulators.stdlib.patch_imported_files import ActiveRun
 from emulators.trace.console_and_log_files import Console, log_line
 from emulators.trace.copies import copy_message_fields, has_slots
@@ -63,8 +63,8 @@ from emulators.trace.statistics import Statistics
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.network.attack import Attack
-    from emulators.simulation.adversary import Adversary
-    from emulators.simulation.attack_injector import AttackInjector
+    from emulators.simulation.faults.adversary import Adversary
+    from emulators.simulation.faults.attack_injector import AttackInjector
 
 _SPARE_COROUTINES = 32
 
@@ -187,7 +187,7 @@ class Simulation(EmulatorStub):
     # -- building
 
     def _let_attack(self, attack: Attack | None) -> None:
-        from emulators.simulation.attack_injector import AttackInjector
+        from emulators.simulation.faults.attack_injector import AttackInjector
 
         network = self.fault_injector or FaultInjector(self, Network(), len(self._ids))
         self.fault_injector, self.attack_injector = network, AttackInjector(network, attack)

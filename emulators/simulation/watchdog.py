@@ -19,7 +19,7 @@ from contextlib import contextmanager
 from types import CodeType, FrameType
 from typing import Protocol
 
-from emulators.errors import (
+from emulators.base.errors import (
     SourceLocation,
     Unresponsive,
     is_framework_file,

@@ -24,8 +24,8 @@ from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Any, TextIO
 
+from emulators.base.errors import is_library_file
 from emulators.EmulatorStub import active_emulator
-from emulators.errors import is_library_file
 from emulators.start import file_locations as place
 from emulators.start.course_folders import homes
 from emulators.stdlib import UNAVAILABLE, StandInModules, catch_all, from_source, module_with

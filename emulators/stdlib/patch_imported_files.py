@@ -18,8 +18,8 @@ from functools import partial
 from types import FunctionType, ModuleType
 from typing import Any
 
+from emulators.base.errors import is_framework_file, is_library_file
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
-from emulators.errors import is_framework_file, is_library_file
 from emulators.kernel.scheduler import Scheduler, set_active_scheduler
 from emulators.stdlib import replaced_objects
 from emulators.stdlib.from_source import private_imports

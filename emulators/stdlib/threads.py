@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterable, Mapping
 from types import CellType, FunctionType
 from typing import Any
 
-from emulators.errors import StudentError
+from emulators.base.errors import StudentError
 from emulators.kernel.scheduler import Scheduler, Task, active_scheduler
 from emulators.kernel.time_units import seconds, ticks
 

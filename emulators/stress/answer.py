@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Any
 
+from emulators.base.errors import listed
 from emulators.check.judgement import BAD, GOOD, OPEN
-from emulators.errors import listed
 from emulators.runs.config import NO_CHECKS
 from emulators.stress.finds import Find
 from emulators.stress.model import Model

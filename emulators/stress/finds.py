@@ -6,12 +6,12 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
+from emulators.base.usage_error import UsageError
 from emulators.runs.config import RunConfig
 from emulators.stress.model import Model, models_of, named_checks
 from emulators.stress.series import Attacker, Found, Series, Tally
-from emulators.stress.shorten import EFFORT, FailingRun, Shortener, only
+from emulators.stress.shrink import EFFORT, FailingRun, Shortener, only
 from emulators.stress.size import Size
-from emulators.usage_error import UsageError
 
 _READABLE = 25
 """Messages and faults of a run that is short enough: no other one is looked for."""

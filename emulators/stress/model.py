@@ -7,13 +7,13 @@ from dataclasses import dataclass, replace
 from itertools import product
 from typing import Any
 
+from emulators.base.usage_error import UsageError, closest_match
 from emulators.course.declaration import FAULTS, Assumptions, Count
 from emulators.course.roles import devices_with_roles
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active
 from emulators.runs.config import NO_CHECKS, RunConfig, check, constant_of, load, usual_devices
 from emulators.stdlib.loader import Program, capture_output
-from emulators.usage_error import UsageError, closest_match
 
 _MOST_SIZES = 6
 """Numbers of devices that are tried, the smallest ones: few mistakes need more devices."""

@@ -8,12 +8,12 @@ from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import FIRST_COMPLETED, wait
 from dataclasses import dataclass, field
 
+from emulators.base.usage_error import UsageError
 from emulators.stress.finds import Find, made_short
 from emulators.stress.helpers import Helpers, Promised, helpers_for
 from emulators.stress.model import Model
 from emulators.stress.series import Attacker, Found, Report, Series, Tally, all_series
-from emulators.stress.shorten import EFFORT
-from emulators.usage_error import UsageError
+from emulators.stress.shrink import EFFORT
 
 _LOOK = 0.2
 """Seconds between two looks at the time, while only helpers work."""

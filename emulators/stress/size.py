@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 
-from emulators.errors import listed
+from emulators.base.errors import listed
 from emulators.trace.events import Observer, RawEvent
 
 if TYPE_CHECKING:

@@ -9,8 +9,8 @@ from pathlib import Path
 from time import process_time
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from emulators.base.errors import Unresponsive, listed, safe_str
 from emulators.check.describe_violations import describe_event, describe_message
-from emulators.errors import Unresponsive, listed, safe_str
 from emulators.kernel.scheduler import Resumable, Task
 from emulators.kernel.time_units import seconds
 from emulators.network.attack import Attack

@@ -14,7 +14,7 @@ from typing import Any
 
 from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.runs.config import RunConfig
-from emulators.simulation.adversary import Adversary
+from emulators.simulation.faults.adversary import Adversary
 from emulators.stdlib.loader import Program
 from emulators.stress.lies import Vocabulary
 from emulators.stress.model import Model

@@ -7,16 +7,16 @@ from collections.abc import Iterable
 from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
-from emulators.blame import raise_if_ours
+from emulators.base.blame import raise_if_ours
+from emulators.base.errors import DEADLOCK, Failure, Unresponsive
 from emulators.check.guard import handlers, has_end, raise_mistake
 from emulators.check.violation import CannotTell, Violation
-from emulators.errors import DEADLOCK, Failure, Unresponsive
 from emulators.kernel.decisions import DecisionSource, Seeded
 from emulators.kernel.scheduler import Resumable, Task, active
 from emulators.network.attack import Attack
 from emulators.runs.config import RunConfig
 from emulators.runs.loaded_run import LoadedRun
-from emulators.simulation.own_clocks import StepTiming
+from emulators.simulation.timing.own_clocks import StepTiming
 from emulators.start.file_locations import LENIENCY
 from emulators.stdlib.loader import Program, TextCapture, capture_output
 from emulators.stress.size import Measure, Size
@@ -24,7 +24,7 @@ from emulators.trace.events import QUIET
 
 if TYPE_CHECKING:
     from emulators.check.property import Property
-    from emulators.simulation.adversary import Adversary
+    from emulators.simulation.faults.adversary import Adversary
 
 NO_FAILURE = "no_failure"
 EFFORT = "effort"

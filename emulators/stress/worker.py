@@ -16,8 +16,8 @@ from collections import Counter
 from dataclasses import replace
 from typing import IO, Any
 
+from emulators.base.errors import describe
 from emulators.course.used_files import Use, UsedFiles
-from emulators.errors import describe
 from emulators.processes.worker_process import WorkerProcess, serve, write
 from emulators.runs.file_bundle import FileBundle, Places
 from emulators.simulation import watchdog

@@ -8,10 +8,10 @@ from collections.abc import Collection
 from pathlib import Path
 from typing import TextIO
 
-from emulators.errors import safe_str
+from emulators.base.errors import safe_str
+from emulators.base.usage_error import UsageError
 from emulators.kernel.time_units import seconds
 from emulators.trace.events import Observer, RawEnvelope, RawEvent, open_envelope
-from emulators.usage_error import UsageError
 
 _COLORS = {"red": "31", "green": "32", "yellow": "33", "bold": "1", "dim": "2"}
 _OF_DEVICES = (32, 166, 29, 168, 244, 136, 30, 131)

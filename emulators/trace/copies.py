@@ -12,11 +12,11 @@ from enum import Enum
 from functools import lru_cache
 from typing import Any
 
-from emulators.errors import StudentError, describe
-from emulators.generated_messages import fields_of_model, is_model, restore_model
-from emulators.legacy_syntax import CallableFlag, CallableInt, CallableList
+from emulators.base.errors import StudentError, describe
+from emulators.inspection.generated_messages import fields_of_model, is_model, restore_model
+from emulators.inspection.legacy_syntax import CallableFlag, CallableInt, CallableList
+from emulators.inspection.slots import slots
 from emulators.MessageStub import MessageStub
-from emulators.slots import slots
 
 IMMUTABLE: frozenset[type] = frozenset({int, str, bool, float, bytes, type(None)})
 """Types whose values cannot change: they are shared instead of copied."""

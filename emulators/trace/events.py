@@ -11,9 +11,8 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Iterator
 from itertools import compress, islice
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
-from emulators.former_names import moved_names
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
 from emulators.trace.copies import copy_fields, restore
@@ -239,7 +238,3 @@ class Trace(Observer):
         raw = zip(parts, parts, parts, parts, strict=True)
         wanted = map(frozenset(kinds).__contains__, islice(self._parts, 0, None, 4))
         return map(Event._make, compress(raw, wanted))
-
-
-if not TYPE_CHECKING:  # new code imports them from where they are
-    __getattr__ = moved_names(__name__)

@@ -6,7 +6,7 @@ from typing import Annotated, Any, Literal
 
 import msgspec
 
-from emulators.input_limits import DEVICES, LONGEST_TIME, has_large_number
+from emulators.base.input_limits import DEVICES, LONGEST_TIME, has_large_number
 from emulators.network.attack import Attack
 
 _Count = Annotated[int, msgspec.Meta(ge=0)]

@@ -22,8 +22,8 @@ from zlib import crc32
 
 import msgspec
 
-from emulators import input_limits
-from emulators.errors import DEADLOCK, Failure, UsageError
+from emulators.base import input_limits
+from emulators.base.errors import DEADLOCK, Failure, UsageError
 from emulators.kernel.decisions import Decision, Recording
 from emulators.trace.console_and_log_files import LogLine
 from emulators.trace.copies import IMMUTABLE

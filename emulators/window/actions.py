@@ -14,13 +14,13 @@ from PyQt6.QtCore import QObject, QPoint, Qt
 from PyQt6.QtGui import QAction, QKeySequence
 from PyQt6.QtWidgets import QMenu, QWidget
 
-from emulators.window import theme as themes
-from emulators.window.theme import Theme, short
+from emulators.window.widgets import theme as themes
+from emulators.window.widgets.theme import Theme, short
 
 if TYPE_CHECKING:
     from emulators.picture.description import DeviceView
-    from emulators.window.session import Session
-    from emulators.window.snapshot import MessageInTransit
+    from emulators.window.model.session import Session
+    from emulators.window.model.snapshot import MessageInTransit
 
 
 @dataclass(frozen=True)

@@ -18,18 +18,18 @@ from PyQt6.QtGui import QImage, QPainter
 from PyQt6.QtSvg import QSvgRenderer
 from PyQt6.QtWidgets import QApplication
 
-from emulators.errors import UsageError, describe
-from emulators.files import write_whole
-from emulators.input_limits import PICTURE_PIXELS
+from emulators.base.errors import UsageError, describe
+from emulators.base.files import write_whole
+from emulators.base.input_limits import PICTURE_PIXELS
 from emulators.picture.story import Story
 from emulators.runs.run import RunConfig, check
 from emulators.simulation.memory import install_psutil
 from emulators.trace.recording import Recorded
-from emulators.window import theme as themes
 from emulators.window.main_window import MainWindow
-from emulators.window.session import Session
-from emulators.window.start_window import StartWindow
-from emulators.window.theme import settings
+from emulators.window.model.session import Session
+from emulators.window.start.start_window import StartWindow
+from emulators.window.widgets import theme as themes
+from emulators.window.widgets.theme import settings
 
 _LAST_PATIENCE = 15.0
 _INTERRUPTED = 130

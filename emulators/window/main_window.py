@@ -24,25 +24,25 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
-from emulators.files import write_whole
+from emulators.base.files import write_whole
 from emulators.page.export_formats import FORMATS
 from emulators.picture.network.layout import LAYOUTS
 from emulators.picture.sentences import named
 from emulators.picture.story import Story
 from emulators.runs.run import RunConfig
-from emulators.window import theme as themes
 from emulators.window.actions import ActionEntry, Actions
-from emulators.window.footer import Footer
-from emulators.window.headline import Header, Headline
-from emulators.window.inspector import Inspector
-from emulators.window.network_view import NetworkView
-from emulators.window.panels import Panels
-from emulators.window.session import NONE, Session
-from emulators.window.snapshot import Snapshot
-from emulators.window.spacetime_view import CLOCKS, SpaceTimeView
-from emulators.window.strips import CaptionStrip, FailureStrip
-from emulators.window.theme import LEAST_TYPE, MARGIN, Theme, short
-from emulators.window.widgets import Banner, Card, fit_to_screen
+from emulators.window.model.session import NONE, Session
+from emulators.window.model.snapshot import Snapshot
+from emulators.window.views.footer import Footer
+from emulators.window.views.headline import Header, Headline
+from emulators.window.views.inspector import Inspector
+from emulators.window.views.network_view import NetworkView
+from emulators.window.views.panels import Panels
+from emulators.window.views.spacetime_view import CLOCKS, SpaceTimeView
+from emulators.window.views.strips import CaptionStrip, FailureStrip
+from emulators.window.widgets import theme as themes
+from emulators.window.widgets.basic import Banner, Card, fit_to_screen
+from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, Theme, short
 
 _LOOK = 700
 """Milliseconds after which the window says what the run is busy with."""

@@ -13,7 +13,7 @@ import time
 from collections.abc import Callable, Mapping
 from importlib.util import find_spec
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
 from emulators.processes.worker_process import WorkerProcess
 from emulators.window import key_listener
 

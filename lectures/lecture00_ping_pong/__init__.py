@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 def _properties() -> Sequence[Declared]:
     from emulators.check.factories import plain
-    from emulators.check.reception import AllReceived
+    from emulators.check.properties.reception import AllReceived
 
     return (plain(AllReceived, "PingMessage"),)
 

@@ -14,8 +14,8 @@ if TYPE_CHECKING:
 
 
 def _properties() -> Sequence[Declared]:
-    from emulators.check.deadlock_and_termination import MessageBudget
     from emulators.check.factories import PropertyFactory, plain
+    from emulators.check.properties.deadlock_and_termination import MessageBudget
     from lectures.lecture01_gossip.properties import EveryoneKnowsAll, NothingInvented
     from lectures.lecture02_routing.properties import NeighborsOnly, ring_of
 

@@ -18,8 +18,8 @@ if TYPE_CHECKING:
 
 
 def _properties() -> Sequence[Declared]:
-    from emulators.check.deadlock_and_termination import MessageBudget
     from emulators.check.factories import PropertyFactory
+    from emulators.check.properties.deadlock_and_termination import MessageBudget
     from lectures.lecture01_gossip.properties import EveryoneKnowsAll, told
 
     class EveryoneKnowsOrHasHeard(EveryoneKnowsAll):

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.check.describe_violations import listed
 from emulators.check.property import Missing, Property, attribute, field, frozen, required
-from emulators.legacy_syntax import CallableInt
+from emulators.inspection.legacy_syntax import CallableInt
 from emulators.trace.copies import all_immutable
 from emulators.trace.events import RawEvent
 from lectures.lecture02_routing.properties import counted, under_way

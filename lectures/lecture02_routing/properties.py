@@ -8,6 +8,7 @@ from functools import cache, partial
 from itertools import repeat
 from typing import TYPE_CHECKING, Any
 
+from emulators.base.errors import devices
 from emulators.check.property import (
     Missing,
     Property,
@@ -19,7 +20,6 @@ from emulators.check.property import (
     table,
 )
 from emulators.check.readers import class_names
-from emulators.errors import devices
 from emulators.kernel.time_units import seconds
 from emulators.trace.events import RawEnvelope, RawEvent
 

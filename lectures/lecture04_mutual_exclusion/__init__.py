@@ -13,8 +13,8 @@ if TYPE_CHECKING:
 
 
 def _properties() -> Sequence[Declared]:
-    from emulators.check.election import EveryoneKnows, OneLeader, RightLeader, leader_of
     from emulators.check.factories import plain
+    from emulators.check.properties.election import EveryoneKnows, OneLeader, RightLeader, leader_of
 
     return [plain(kind, leader_of, ()) for kind in (EveryoneKnows, OneLeader, RightLeader)]
 

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 def _properties() -> Sequence[Declared]:
     """Return the properties of an election in which a device fails by ending without a word."""
-    from emulators.check.election import EveryoneKnows, OneLeader, RightLeader
+    from emulators.check.properties.election import EveryoneKnows, OneLeader, RightLeader
 
     return EveryoneKnows, OneLeader, RightLeader
 

@@ -14,8 +14,8 @@ if TYPE_CHECKING:
 
 def _properties() -> Sequence[Declared]:
     from emulators.check.factories import plain
-    from emulators.check.order import CONTENTS, Causal, Contents, Fifo, TotalOrder
-    from emulators.check.reliable_multicast import Agreement, Integrity, Validity
+    from emulators.check.properties.order import CONTENTS, Causal, Contents, Fifo, TotalOrder
+    from emulators.check.properties.reliable_multicast import Agreement, Integrity, Validity
 
     orders = (plain(order, CONTENTS) for order in (Fifo, Causal, TotalOrder))
     return plain(Integrity, Contents(is_exact=True)), Validity, Agreement, *orders
@@ -23,14 +23,14 @@ def _properties() -> Sequence[Declared]:
 
 def _in_groups() -> Sequence[Declared]:
     from emulators.check.factories import plain
-    from emulators.check.order import CONTENTS
-    from emulators.check.reliable_multicast import ADDRESSED, Agreement
+    from emulators.check.properties.order import CONTENTS
+    from emulators.check.properties.reliable_multicast import ADDRESSED, Agreement
 
     return (plain(Agreement, CONTENTS, ADDRESSED),)
 
 
 def _messages_per_content(run: MeasuredRun) -> float | None:
-    from emulators.check.reliable_multicast import Multicast
+    from emulators.check.properties.reliable_multicast import Multicast
 
     contents = run.judge.times.total() if isinstance(run.judge, Multicast) else 0
     return run.statistics.sent / contents if contents else None

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 def _properties() -> Sequence[Declared]:
     """Return the integrity of a course whose multicasts hand up more than the content."""
-    from emulators.check.reliable_multicast import Integrity
+    from emulators.check.properties.reliable_multicast import Integrity
 
     return (Integrity,)
 

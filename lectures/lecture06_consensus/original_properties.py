@@ -14,7 +14,7 @@ from dataclasses import replace
 from io import StringIO
 from typing import TYPE_CHECKING
 
-from emulators.check import consensus
+from emulators.check.properties import consensus
 from emulators.check.property import Property, carried, field, frozen, is_a
 from emulators.trace.events import RawEvent
 from lectures.lecture06_consensus import properties

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import TYPE_CHECKING, Any
 
-from emulators.check import consensus
 from emulators.check.describe_violations import listed
 from emulators.check.factories import Constants, Declared, PropertyFactory
+from emulators.check.properties import consensus
 from emulators.check.property import Property, carried, frozen, is_a
 from emulators.trace.events import RawEvent
 from lectures.lecture06_consensus.paxos_rules import AcceptorRules, ProposerRules

@@ -17,7 +17,7 @@ ROUNDS_ONLY = "the original course and the textbook ask for sync only"
 
 def _properties() -> Sequence[Declared]:
     """Return the properties of an election in which a device fails by ending without a word."""
-    from emulators.check.election import EveryoneKnows, OneLeader, RightLeader
+    from emulators.check.properties.election import EveryoneKnows, OneLeader, RightLeader
 
     return EveryoneKnows, OneLeader, RightLeader
 

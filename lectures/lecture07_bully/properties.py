@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from emulators.check import election
 from emulators.check.factories import Declared, PropertyFactory
+from emulators.check.properties import election
 from emulators.check.property import Property, field, is_a
 from emulators.trace.events import RawEvent
 

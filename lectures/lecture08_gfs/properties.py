@@ -13,7 +13,7 @@ from dataclasses import replace
 from itertools import combinations, pairwise, product
 from typing import TYPE_CHECKING, Any
 
-from emulators.check.deadlock_and_termination import QUIET
+from emulators.check.properties.deadlock_and_termination import QUIET
 from emulators.check.property import (
     Property,
     attribute,

@@ -6,8 +6,8 @@ from collections.abc import Mapping, Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
+from emulators.base.usage_error import UsageError
 from emulators.course import Algorithm, Assumptions, Lecture, Limits
-from emulators.usage_error import UsageError
 from lectures.lecture09_mapreduce.picture import PICTURE
 
 if TYPE_CHECKING:

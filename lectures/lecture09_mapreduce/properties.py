@@ -18,9 +18,9 @@ from pathlib import Path
 from string import punctuation
 from typing import TYPE_CHECKING
 
+from emulators.base.errors import describe, devices
 from emulators.check.factories import Constants, PropertyFactory
 from emulators.check.property import CannotTell, Property, is_a, required, required_field
-from emulators.errors import describe, devices
 from emulators.trace.events import RawEvent
 
 if TYPE_CHECKING:

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from types import ModuleType
 from typing import TYPE_CHECKING
 
+from emulators.base.usage_error import UsageError
 from emulators.course import Algorithm, Assumptions, Lecture, Limits, Measure, MeasuredRun
-from emulators.usage_error import UsageError
 from lectures.lecture11_chord.picture import PICTURE
 
 if TYPE_CHECKING:

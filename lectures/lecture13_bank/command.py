@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from emulators.cli.listing import print_if_asked
-from emulators.cli.option_types import path
-from emulators.cli.parser import Parser
-from emulators.cli.run import run
-from emulators.cli.run_options import STATUSES, add_options_of_run
+from emulators.base.usage_error import UsageError
+from emulators.cli.commands.listing import print_if_asked
+from emulators.cli.commands.run import run
+from emulators.cli.options.option_types import path
+from emulators.cli.options.parser import Parser
+from emulators.cli.options.run_options import STATUSES, add_options_of_run
 from emulators.start.file_locations import IN_BROWSER, command
-from emulators.usage_error import UsageError
 
 
 def main(arguments: list[str]) -> int:

@@ -9,9 +9,9 @@ from dataclasses import dataclass, field, replace
 from itertools import permutations
 from typing import Any, NamedTuple
 
+from emulators.base.errors import StudentError
+from emulators.base.usage_error import closest_match
 from emulators.check.describe_violations import listed
-from emulators.errors import StudentError
-from emulators.usage_error import closest_match
 from lectures.lecture13_bank.nodes import Command, CommandingDevice
 
 

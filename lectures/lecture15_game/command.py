@@ -11,26 +11,26 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from emulators.base.errors import listed
+from emulators.base.usage_error import UsageError
 from emulators.check.judgement import BAD, GOOD, OPEN, worst
-from emulators.check.linearizable import explain
+from emulators.check.linearizability.linearizable import explain
 from emulators.cli.caller import TableRow, hand_over_table, hand_over_verdict
-from emulators.cli.listing import print_if_asked
-from emulators.cli.option_types import number_of_seeds
-from emulators.cli.options_to_config import config_from
-from emulators.cli.parser import Parser, write_json
-from emulators.cli.run_options import (
+from emulators.cli.commands.listing import print_if_asked
+from emulators.cli.options.option_types import number_of_seeds
+from emulators.cli.options.options_to_config import config_from
+from emulators.cli.options.parser import Parser, write_json
+from emulators.cli.options.run_options import (
     OF_ONE_RUN,
     UNUSED_BY_MANY,
     add_options_of_run,
     check_options_of_many,
 )
-from emulators.cli.signal_handlers import interruptible
-from emulators.errors import listed
+from emulators.cli.terminal.signal_handlers import interruptible
 from emulators.runs.config import RunConfig, load
 from emulators.runs.run import prepared
 from emulators.start.progress import Progress
 from emulators.stdlib.loader import capture_output
-from emulators.usage_error import UsageError
 from lectures.lecture15_game.score import FULL_POINTS, GameResult, Score
 
 LECTURE = 15

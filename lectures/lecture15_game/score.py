@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 from emulators import course
 from emulators.check.judgement import BAD, GOOD, OPEN
-from emulators.check.linearizable import explain, linearize
-from emulators.check.sequential_objects import History, Operation
+from emulators.check.linearizability.linearizable import explain, linearize
+from emulators.check.linearizability.sequential_objects import History, Operation
 from emulators.Device import Device
 from emulators.kernel.time_units import ROUND
 from emulators.simulation.simulation import Simulation

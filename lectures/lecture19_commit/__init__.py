@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
+from emulators.base.errors import UsageError
 from emulators.course import Algorithm, Assumptions, Lecture, Limits
 from emulators.course.declaration import Constant
-from emulators.errors import UsageError
 from lectures.lecture19_commit.picture import PICTURE
 
 if TYPE_CHECKING:

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from emulators.base.errors import devices, wait
 from emulators.check.property import Property, field, is_a
 from emulators.check.slowest_message import longest_way
-from emulators.errors import devices, wait
 from emulators.kernel.time_units import ROUND, ticks
 from emulators.trace.events import RawEvent
 from lectures.lecture19_commit.given import (

@@ -8,7 +8,7 @@ from collections.abc import Collection
 from typing import Any
 
 from emulators.Device import Device
-from emulators.legacy_syntax import CallableInt, class_uses_calls
+from emulators.inspection.legacy_syntax import CallableInt, class_uses_calls
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.operations import invoke, respond

@@ -1,6 +1,7 @@
 """Makes releases/COMMIT.tar.xz: runs that a released commit has recorded, and its own programs.
 
 Also makes releases/COMMIT.json, with the keys of its answers in JSON. An archive is made only once.
+releases/COMMIT.names.xz has the names that it defines.
 Usage: `python -m tests.contract.record_release COMMIT`.
 """
 
@@ -8,6 +9,7 @@ from __future__ import annotations
 
 import io
 import json
+import lzma
 import os
 import random
 import shutil
@@ -20,6 +22,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from tests.contract.published import COMMANDS, FOLDER, RELEASES, answer, keys_in, words_of
+from tests.contract.released_names import names_of, shown_by
 
 PROGRAMS = [
     *("1 Gossip 5", "2 RipCommunication 5", "4 SuzukiKasami 5", "4 RicartAgrawala 4"),
@@ -137,6 +140,13 @@ def main(commit: str) -> None:
             pack(folder, target)
         keys = json.dumps(answered_keys(release, folder), indent=0)
         (RELEASES / f"{commit}.json").write_text(f"{keys}\n", encoding="utf-8")
+        record_names(release, RELEASES / f"{commit}.names.xz")
+
+
+def record_names(release: Path, target: Path) -> None:
+    """Write the names that a release defines, and those that it shows to its users."""
+    names = {"defined": names_of(release), "shown": shown_by(release)}
+    target.write_bytes(lzma.compress(json.dumps(names).encode()))
 
 
 def pack(folder: Path, target: Path) -> None:

@@ -26,14 +26,16 @@ def parameters(signature: inspect.Signature) -> list[inspect.Parameter]:
     return [one for one in signature.parameters.values() if one.name != "self"]
 
 
-def assert_takes(now: list[inspect.Parameter], then: list[inspect.Parameter]) -> None:
+def assert_takes(
+    now: list[inspect.Parameter], then: list[inspect.Parameter], defaults=True
+) -> None:
     """Every call that was right is right, and means the same."""
     names = {one.name: one for one in now}
     by_place = [one.name for one in then if one.kind in IN_ORDER]
     assert [one.name for one in now if one.kind in IN_ORDER][: len(by_place)] == by_place
     for one in then:
         assert one.name in names, f"{one.name} is gone"
-        if one.default is not ...:
+        if defaults and one.default is not ...:
             assert names[one.name].default == one.default, f"{one.name} has another default"
     for one in {*names} - {one.name for one in then}:
         needed = names[one].default is inspect.Parameter.empty

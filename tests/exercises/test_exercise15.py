@@ -4,8 +4,8 @@ from inspect import signature
 
 import pytest
 
+from emulators.base.errors import UsageError
 from emulators.cli import main as command_line
-from emulators.errors import UsageError
 from emulators.network.scenario import Network
 from exercises.server import Server
 from tests.running import run

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
 from emulators.network.scenario import Network
 from tests.framework.commands import command
 from tests.running import SOLUTIONS, run

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from emulators.cli.step_text import mark_in_words
-from emulators.cli.watch import config_of_watched
+from emulators.cli.commands.watch import config_of_watched
+from emulators.cli.stepping.step_text import mark_in_words
 from emulators.course.catalog import LECTURES
 from emulators.page.watch_file import read_watch_file
 from emulators.picture.lookahead import Lookahead

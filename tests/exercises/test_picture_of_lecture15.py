@@ -8,12 +8,12 @@ from typing import NamedTuple
 
 import pytest
 
+from emulators.base.input_limits import read_toml
 from emulators.browser import answer
 from emulators.course.catalog import LECTURES
-from emulators.input_limits import read_toml
 from emulators.page import run_data
+from emulators.runs.default_checks import with_promises
 from emulators.runs.run import RunConfig, prepared
-from emulators.runs.unasked import with_promises
 from emulators.stdlib.loader import PROJECT
 from exercises.exercise15 import LEVELS, ClientWriteRequest
 from tests.running import run

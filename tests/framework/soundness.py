@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from emulators.errors import StudentError, Unresponsive, describe, is_framework_file
+from emulators.base.errors import StudentError, Unresponsive, describe, is_framework_file
 from emulators.simulation.findings import Findings
 
 

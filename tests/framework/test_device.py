@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from emulators.base.errors import UsageError
 from emulators.Device import Device
-from emulators.errors import UsageError
 from emulators.MessageStub import MessageStub
 from tests.framework.making import both, loaded, run
 
@@ -18,7 +18,8 @@ def test_the_package_imports_nothing_but_its_hooks():
     code = "import sys, emulators; print([n for n in sys.modules if n.startswith('emulators.')])"
     root = Path(__file__).resolve().parents[2]
     found = subprocess.check_output([sys.executable, "-c", code], cwd=root, text=True)
-    hooks = ["former_names", "simulation", "simulation.notebook_hook", "start", "start.version"]
+    hooks = ["compat", "base", "base.former_names", "compat.import_hook"]
+    hooks += ["simulation", "simulation.notebook_hook", "start", "start.version"]
     assert found.strip() == str([f"emulators.{name}" for name in hooks])
 
 

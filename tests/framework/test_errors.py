@@ -5,9 +5,15 @@ from pathlib import Path
 
 import pytest
 
-from emulators.errors import Failure, SourceLocation, StudentError, group_reports, location_of_error
+from emulators.base.errors import (
+    Failure,
+    SourceLocation,
+    StudentError,
+    group_reports,
+    location_of_error,
+)
 from emulators.kernel.decisions import Recording
-from emulators.simulation.hints_for_exceptions import hint_of
+from emulators.simulation.hints.exceptions import hint_of
 from tests.framework.commands import ROOT
 
 HERE = Path(__file__).relative_to(ROOT).as_posix()

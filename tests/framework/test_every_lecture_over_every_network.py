@@ -11,7 +11,7 @@ from itertools import cycle
 
 import pytest
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
 from emulators.network.scenario import Network, scenario_names
 from emulators.runs.run import prepared
 from tests.framework.recordings import cases, main_cases

@@ -25,7 +25,7 @@ PUT_TOGETHER = re.compile(
     r"[\w.]*(import_module|__import__|run_module)\((f?'\.|.*'emulators\.?['{%])"
 )
 """A call that imports a module of ours whose layer cannot be read in it."""
-IMPORT_BY_TABLE = {"former_names.py"}
+IMPORT_BY_TABLE = {"former_names.py", "import_hook.py"}
 """It stands for the modules of earlier releases, whatever their layer."""
 SOLVED = ["--config", f"extend-exclude = {[f'exercises/{name}' for name in changed()]}"]
 """A student writes as a student likes."""
@@ -100,7 +100,7 @@ def test_no_string_imports_a_higher_layer():
     found = []
     for file in (ROOT / "emulators").rglob("*.py"):
         path = file.relative_to(ROOT / "emulators")
-        if path.as_posix() not in IMPORT_BY_TABLE:
+        if path.name not in IMPORT_BY_TABLE:
             lines = hidden_imports(file.read_bytes(), layer_of(path.parts[0].removesuffix(".py")))
             found += [f"{path}:{line}" for line in lines]
     assert found == [], "let the higher layer hand down what is needed"

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from emulators import input_limits
+from emulators.base import input_limits
 from tests.framework.commands import PING, ROOT, command, process, refusal, write_exercise
 
 HOSTS = (*PING, "--type", "zeromq", "--index", 0, "--hosts")
@@ -94,7 +94,7 @@ def test_more_devices_than_fit_into_memory_are_refused(monkeypatch):
 
 
 def test_the_manual_has_every_limit_with_its_number():
-    source = (ROOT / "emulators" / "input_limits.py").read_text(encoding="utf-8")
+    source = (ROOT / "emulators" / "base" / "input_limits.py").read_text(encoding="utf-8")
     numbers = re.findall(r"^(?!MB)[A-Z][A-Z_]+ = ([\d_]+)( \* MB)?$", source, re.MULTILINE)
     table = (ROOT / "docs" / "limits.md").read_text(encoding="utf-8")
     assert len(numbers) > 10
@@ -156,7 +156,7 @@ def test_a_long_line_is_read_whole_up_to_its_limit(tmp_path, monkeypatch):
     for _ in range(2):  # the second one has to know the first for a recording
         assert command(*options, "--algorithm", "Long", *recorded).status == 0
     assert command(*options, "--replay", tmp_path / "run", "--quiet").status == 0
-    monkeypatch.setattr("emulators.input_limits.LINE_BYTES", 150_000)
+    monkeypatch.setattr("emulators.base.input_limits.LINE_BYTES", 150_000)
     assert "limit for a line" in refusal(*options, "--replay", tmp_path / "run")
 
 

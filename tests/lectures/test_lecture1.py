@@ -2,8 +2,8 @@
 
 from dataclasses import replace
 
-from emulators.check.deadlock_and_termination import Termination
 from emulators.check.describe_violations import devices
+from emulators.check.properties.deadlock_and_termination import Termination
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading import case
 from emulators.grading.verdict import Failed

@@ -7,8 +7,8 @@ from collections import Counter, defaultdict
 from dataclasses import replace
 from itertools import pairwise
 
+from emulators.base.errors import UsageError
 from emulators.check.property import CannotTell, carried, is_a, required
-from emulators.errors import UsageError
 from emulators.grading import case
 from emulators.grading.graded_run import graded_run
 from emulators.grading.verdict import CouldNotRun, Failed, NotAsked, NotPassed, NotYetImplemented

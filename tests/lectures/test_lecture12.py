@@ -14,7 +14,7 @@ from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading import case
 from emulators.grading.verdict import CouldNotRun, Failed
 from emulators.network.byzantine import Liar
-from emulators.simulation.adversary import Adversary
+from emulators.simulation.faults.adversary import Adversary
 from lectures.lecture12_aodv import original
 from lectures.lecture12_aodv.hops import hops, neighbors, requests, returned
 from lectures.lecture12_aodv.properties import DataArrives, SavedOnce

@@ -6,7 +6,7 @@ its messages, and everything else that is no `Transfer` is a token.
 
 import re
 
-from emulators.check.deadlock_and_termination import Termination
+from emulators.check.properties.deadlock_and_termination import Termination
 from emulators.grading import case
 from lectures.lecture13_bank.properties import role_of
 

@@ -8,8 +8,8 @@ an entry costs no more than it must.
 import re
 from collections import Counter, defaultdict
 
-from emulators.check.deadlock_and_termination import Termination
-from emulators.check.mutex import MutualExclusion
+from emulators.check.properties.deadlock_and_termination import Termination
+from emulators.check.properties.mutex import MutualExclusion
 from emulators.check.property import is_a, required
 from emulators.grading import case
 from emulators.grading.submission import BOTH

@@ -11,7 +11,7 @@ from emulators.check.property import carried, field, is_a
 from emulators.grading import case
 from emulators.kernel.time_units import ROUND, Limits
 from emulators.network.scenario import Network
-from emulators.simulation.adversary import Adversary
+from emulators.simulation.faults.adversary import Adversary
 
 GATEWAY = 0
 CLIENTS = 3

@@ -9,7 +9,7 @@ from collections import Counter
 from functools import partial
 from itertools import count, islice
 
-from emulators.check import linearizable
+from emulators.check.linearizability import linearizable
 from emulators.grading import case
 from emulators.grading.verdict import Failed
 from lectures.lecture18_raft import bounds

@@ -6,7 +6,7 @@ from functools import partial
 from emulators.check.property import required
 from emulators.grading import case
 from emulators.grading.verdict import NotYetImplemented
-from emulators.simulation.adversary import Adversary
+from emulators.simulation.faults.adversary import Adversary
 from lectures.lecture19_commit.given import ABORTED, COMMITTED, COORDINATOR, PREPARED, REFUSED
 from lectures.lecture19_commit.properties import entry_of
 

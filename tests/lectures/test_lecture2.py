@@ -4,8 +4,8 @@ from collections import Counter
 from dataclasses import replace
 from functools import partial
 
-from emulators.check.deadlock_and_termination import Termination
 from emulators.check.describe_violations import devices as named
+from emulators.check.properties.deadlock_and_termination import Termination
 from emulators.check.property import Missing, required, table
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading import case

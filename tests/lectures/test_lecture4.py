@@ -9,7 +9,7 @@ from collections import Counter
 from dataclasses import replace
 from functools import partial, wraps
 
-from emulators.check.mutex import EveryoneEnters, Fairness, MutualExclusion
+from emulators.check.properties.mutex import EveryoneEnters, Fairness, MutualExclusion
 from emulators.check.property import Missing, attribute
 from emulators.Device import WorkerDevice
 from emulators.grading import case
@@ -17,7 +17,7 @@ from emulators.grading.graded_run import graded_run
 from emulators.grading.submission import BOTH
 from emulators.grading.verdict import Failed, NotAsked, NotYetImplemented
 from emulators.kernel.time_units import ticks
-from emulators.simulation.untimed import Bounds
+from emulators.simulation.timing.untimed import Bounds
 from lectures.lecture04_mutual_exclusion import original
 from lectures.lecture04_mutual_exclusion.properties import REPAIR
 

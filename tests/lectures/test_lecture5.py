@@ -8,9 +8,9 @@ from collections import defaultdict
 from functools import partial
 from itertools import combinations
 
-from emulators.check.order import CONTENTS, Fifo, seen_among
+from emulators.check.properties.order import CONTENTS, Fifo, seen_among
+from emulators.check.properties.reliable_multicast import ADDRESSED, Delivered, Grouped, Multicast
 from emulators.check.property import Property, carried, frozen
-from emulators.check.reliable_multicast import ADDRESSED, Delivered, Grouped, Multicast
 from emulators.course.property_registry import promised
 from emulators.grading import case
 from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented

@@ -4,7 +4,7 @@ from dataclasses import replace
 from functools import partial
 from random import Random
 
-from emulators.check import consensus
+from emulators.check.properties import consensus
 from emulators.check.property import Missing, frozen
 from emulators.grading import case
 from emulators.grading.verdict import CouldNotRun, Failed, NotAsked, NotYetImplemented

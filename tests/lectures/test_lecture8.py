@@ -16,7 +16,7 @@ from emulators.grading import case
 from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
 from emulators.kernel.time_units import seconds
 from emulators.network.byzantine import Liar
-from emulators.simulation.adversary import Adversary
+from emulators.simulation.faults.adversary import Adversary
 from lectures.lecture08_gfs import original
 from lectures.lecture08_gfs.properties import as_text, content, in_one_line
 

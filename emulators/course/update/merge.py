@@ -9,8 +9,8 @@ import warnings
 from collections.abc import Iterator
 from difflib import SequenceMatcher
 
+from emulators.base.input_limits import MERGED_BYTES, MERGED_LINES
 from emulators.course.given_files import is_text, plain
-from emulators.input_limits import MERGED_BYTES, MERGED_LINES
 
 _LINES_COMPARED_EXACTLY = 1000
 """In a longer text no match begins with a frequent line; that would take long."""

@@ -9,12 +9,12 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import NamedTuple
 
+from emulators.base.input_limits import HANDOUT_BYTES, too_large
+from emulators.base.usage_error import UsageError
 from emulators.course.catalog import LECTURES
 from emulators.course.given_files import RECORD, Given, decode, given_file
-from emulators.input_limits import HANDOUT_BYTES, too_large
 from emulators.network.scenario import scenario_files
 from emulators.start.course_folders import SUITES, declaration_folders
-from emulators.usage_error import UsageError
 
 _FOR_ALL_LECTURES = (
     "exercises/*",

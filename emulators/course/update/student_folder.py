@@ -7,8 +7,8 @@ from collections.abc import Container
 from itertools import count
 from pathlib import Path
 
+from emulators.base.input_limits import HANDOUT_BYTES, read_bytes
 from emulators.course.given_files import RECORD, Given, GivenFile, decode, digest, encode
-from emulators.input_limits import HANDOUT_BYTES, read_bytes
 from emulators.start.course_folders import DECLARATIONS
 from emulators.start.file_locations import ORIGINALS
 

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
-from emulators.usage_error import UsageError
+from emulators.base.usage_error import UsageError
 
 
 def change_files(folder: Path, changes: Mapping[str, bytes | None]) -> None:

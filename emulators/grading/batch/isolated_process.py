@@ -21,12 +21,11 @@ from dataclasses import asdict, dataclass, field, replace
 from functools import lru_cache
 from itertools import islice
 from pathlib import Path
-from typing import TYPE_CHECKING
 
+from emulators.base.errors import describe
+from emulators.base.usage_error import UsageError
 from emulators.course.catalog import LECTURES, Course, current_course
 from emulators.course.mistakes import mistake_in_course
-from emulators.errors import describe
-from emulators.former_names import moved_names
 from emulators.grading.batch import worker
 from emulators.grading.batch.record import Record
 from emulators.grading.batch.sandbox import (
@@ -44,7 +43,6 @@ from emulators.grading.verdict import Outcome
 from emulators.processes.cluster import Purpose, on_cluster
 from emulators.start.bootstrap import calling_main
 from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS, PACKAGE
-from emulators.usage_error import UsageError
 
 _START = f"import sys; sys.path += sys.argv[1:-1]; {calling_main(worker.__name__)}"
 _ERRORS = (str(Outcome.SUITE_ERROR), str(Outcome.FRAMEWORK_ERROR))
@@ -249,7 +247,3 @@ def _here(count: int) -> Iterator[Executor]:
         yield executor
     finally:
         executor.shutdown(wait=False, cancel_futures=True)
-
-
-if not TYPE_CHECKING:  # new code imports them from where they are
-    __getattr__ = moved_names(__name__)

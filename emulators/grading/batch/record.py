@@ -8,7 +8,7 @@ from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from emulators.files import write_whole
+from emulators.base.files import write_whole
 from emulators.grading.error_verdicts import REPORT
 from emulators.grading.grader import Report
 from emulators.grading.submission import Submission

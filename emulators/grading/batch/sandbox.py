@@ -10,7 +10,7 @@ from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from pathlib import Path
 
-from emulators.files import temporary_folder
+from emulators.base.files import temporary_folder
 from emulators.grading.batch.access_rules import SILENT, Confinement, Forbidden, close
 from emulators.grading.batch.system_walls import (
     BUBBLEWRAP,

@@ -9,10 +9,7 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-from emulators.files import write_whole
-from emulators.former_names import moved_names
-
-__getattr__ = moved_names(__name__)
+from emulators.base.files import write_whole
 
 MOST_BYTES = 50_000_000
 MOST_FILES = 2_000

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from emulators.errors import legible
+from emulators.base.errors import legible
 from emulators.grading.batch import worker
 from emulators.grading.batch.sandbox import Limits
 from emulators.grading.batch.worker_answer import without_folder

@@ -18,11 +18,12 @@ import sys
 import threading
 from importlib import import_module
 from pathlib import Path
-from pkgutil import iter_modules
+from pkgutil import iter_modules, walk_packages
 from typing import Any
 
 import msgspec
 
+from emulators.base.usage_error import UsageError
 from emulators.course.catalog import Course, current_course
 from emulators.course.declaration import Lecture
 from emulators.course.earlier_templates import ORIGINAL
@@ -40,12 +41,11 @@ from emulators.MessageStub import complete_message_classes
 from emulators.simulation import watchdog
 from emulators.start.course_folders import declaration_folders
 from emulators.stdlib.given_programs import give_stand_ins
-from emulators.usage_error import UsageError
 
 _JUDGING_PACKAGES = ("emulators.check", "emulators.course", "emulators.explore", "emulators.stress")
 _JUDGING_MODULES = (
     *("emulators.grading.evidence", "emulators.runs.release_rules", "emulators.runs.replay"),
-    *("emulators.trace.recording", "emulators.simulation.attack_injector"),
+    *("emulators.trace.recording", "emulators.simulation.faults.attack_injector"),
     "emulators.grading.schedules",
 )
 _STACK = 16 * 2**20
@@ -153,10 +153,10 @@ def _private_output() -> Any:
 
 def _load_all() -> None:
     """Import all modules that judge, so that tamper detection knows them as they are given."""
-    from emulators.explore.suspended_frame import is_stack_readable
+    from emulators.explore.device.suspended_frame import is_stack_readable
 
     for package in map(import_module, _JUDGING_PACKAGES):
-        for module in iter_modules(package.__path__, f"{package.__name__}."):
+        for module in walk_packages(package.__path__, f"{package.__name__}."):
             import_module(module.name)
     for name in _JUDGING_MODULES:
         import_module(name)

@@ -9,7 +9,7 @@ from functools import lru_cache
 from pathlib import Path, PurePath
 from typing import Any
 
-from emulators.errors import legible
+from emulators.base.errors import legible
 from emulators.grading.batch.record import Record
 from emulators.grading.verdict import Outcome
 

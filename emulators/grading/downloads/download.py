@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path, PurePosixPath
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
 from emulators.grading.batch.submitted_files import Unreadable
 from emulators.grading.downloads.archives import File, Folder, Item, is_archive, on_disk, unpacked
 from emulators.grading.downloads.extraction import is_python

@@ -7,11 +7,11 @@ import re
 from collections.abc import Iterator
 from pathlib import PurePosixPath
 
+from emulators.base.input_limits import TEXT_BYTES
 from emulators.grading.batch.submitted_files import Unreadable
 from emulators.grading.downloads import notebooks, sources
 from emulators.grading.downloads.contents import Contents
 from emulators.grading.downloads.programs import NUMBERED, Program, Template
-from emulators.input_limits import TEXT_BYTES
 
 PAGES = (".html", ".htm")
 SHORT = 20_000

@@ -6,11 +6,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
+from emulators.base.input_limits import TEXT_BYTES
+from emulators.base.usage_error import decode_text
 from emulators.grading.batch.submitted_files import Unreadable
 from emulators.grading.downloads.archives import File, Folder, Item
 from emulators.grading.grades import Student
-from emulators.input_limits import TEXT_BYTES
-from emulators.usage_error import decode_text
 
 TYPED_TEXT = "onlinetext.html"
 """The name of the file with what a student has typed into a form."""

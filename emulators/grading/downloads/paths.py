@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.downloads.archives import on_disk, stem_of
 from emulators.grading.downloads.hand_in import HandIn, named

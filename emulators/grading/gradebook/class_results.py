@@ -12,10 +12,11 @@ from functools import cache, cached_property
 from importlib.machinery import PathFinder
 from pathlib import Path
 
+from emulators.base.errors import UsageError
+from emulators.base.files import write_whole
+from emulators.base.usage_error import write_text
 from emulators.course.catalog import current_course
 from emulators.course.used_files import changed, fingerprint
-from emulators.errors import UsageError
-from emulators.files import write_whole
 from emulators.grading.batch.isolated_process import Job, judged
 from emulators.grading.batch.record import FILES, Record, loaded
 from emulators.grading.batch.sandbox import Limits
@@ -27,7 +28,6 @@ from emulators.grading.reports import html_page as page
 from emulators.grading.suites import Case, check_imports, files_beside_suites, suite
 from emulators.start.course_folders import DECLARATIONS
 from emulators.start.file_locations import PACKAGE
-from emulators.usage_error import write_text
 
 
 @dataclass(frozen=True)

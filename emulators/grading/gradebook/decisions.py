@@ -11,10 +11,10 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from emulators.base.input_limits import read_toml
+from emulators.base.usage_error import UsageError, closest_match
 from emulators.grading.grades import Student
 from emulators.grading.suites import Case
-from emulators.input_limits import read_toml
-from emulators.usage_error import UsageError, closest_match
 
 
 class Decision(NamedTuple):

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
 from emulators.grading.gradebook.table import BEFORE_CASES, read_gradebook
 from emulators.grading.gradebook.written_files import renamed
 from emulators.grading.suites import Case

@@ -7,7 +7,9 @@ import io
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
+from emulators.base.spreadsheet_cells import harmless
+from emulators.base.usage_error import write_text
 from emulators.grading.batch.record import Record
 from emulators.grading.gradebook.rows import grade_of
 from emulators.grading.grader import Report
@@ -17,8 +19,6 @@ from emulators.grading.sheets import read_workbook, write_workbook
 from emulators.grading.sheets.endings import check_ending
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Outcome
-from emulators.spreadsheet_cells import harmless
-from emulators.usage_error import write_text
 
 Cell = str | float | None
 

@@ -10,7 +10,7 @@ import shutil
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
 
 _HASHES = ".written"
 _OF_GRADEBOOKS = ".gradebooks"

@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
+from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course, using_course
-from emulators.errors import UsageError
 from emulators.grading.pytest_hooks.options import option
 from emulators.grading.suites import Case, cases_of, known_suites, lecture_of, lectures, suite
 from emulators.start.course_folders import brings_lectures

@@ -10,9 +10,9 @@ from typing import Any
 
 import pytest
 
+from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course, using_course
 from emulators.course.earlier_templates import TEMPLATES
-from emulators.errors import UsageError
 from emulators.start.hashing import fix_hashes
 
 _AS_FOR_GRADE = "as for exercise_runner.py grade"

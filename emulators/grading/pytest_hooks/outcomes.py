@@ -9,8 +9,8 @@ from typing import TypedDict
 
 import pytest
 
+from emulators.base.errors import SourceLocation, UsageError
 from emulators.course.catalog import current_course
-from emulators.errors import SourceLocation, UsageError
 from emulators.grading.grader import Judging, prepare_data
 from emulators.grading.pytest_hooks.collection import case_of, in_course_of
 from emulators.grading.pytest_hooks.options import option

@@ -33,6 +33,7 @@ from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree as ET
 
+from emulators.base.usage_error import write_text
 from emulators.grading.grader import Report
 from emulators.grading.reports import html_page as page
 from emulators.grading.reports.text_and_json import (
@@ -46,7 +47,6 @@ from emulators.grading.reports.text_and_json import (
 )
 from emulators.grading.suites import HiddenCases
 from emulators.grading.verdict import Outcome, Verdict
-from emulators.usage_error import write_text
 
 
 def gradescope_text(report: Report) -> str:

@@ -6,8 +6,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from html import escape
 from pathlib import Path
 
+from emulators.base.errors import legible
 from emulators.course.catalog import current_course
-from emulators.errors import legible
 from emulators.grading.verdict import Evidence, Outcome
 from emulators.page.html_page import PLAYER, for_player, in_html
 

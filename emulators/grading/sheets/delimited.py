@@ -13,9 +13,9 @@ from itertools import groupby, islice
 from pathlib import Path
 from typing import NamedTuple
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
+from emulators.base.input_limits import at_most
 from emulators.grading.sheets.table import MOST_CELLS, Cells, number_text
-from emulators.input_limits import at_most
 
 _SEPARATORS = ",;\t|"
 _ROWS_TO_TELL_SEPARATOR = 50

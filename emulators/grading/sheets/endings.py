@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
 from emulators.start.file_locations import command_line
 
 

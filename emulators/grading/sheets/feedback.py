@@ -7,7 +7,7 @@ import zipfile
 from collections.abc import Iterable
 from pathlib import Path, PurePosixPath
 
-from emulators.errors import UsageError, legible
+from emulators.base.errors import UsageError, legible
 from emulators.grading.grades import Student, System
 from emulators.grading.sheets.endings import check_ending
 from emulators.grading.sheets.table import replaced

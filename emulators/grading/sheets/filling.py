@@ -9,7 +9,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from emulators.errors import UsageError, legible, listed
+from emulators.base.errors import UsageError, legible, listed
 from emulators.grading.grades import Grade, Student, System
 from emulators.grading.sheets.endings import check_ending, has_ending
 from emulators.grading.sheets.joining import Join, joined

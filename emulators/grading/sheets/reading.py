@@ -7,7 +7,8 @@ from collections.abc import Iterable, Sequence
 from functools import partial
 from pathlib import Path
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
+from emulators.base.input_limits import at_most, read_bytes
 from emulators.grading.grades import Student, System
 from emulators.grading.sheets.delimited import Delimited
 from emulators.grading.sheets.filling import Sheet
@@ -29,7 +30,6 @@ from emulators.grading.sheets.table import (
     one_line,
 )
 from emulators.grading.sheets.workbook import Workbook
-from emulators.input_limits import at_most, read_bytes
 from emulators.start.file_locations import command_line
 
 _FOR_SHELLS = re.compile(r'["$`!\\]')

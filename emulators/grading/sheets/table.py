@@ -8,9 +8,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import BinaryIO, Protocol
 
-from emulators.errors import UsageError, legible
-from emulators.files import Replacement
-from emulators.input_limits import MB
+from emulators.base.errors import UsageError, legible
+from emulators.base.files import Replacement
+from emulators.base.input_limits import MB
 
 SHEET_BYTES = 16 * MB
 MOST_CELLS = 5_000_000

@@ -13,7 +13,8 @@ from itertools import chain, islice, zip_longest
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from emulators.errors import UsageError, legible
+from emulators.base.errors import UsageError, legible
+from emulators.base.input_limits import at_most, read_bytes, too_large
 from emulators.grading.sheets.formulas import Place, stale_formulas
 from emulators.grading.sheets.table import FORMULA_SIGNS, MOST_CELLS, SHEET_BYTES, Cells, replaced
 from emulators.grading.sheets.workbook_cells import (
@@ -21,7 +22,6 @@ from emulators.grading.sheets.workbook_cells import (
     with_cells,
     without_empty_end,
 )
-from emulators.input_limits import at_most, read_bytes, too_large
 
 if TYPE_CHECKING:
     from openpyxl.cell import Cell

@@ -9,12 +9,12 @@ from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import pairwise, zip_longest
 
-from emulators import errors
+from emulators.base import errors
+from emulators.base.errors import devices, listed, wait
 from emulators.check.describe_violations import DEVICES, mentioned
-from emulators.check.invariant import IS_FALSE
+from emulators.check.properties.invariant import IS_FALSE
 from emulators.check.setbacks import Setback
 from emulators.check.violation import Violation
-from emulators.errors import devices, listed, wait
 from emulators.picture.description import Failure, Focus, Part, Sentence
 from emulators.picture.failure.answers import sources_of
 from emulators.picture.failure.focus import Clue, Past, focus_on

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from emulators import errors
+from emulators.base import errors
 from emulators.check.judgement import BAD, GOOD, HOLDS, NOT_OVER, Judgement, exempt_in_words, worst
 from emulators.picture.description import EventRow, Failure, Light, Part, Step
 from emulators.picture.failure.failures import DEADLOCK, Failures, title_of

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from fnmatch import fnmatchcase
 from typing import NamedTuple
 
-from emulators.errors import listed
+from emulators.base.errors import listed
 from emulators.picture.description import STEPS, DeviceView, EventRow, Mark, Part, Sentence
 from emulators.picture.marks import NO_VALUE
 from emulators.picture.sentences import Names, filled, named, sentence_of, with_devices

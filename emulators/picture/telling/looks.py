@@ -7,8 +7,8 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from types import FrameType
 from typing import Any, NamedTuple
 
+from emulators.base.errors import Unresponsive, safe_str
 from emulators.course.layout import Layout
-from emulators.errors import Unresponsive, safe_str
 from emulators.picture.description import DeviceView, Mark, Place
 from emulators.picture.marks import LOOKS, compared, marks_of, merged, short
 from emulators.picture.sentences import shown

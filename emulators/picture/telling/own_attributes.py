@@ -11,7 +11,7 @@ from itertools import pairwise
 from types import FunctionType, MemberDescriptorType
 from typing import Any
 
-from emulators.errors import is_engine_file, is_framework_file, is_library_file
+from emulators.base.errors import is_engine_file, is_framework_file, is_library_file
 
 PROGRAM, LECTURE, ENGINE, LIBRARY = "program", "lecture", "engine", "library"
 

@@ -9,9 +9,9 @@ from types import SimpleNamespace
 
 from msgspec.structs import replace
 
+from emulators.base.errors import Unresponsive
 from emulators.check.describe_violations import message_label
 from emulators.course.layout import Layout
-from emulators.errors import Unresponsive
 from emulators.picture.description import EventRow, Mark
 from emulators.picture.sentences import event_text, shown
 from emulators.picture.telling.looks import Looks

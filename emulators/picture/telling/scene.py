@@ -9,8 +9,8 @@ from types import FrameType
 
 from msgspec.structs import replace
 
+from emulators.base.errors import Unresponsive
 from emulators.course.layout import MOST_DEVICES, Layout, column
-from emulators.errors import Unresponsive
 from emulators.network.topology import circle
 from emulators.picture.block_tree import Block, blocks
 from emulators.picture.description import NOBODY, DeviceView, Network

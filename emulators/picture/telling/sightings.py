@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
+from emulators.base.errors import safe_str
 from emulators.check.property import Property, SafeProperty, Violation
 from emulators.check.setbacks import Setbacks
-from emulators.errors import safe_str
 from emulators.picture.description import EventRow, Failure
 from emulators.simulation.simulation import Simulation
 from emulators.trace.events import Observer, RawEvent

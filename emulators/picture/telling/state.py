@@ -25,8 +25,8 @@ from typing import Any
 
 from msgspec import Struct
 
+from emulators.base.errors import legible, safe_str
 from emulators.Device import Device
-from emulators.errors import legible, safe_str
 from emulators.MessageStub import MessageStub
 from emulators.picture.description import StateLine
 from emulators.picture.telling.own_attributes import ENGINE, LIBRARY, OwnAttributes, author_of

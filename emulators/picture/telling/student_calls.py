@@ -8,7 +8,7 @@ from functools import lru_cache
 from types import FrameType
 from typing import Any, TypeVar
 
-from emulators.errors import Unresponsive, is_framework_file, is_library_file
+from emulators.base.errors import Unresponsive, is_framework_file, is_library_file
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler, active_scheduler, set_active_scheduler
 

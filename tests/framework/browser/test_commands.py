@@ -110,7 +110,7 @@ def test_a_long_run_is_judged_whole_and_drawn_in_part(monkeypatch):
 
 @pytest.mark.slow
 def test_explore_shows_what_it_has_found_without_a_further_search(write, monkeypatch):
-    monkeypatch.delattr("emulators.cli.explore.preventing_delay")
+    monkeypatch.delattr("emulators.cli.commands.explore.preventing_delay")
     write(*WRONG)
     assert story(do(f"explore {LARGEST} --type async")).steps[-1].tone == "bad"
 

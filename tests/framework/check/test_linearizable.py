@@ -8,9 +8,8 @@ from hypothesis import strategies as st
 
 from benchmarks import linearizable as long
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.check.linearizable import Linearizable, explain, linearize
-from emulators.check.property import CannotTell
-from emulators.check.sequential_objects import (
+from emulators.check.linearizability.linearizable import Linearizable, explain, linearize
+from emulators.check.linearizability.sequential_objects import (
     Counter,
     History,
     Lock,
@@ -19,6 +18,7 @@ from emulators.check.sequential_objects import (
     Stack,
     Store,
 )
+from emulators.check.property import CannotTell
 from emulators.Device import Device
 from emulators.operations import invoke, respond
 

@@ -6,9 +6,9 @@ import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.check.factories import by_name, make_properties
-from emulators.check.linearizable import Linearizable
+from emulators.check.linearizability.linearizable import Linearizable
+from emulators.check.linearizability.sequential_objects import Queue, SequentialSpecification
 from emulators.check.property import Property, PropertyMistake
-from emulators.check.sequential_objects import Queue, SequentialSpecification
 from emulators.explore.search_options import split_checks
 from emulators.SyncEmulator import SyncEmulator
 from exercises.demo import PingPong
@@ -91,7 +91,7 @@ class Stacking(Device):
 SAFETY = '''
 from demo import Role, Vote
 from emulators.check.property import Property, when_quiet
-from emulators.check.sequential_objects import SequentialSpecification
+from emulators.check.linearizability.sequential_objects import SequentialSpecification
 
 def one_leader(devices):
     """At most one device leads."""

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from emulators.check.plain_snapshot import Lens, PlainSnapshot
+from emulators.check.snapshots.plain_snapshot import Lens, PlainSnapshot
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
 from emulators.Medium import Medium

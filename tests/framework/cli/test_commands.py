@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from emulators.cli.step_commands import COMMANDS, Walk
-from emulators.cli.step_input import by_lines
+from emulators.cli.stepping.step_commands import COMMANDS, Walk
+from emulators.cli.stepping.step_input import by_lines
 from emulators.runs.run import RunConfig, in_steps
 
 CONFIG = RunConfig(0, "PingPong", "stepping", 3, seed=1)

@@ -12,8 +12,8 @@ from typing import Any
 
 import pytest
 
-from emulators.cli.folded_output import FoldedOutput
 from emulators.cli.main import main
+from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.simulation import watchdog
 from tests.framework.commands import FAILURES, PING, ROOT, command, process, write_exercise
 

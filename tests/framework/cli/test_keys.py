@@ -8,8 +8,8 @@ from queue import SimpleQueue
 
 import pytest
 
-from emulators.cli.step_commands import KEYS, Walk
-from emulators.cli.step_input import ByKeys
+from emulators.cli.stepping.step_commands import KEYS, Walk
+from emulators.cli.stepping.step_input import ByKeys
 from emulators.runs.run import RunConfig, in_steps
 from emulators.stdlib.loader import PROJECT
 

@@ -50,5 +50,7 @@ def test_it_says_which_lecture_of_ours_it_replaces(tmp_path):
 
 
 def test_in_a_checkout_it_does_not_replace_itself(tmp_path, monkeypatch):
-    monkeypatch.setattr("emulators.cli.new_lecture.LECTURES", type(LECTURES)(str(tmp_path)))
+    monkeypatch.setattr(
+        "emulators.cli.commands.new_lecture.LECTURES", type(LECTURES)(str(tmp_path))
+    )
     assert "takes the place" not in command(*new(tmp_path)).out

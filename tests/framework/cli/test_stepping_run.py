@@ -8,7 +8,7 @@ import sys
 
 import pytest
 
-from emulators.cli import display_check
+from emulators.cli.terminal import display_check
 from tests.framework.commands import PING, command, write_exercise
 
 BASE = " ".join(PING)

@@ -9,8 +9,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from emulators.base.errors import UsageError
 from emulators.Device import Device
-from emulators.errors import UsageError
 from emulators.experiments.labels import short_labels
 from emulators.MessageStub import MessageStub
 from emulators.sweep import sweep as measure

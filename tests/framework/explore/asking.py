@@ -11,7 +11,7 @@ from emulators.explore.explorer import explore
 from emulators.explore.fault_model import Faults
 from emulators.network.scenario import Network
 from emulators.runs.run import EXERCISES, RunConfig
-from emulators.simulation.untimed import Bounds
+from emulators.simulation.timing.untimed import Bounds
 
 DATA = Path(__file__).resolve().parent / "data"
 ONCE = Bounds(work=1)

@@ -16,7 +16,7 @@ from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Scheduler
 from emulators.network.scenario import Network
 from emulators.runs.run import RunConfig
-from emulators.simulation.untimed import (
+from emulators.simulation.timing.untimed import (
     Bounds,
     UntimedScheduler,
     scheduled_emulator,

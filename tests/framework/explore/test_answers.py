@@ -7,9 +7,9 @@ import shlex
 import pytest
 
 from emulators.explore import answer as verdicts
-from emulators.explore import search_strategies as search
-from emulators.explore import suspended_frame as stack
 from emulators.explore.answer import HOLDS
+from emulators.explore.device import suspended_frame as stack
+from emulators.explore.search import strategies as search
 from tests.framework.commands import command, refusal
 from tests.framework.explore.asking import LOSS, ask, ask_about, written
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from emulators.explore import default_search as turns
 from emulators.explore.answer import BOUNDED, HOLDS, VIOLATED
+from emulators.explore.search import default_search as turns
 from tests.framework.explore.asking import ONCE, ask
 from tests.framework.explore.programs import mutant
 

@@ -12,7 +12,7 @@ from emulators.explore.explorer import explore
 from emulators.explore.fault_model import Faults, fault_model_of
 from emulators.kernel.scheduler import Scheduler
 from emulators.runs.run import RunConfig, prepared
-from emulators.simulation.untimed import (
+from emulators.simulation.timing.untimed import (
     Bounds,
     UntimedScheduler,
     scheduled_emulator,

@@ -20,7 +20,9 @@ each_start = pytest.mark.parametrize(
 )
 MAIN = """
 import sys
-from emulators.cli import case_crew, grade, main
+from emulators.cli import case_crew
+from emulators.cli.commands import grade
+from emulators.cli import main
 from emulators.simulation import watchdog
 case_crew.FORKS, case_crew.ALONE, grade.cores = {forks}, 0, lambda: 2
 case_crew._COST_OF_FORK = case_crew._COST_OF_START = 1e-9

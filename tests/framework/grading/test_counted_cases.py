@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
 from emulators.grading.suites import cases_in, load_suite
 from tests.framework.commands import command, refusal
 from tests.framework.handout.courses import SUITE, append, own_course

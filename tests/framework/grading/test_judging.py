@@ -5,8 +5,8 @@ from functools import partial
 
 import pytest
 
+from emulators.base.errors import Unresponsive
 from emulators.check.property import Property
-from emulators.errors import Unresponsive
 from emulators.grading import case, graded_run
 from emulators.grading.suites import cases_of
 from emulators.grading.verdict import Outcome

@@ -9,7 +9,7 @@ from unittest.mock import ANY
 
 import pytest
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
 from emulators.grading.reports.course_platforms import FORMS, write
 from emulators.grading.verdict import Outcome
 from tests.framework.commands import command

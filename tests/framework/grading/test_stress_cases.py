@@ -9,7 +9,7 @@ from emulators.grading.grader import judged
 from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_of
 from emulators.grading.verdict import Outcome
-from emulators.simulation.adversary import Adversary
+from emulators.simulation.faults.adversary import Adversary
 from emulators.start.file_locations import ORIGINALS
 
 SOLUTIONS = Path(ORIGINALS, "tests", "solutions")

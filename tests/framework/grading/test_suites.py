@@ -15,8 +15,8 @@ if sys.version_info >= (3, 11):
 else:
     import tomli as tomllib
 
+from emulators.base.errors import UsageError
 from emulators.course.catalog import LECTURES
-from emulators.errors import UsageError
 from emulators.grading import Submission
 from emulators.grading.grader import Judging, judged
 from emulators.grading.mutants import MUTANTS, SOLUTIONS, mutants, write_seed

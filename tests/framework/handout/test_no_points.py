@@ -11,7 +11,7 @@ from itertools import product
 
 import pytest
 
-from emulators.cli.course_website import write_site
+from emulators.cli.commands.site import write_site
 from emulators.course.catalog import LECTURES
 from emulators.course.device_classes import find_algorithms
 from emulators.grading import Submission

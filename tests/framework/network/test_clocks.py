@@ -3,8 +3,8 @@
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
+from emulators.base.errors import UsageError
 from emulators.check.property import Property
-from emulators.errors import UsageError
 from emulators.network.scenario import Network
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.commands import command, write_exercise

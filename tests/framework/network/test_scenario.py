@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
 from emulators.network.byzantine import Liar
 from emulators.network.scenario import SCENARIOS, Network, scenario_names
 from tests.framework.commands import PING, ROOT, command

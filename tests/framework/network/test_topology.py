@@ -2,8 +2,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from emulators.base.errors import UsageError
 from emulators.Device import Device
-from emulators.errors import UsageError
 from emulators.network.scenario import Network
 from emulators.SyncEmulator import SyncEmulator
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from emulators.cli.watch import config_of_watched
+from emulators.cli.commands.watch import config_of_watched
 from emulators.course.catalog import LECTURES
 from emulators.page.captioned_run import captioned_run, recording_of
 from emulators.page.watch_file import read_watch_file

@@ -4,7 +4,7 @@ import csv
 
 import pytest
 
-from emulators.input_limits import PICTURE_PIXELS
+from emulators.base.input_limits import PICTURE_PIXELS
 from tests.framework.commands import PING, command, write_exercise
 
 TALKER = """

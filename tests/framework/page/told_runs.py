@@ -18,8 +18,8 @@ from emulators.picture import description, story
 from emulators.picture.lookahead import Lookahead
 from emulators.picture.packing import unpacked
 from emulators.picture.step_filter import StepFilter
+from emulators.runs.default_checks import with_promises
 from emulators.runs.run import RunConfig, in_steps
-from emulators.runs.unasked import with_promises
 from tests.framework.commands import ROOT
 
 RUN = re.compile(r'<script type="application/json" id="run">(.*?)</script>', re.DOTALL)

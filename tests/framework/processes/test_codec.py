@@ -11,8 +11,8 @@ from hypothesis import strategies as st
 from msgspec.msgpack import Ext
 from msgspec.msgpack import encode as pack
 
+from emulators.base.errors import StudentError
 from emulators.Device import Device
-from emulators.errors import StudentError
 from emulators.MessageStub import MessageStub
 from emulators.processes.codec import ClassRegistry, Codec, Malformed
 from tests.framework.trace import test_envelope as contents

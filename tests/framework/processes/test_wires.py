@@ -10,7 +10,7 @@ import msgspec
 import pytest
 import zmq
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
 from emulators.processes import unix_sockets as sockets
 from emulators.processes import zeromq
 from emulators.processes.child_process import make_socket_folder

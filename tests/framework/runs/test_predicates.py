@@ -10,8 +10,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from emulators.base.errors import UsageError
 from emulators.Device import WorkerDevice
-from emulators.errors import UsageError
 from emulators.runs.breakpoints import parse_condition
 from tests.framework.making import Note
 from tests.framework.walking import picture, stepper

@@ -8,8 +8,8 @@ from hypothesis import HealthCheck, given
 from hypothesis import settings as hypothesis_settings
 from hypothesis import strategies as st
 
+from emulators.base.errors import UsageError
 from emulators.Device import Device
-from emulators.errors import UsageError
 from emulators.runs.run import (
     RunConfig,
     config_of,

@@ -8,7 +8,7 @@ import sys
 import pytest
 
 from emulators.cli import main as command_line
-from emulators.cli.step_commands import COMMANDS, KEYS
+from emulators.cli.stepping.step_commands import COMMANDS, KEYS
 from emulators.runs.breakpoints import NAMES, parse_condition
 from emulators.stdlib.loader import PROJECT
 from tests.framework.walking import stepper

@@ -61,8 +61,8 @@ def break_function(monkeypatch, name, error="KeyError(7)"):
 @pytest.mark.parametrize(
     "name",
     [
-        "emulators.simulation.event_timing.EventTiming.put",
-        "emulators.simulation.event_timing.EventTiming.take",
+        "emulators.simulation.timing.event_timing.EventTiming.put",
+        "emulators.simulation.timing.event_timing.EventTiming.take",
         "emulators.trace.statistics.Statistics.on_send",
     ],
 )
@@ -78,8 +78,8 @@ def test_an_exception_in_the_engine_is_called_ours(name, error, monkeypatch):
 @pytest.mark.parametrize(
     ("name", "arguments"),
     [
-        ("emulators.explore.isolated_device.IsolatedDevice._reaches", ("explore", *PING)),
-        ("emulators.simulation.round_timing.RoundTiming.begin", PING),
+        ("emulators.explore.device.isolated_device.IsolatedDevice._reaches", ("explore", *PING)),
+        ("emulators.simulation.timing.round_timing.RoundTiming.begin", PING),
     ],
 )
 def test_every_command_says_a_fault_of_ours_without_a_traceback(name, arguments, monkeypatch):

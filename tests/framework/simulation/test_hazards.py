@@ -3,8 +3,8 @@
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
+from emulators.base.errors import UsageError
 from emulators.Device import Device
-from emulators.errors import UsageError
 from emulators.kernel.time_units import ROUND, Limits
 from emulators.network.byzantine import Liar
 from emulators.network.scenario import Network

@@ -3,7 +3,7 @@
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.check.deadlock_and_termination import Termination
+from emulators.check.properties.deadlock_and_termination import Termination
 from emulators.Device import Device
 from emulators.kernel.time_units import seconds
 from emulators.network.scenario import Network

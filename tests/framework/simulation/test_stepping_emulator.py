@@ -7,12 +7,16 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from emulators.AsyncEmulator import AsyncEmulator
+from emulators.base.errors import UsageError
 from emulators.Device import Device, WorkerDevice
-from emulators.errors import UsageError
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.time_units import Limits
 from emulators.runs.run import RunConfig, prepared
-from emulators.simulation.untimed import ScheduleOptions, UntimedScheduler, scheduled_emulator
+from emulators.simulation.timing.untimed import (
+    ScheduleOptions,
+    UntimedScheduler,
+    scheduled_emulator,
+)
 from emulators.SyncEmulator import SyncEmulator
 from emulators.trace.events import Trace
 from tests.framework.making import Note, device, run

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.errors import Unresponsive
+from emulators.base.errors import Unresponsive
 from emulators.simulation import watchdog
 from tests.framework import making
 from tests.framework.commands import FAILURES, process, refusal, write_exercise

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from benchmarks.stress_raft import MISTAKES, raft_models
+from emulators.base.errors import UsageError
 from emulators.course.declaration import NO_LECTURE
-from emulators.errors import UsageError
 from emulators.network.scenario import Network
 from emulators.runs.recording_reader import read_recording
 from emulators.runs.run import RunConfig, config_of, open_recording, prepared

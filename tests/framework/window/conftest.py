@@ -14,8 +14,8 @@ if os.name == "nt":  # without a screen, Qt does not ask Windows for its fonts
 from PyQt6.QtCore import QEvent, QtMsgType, qInstallMessageHandler
 
 from emulators.window.app import application
-from emulators.window.session import garbage_collector
-from emulators.window.theme import VARIABLE
+from emulators.window.model.session import garbage_collector
+from emulators.window.widgets.theme import VARIABLE
 from tests.framework.window.walking import TALK, config, started, window
 
 _OF_THE_PLATFORM = (

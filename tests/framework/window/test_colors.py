@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from emulators.window.theme import NAMES, theme
+from emulators.window.widgets.theme import NAMES, theme
 
 PAGE = Path(__file__).resolve().parents[3] / "emulators" / "page" / "player.html"
 # What becomes of linear red, green and blue, by Machado, Oliveira and Fernandes (2009).

@@ -16,7 +16,7 @@ import time
 
 import pytest
 
-from emulators.window.theme import VARIABLE
+from emulators.window.widgets.theme import VARIABLE
 from tests.framework.commands import ROOT
 
 pytestmark = pytest.mark.slow

@@ -9,7 +9,7 @@ from typing import ClassVar
 import pytest
 from PyQt6.QtCore import QCoreApplication
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
 from emulators.processes.worker_process import WorkerProcess
 from emulators.window import key_listener
 from emulators.window import presenter_remote as remote

@@ -7,7 +7,7 @@ import threading
 import pytest
 
 from emulators.simulation import watchdog
-from emulators.window.session import NONE, Session, garbage_collector
+from emulators.window.model.session import NONE, Session, garbage_collector
 from tests.framework.window.walking import LOOP, TALK, Heard, config, settled, wait
 
 

@@ -10,13 +10,13 @@ from PyQt6.QtCore import QObject, QSettings, Qt, QTimer
 from PyQt6.QtGui import QKeyEvent
 from PyQt6.QtTest import QTest
 
+from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course, using_course
-from emulators.errors import UsageError
 from emulators.page.captioned_run import captioned_run
 from emulators.window.app import play_story, run_start_window, run_stepping
 from emulators.window.main_window import MainWindow
-from emulators.window.start_window import StartWindow
-from emulators.window.theme import settings
+from emulators.window.start.start_window import StartWindow
+from emulators.window.widgets.theme import settings
 from tests.framework.commands import command, course_on_paper
 from tests.framework.window.walking import TALK, config, settled, wait
 
@@ -58,7 +58,7 @@ def test_a_lecture_on_paper_can_be_neither_started_nor_watched(app, tmp_path):
 
 
 def test_a_lecture_with_a_captioned_run_offers_to_watch_it(start, monkeypatch):
-    monkeypatch.setattr("emulators.window.run_view.RunView.start", lambda view: None)
+    monkeypatch.setattr("emulators.window.start.run_view.RunView.start", lambda view: None)
     start.lectures.setCurrentRow(1)
     start.watch_button.click()
     assert start.tabs.currentWidget().arguments == ["watch", "--lecture", "1"]
@@ -282,7 +282,7 @@ def test_an_own_course_has_its_lectures_and_starts_them(app):
 
 
 def test_start_works_with_the_defaults_of_every_lecture(start, monkeypatch):
-    monkeypatch.setattr("emulators.window.run_view.RunView.start", lambda view: None)
+    monkeypatch.setattr("emulators.window.start.run_view.RunView.start", lambda view: None)
     start.seed.setText("1")
     start.options.setText("--quiet --max-messages 100 --max-rounds 20")
     for row in range(start.lectures.count()):
@@ -295,7 +295,7 @@ def test_start_works_with_the_defaults_of_every_lecture(start, monkeypatch):
 
 @pytest.mark.parametrize("field", ["lectures", "algorithm", "devices", "seed"])
 def test_enter_in_the_form_starts_one_run(start, field, monkeypatch):
-    monkeypatch.setattr("emulators.window.run_view.RunView.start", lambda view: None)
+    monkeypatch.setattr("emulators.window.start.run_view.RunView.start", lambda view: None)
     QTest.keyClick(getattr(start, field), Qt.Key.Key_Return)
     assert start.tabs.count() == 1
 

@@ -17,8 +17,8 @@ from PyQt6.QtWidgets import (
 )
 
 from emulators.runs.run import RunConfig
-from emulators.window import theme as themes
-from emulators.window.session import NONE
+from emulators.window.model.session import NONE
+from emulators.window.widgets import theme as themes
 from tests.framework.window.walking import LOOP, go_to, press, settled, wait, window
 
 Key = Qt.Key

@@ -11,7 +11,7 @@ from PyQt6.QtTest import QTest
 
 from emulators.runs.run import RunConfig
 from emulators.window.main_window import MainWindow
-from emulators.window.session import Session
+from emulators.window.model.session import Session
 
 PATIENCE = 20_000
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
 from emulators.grading.batch.submitted_files import Unreadable
 from emulators.grading.downloads.archives import File, Item
 from emulators.grading.downloads.hand_in import Upload, named

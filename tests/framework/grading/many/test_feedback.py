@@ -4,7 +4,7 @@ import zipfile
 
 import pytest
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
 from emulators.grading.grades import Student, System
 from emulators.grading.sheets import check_feedback, write_feedback
 

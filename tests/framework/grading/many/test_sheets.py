@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
 from emulators.grading.grades import Grade, Status, Student, System
 from emulators.grading.sheets import delimited, read_sheet, read_workbook, write_workbook
 

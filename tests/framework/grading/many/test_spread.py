@@ -5,7 +5,7 @@ import socket
 
 import pytest
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
 from emulators.grading.batch.isolated_process import Job, judged, on_cluster
 from tests.framework.grading.many.attacking import entry
 

@@ -9,7 +9,7 @@ import zipfile
 
 import pytest
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
 from emulators.grading.batch import submitted_files
 from emulators.grading.batch.submitted_files import Entry, entries, name_of, read
 from emulators.grading.downloads.file_names import portable

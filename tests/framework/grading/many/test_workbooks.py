@@ -5,7 +5,7 @@ import zipfile
 import openpyxl
 import pytest
 
-from emulators.errors import UsageError
+from emulators.base.errors import UsageError
 from emulators.grading.grades import Grade, Status, Student
 from emulators.grading.sheets import read_sheet, read_workbook, workbook
 

@@ -1,0 +1,11 @@
+"""Cells for spreadsheets: the text of users stays text."""
+
+from __future__ import annotations
+
+from emulators.base.errors import legible
+
+
+def harmless(text: str) -> str:
+    """Return a text, changed if a spreadsheet could take it for a formula."""
+    text = legible(text)
+    return f"'{text}" if text.startswith(("=", "+", "-", "@", "\t", "\r")) else text

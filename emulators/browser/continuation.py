@@ -1,0 +1,83 @@
+"""The sequel of a run: what comes after a student's action, and has to come to an end.
+
+Devices that wait for ever are found as in any run. Whatever else goes on and on is cut off.
+"""
+
+from __future__ import annotations
+
+import time
+from dataclasses import replace
+
+from emulators.runs.prepared_run import Result
+from emulators.runs.verdict import Verdict, verdict_of
+from emulators.simulation.deadlock import QUIET
+from emulators.simulation.stepping_emulator import SteppingEmulator
+from emulators.simulation.timing.untimed import ScheduleTiming
+
+BUDGET = 30.0
+"""Real seconds that a run may take after the action."""
+_QUIET_MOVES = 100
+"""Moves without a message, in a run without a clock, after which its state is noted."""
+
+
+class Sequel:
+    """Watches a run from the moment in which somebody acts in it, and ends it in time."""
+
+    def __init__(self, run: SteppingEmulator) -> None:
+        self._run = run
+        self._end = time.monotonic() + BUDGET
+        run.stop_condition = self._stop_if_late
+        run.scheduler.after_step.append(self._after_task)
+        if isinstance(run.timing, ScheduleTiming):
+            run.timing.on_quiescent = _Standstill(run.timing).look
+        else:
+            run.deadlock_detector.next = run.scheduler.now + QUIET
+
+    def verdict(self, result: Result) -> Verdict:
+        """Return the verdict of the run, which says so if it was cut off."""
+        verdict = verdict_of(result)
+        if result.ended == "interrupted":
+            return replace(verdict, headline=f"Stopped before its end, after {BUDGET:g} s")
+        if self._run.stopped_by == "moves":
+            ending = f"Stopped before its end, after {self._run.steps:,} steps"
+            if verdict.ending and verdict.headline.startswith(verdict.ending):
+                headline = ending + verdict.headline.removeprefix(verdict.ending)
+                return replace(verdict, headline=headline, ending=ending)
+        return verdict
+
+    def _stop_if_late(self) -> bool:
+        if is_late := time.monotonic() >= self._end:
+            self._run.scheduler.stop("interrupted")
+        return is_late
+
+    def _after_task(self, item: object) -> None:
+        self._run.looks_for_deadlock = not self._run.timing.is_scheduled  # a fault turns it off
+        self._stop_if_late()
+
+
+class _Standstill:
+    """Finds devices that wait for ever without a clock: all move, and come back to one state."""
+
+    def __init__(self, timing: ScheduleTiming) -> None:
+        self._timing = timing
+        self._progress = (0, 0)
+        self._quiet = 0
+        self._state: tuple[int, bytes] | None = None
+        self._unmoved: set[object] = set()
+        timing.scheduler.after_step.append(self._unmoved.discard)
+
+    def look(self, devices: object) -> None:
+        """Compare the state between two moves with the one that was noted."""
+        run, scheduler = self._timing.simulation, self._timing.scheduler
+        detector, progress = run.deadlock_detector, (run.steps, scheduler.inputs)
+        expects = scheduler.alarms or any(port.inbox for port in run.unfinished())
+        if expects or progress != self._progress or run.standstill or run.servers.are_alone:
+            self._progress, self._quiet, self._state = progress, 0, None
+            return
+        self._quiet += 1
+        if self._state and not self._unmoved and detector.state(0) == self._state:
+            detector.conclude()
+        elif self._quiet % _QUIET_MOVES == 0:
+            self._state = detector.state(0)
+            asking = scheduler.questions.items()
+            self._unmoved.update(task for task, what in asking if task.alive and what != "listen")

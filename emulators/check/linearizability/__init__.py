@@ -1,0 +1,1 @@
+"""Linearizability: sequential specifications, the search for an order, and its explanation."""

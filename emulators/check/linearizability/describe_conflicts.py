@@ -1,0 +1,116 @@
+"""Words for operations that fit no order: one sentence, and a timeline for the terminal."""
+
+from __future__ import annotations
+
+import textwrap
+from collections import defaultdict
+from collections.abc import Hashable, Sequence
+
+from emulators.check.linearizability.search import is_plain_register
+from emulators.check.linearizability.sequential_objects import (
+    Operation,
+    Register,
+    SequentialSpecification,
+    hashable,
+)
+from emulators.kernel.time_units import ROUND, seconds
+
+_MOST_SHOWN = 30
+"""Operations in the timeline of a conflict."""
+_WIDTH = 3
+
+
+def explain(
+    conflict: Sequence[Operation],
+    specification: SequentialSpecification | None = None,
+    in_rounds: bool = True,
+) -> str:
+    """Return why operations cannot be put into an order: in one line, and then with a timeline."""
+    specification = specification or Register()
+    shown = sorted(conflict, key=lambda operation: operation.end or 0)[-_MOST_SHOWN:]
+    last, is_whole = shown[-1], len(shown) == len(conflict)
+    operations = f"{'these ' * is_whole}{len(conflict):,} operations"
+    why = f"no order of {operations} agrees with their times and results"
+    if len(conflict) == 1:
+        why = f"nothing that came before can have led to the answer that device {last.client} gets"
+    misfit = f"{last} of client {last.client} does not fit"
+    is_read = last.name == "read" and is_plain_register(conflict, specification)
+    plainly = _wrong_read(last, conflict, specification.initial) if is_read else ""
+    sentence, misfit = (plainly, f"{misfit}: {why}") if plainly else (why, misfit)
+    misfit += "" if is_whole else f"; the last {len(shown)} operations"
+    picture = _timeline(shown, in_rounds)
+    return f"{sentence}\n  {misfit}\n{textwrap.indent(picture, '    ')}"
+
+
+def _wrong_read(read: Operation, conflict: Sequence[Operation], initial: Hashable) -> str:
+    """Return what is wrong with a read of a register, or nothing if no simple reason is certain.
+
+    Of two values that are written once, one is newer if an operation with the other has ended
+    before an operation with it begins.
+    """
+    about: defaultdict[Hashable, list[Operation]] = defaultdict(list)
+    for operation in [Operation(-1, "write", initial, None, -2, -1), *conflict]:
+        if operation.name == "write":
+            about[hashable(operation.argument)].append(operation)
+        elif operation.end is not None:
+            about[hashable(operation.result)].append(operation)
+    old = about.pop(hashable(read.result))
+    reads = f"device {read.client} reads {read.result}"
+    reads += "" if read.key is None else f" for {read.key}"
+    if _writes(old) != 1:
+        return "" if _writes(old) else f"{reads}, which nobody has written"
+    since = min(operation.end for operation in old if operation.end is not None)
+    for new in about.values():
+        if _writes(new) == 1 and any(operation.start > since for operation in new):
+            for before in new:
+                if before.end is not None and before.end < read.start:
+                    who = "it" if before.client == read.client else f"device {before.client}"
+                    if before.name == "write":
+                        return f"{reads} after {who} has written the newer {before.argument}"
+                    return f"{reads} after {who} has read the newer {before.result}"
+    return ""
+
+
+def _writes(operations: Sequence[Operation]) -> int:
+    return sum(operation.name == "write" for operation in operations)
+
+
+def _timeline(operations: Sequence[Operation], in_rounds: bool) -> str:
+    """Return a picture, as lines of text, that shows when operations begin and end.
+
+    Distances mean nothing.
+    """
+    places = sorted(
+        {place for operation in operations for place in (operation.start, operation.end) if place}
+    )
+    columns = {place: _WIDTH * number for number, place in enumerate(places)}
+    width = _WIDTH * len(places)
+    rows = [
+        (
+            f"client {operation.client}",
+            str(operation),
+            _bar(operation, columns, width),
+            _times(operation, in_rounds),
+        )
+        for operation in sorted(operations, key=lambda operation: operation.start)
+    ]
+    widths = [max((len(row[part]) for row in rows), default=0) for part in range(3)]
+    return "\n".join(
+        "  ".join([*(text.ljust(wide) for text, wide in zip(row, widths, strict=False)), row[3]])
+        for row in rows
+    )
+
+
+def _bar(operation: Operation, columns: dict[int, int], width: int) -> str:
+    first = columns[operation.start]
+    if operation.end is None:
+        return " " * first + "|" + "-" * (width - first - 1) + ">"
+    return " " * first + "|" + "-" * (columns[operation.end] - first - 1) + "|"
+
+
+def _times(operation: Operation, in_rounds: bool) -> str:
+    began, ended = (
+        "?" if time is None else f"{time / ROUND:.1f}" if in_rounds else f"{seconds(time):.2f} s"
+        for time in (operation.invoked, operation.returned)
+    )
+    return f"{'rounds ' * in_rounds}{began} to {ended}"

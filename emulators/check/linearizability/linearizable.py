@@ -1,0 +1,316 @@
+"""Linearizability: whether a history has an order, the smallest conflict if not, and the property.
+
+Operations on different keys are searched apart, a little of each in turn: a history is linearizable
+if it is so key by key (Herlihy and Wing 1990).
+"""
+
+from __future__ import annotations
+
+import time
+from bisect import bisect
+from collections.abc import Callable, Hashable, Iterable, Sequence
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any
+
+from emulators.check.linearizability.describe_conflicts import explain
+from emulators.check.linearizability.search import relevant, search_for, values_of_operations
+from emulators.check.linearizability.sequential_objects import (
+    SPECIFICATIONS,
+    History,
+    Operation,
+    Register,
+    SequentialSpecification,
+    Specified,
+    specification_of,
+)
+from emulators.check.property import CannotTell, Property, SafeProperty
+from emulators.start.file_locations import LENIENCY
+from emulators.trace.events import RawEvent
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+__all__ = ["Linearizable", "Linearization", "explain", "linearize"]
+
+VERDICT = 10.0 * LENIENCY
+"""Seconds after which a search without a verdict is given up. To make a conflict smaller may take
+half as long again."""
+_TURN = 500
+"""Steps that one key is searched before the next has its turn."""
+
+
+@dataclass(frozen=True)
+class Linearization:
+    """Result of a linearizability check: the order of operations for each key, or a `conflict`.
+
+    The conflict are operations on one key, as few as possible, that cannot be put into an order
+    even if all others are left out; the last of them to return is the first operation of the
+    history (in the order of responses) that does not fit what was before.
+    """
+
+    orders: dict[Hashable, tuple[Operation, ...]] = field(default_factory=dict)
+    conflict: tuple[Operation, ...] = ()
+
+    @property
+    def linearizable(self) -> bool:
+        """Whether there is a valid order of all operations."""
+        return not self.conflict
+
+
+def linearize(
+    operations: Iterable[Operation],
+    specification: SequentialSpecification | None = None,
+    patience: float = VERDICT,
+) -> Linearization:
+    """Search an order of the operations that explains all results, and return it or a conflict.
+
+    The specification (a `Register` where none is given) holds for each key by itself.
+    Raises ValueError for an operation that the specification does not know, and `CannotTell` where
+    `patience` seconds are not enough.
+    """
+    specification = specification or Register()
+    parts = _by_key(operations)
+    searches = {key: search_for(part, specification) for key, part in parts.items()}
+    orders: dict[Hashable, tuple[Operation, ...]] = {}
+    deadline = time.monotonic() + patience
+    while len(orders) < len(parts):
+        for key in [key for key in parts if key not in orders]:
+            found = searches[key].go(_TURN)
+            if found:
+                orders[key] = searches[key].order()
+            elif found is False:
+                others = [parts[other] for other in parts if other not in orders and other != key]
+                return Linearization(
+                    conflict=_conflict(parts[key], others, specification, patience / 2)
+                )
+        if time.monotonic() > deadline and len(orders) < len(parts):
+            many = len(parts[key])
+            raise CannotTell(
+                f"{patience:.2g} s were not enough to try the orders of {many} operations",
+                "let fewer clients work at once, or write no value twice",
+            )
+    return Linearization({key: orders[key] for key in parts})
+
+
+def _by_key(operations: Iterable[Operation]) -> dict[Hashable, list[Operation]]:
+    parts: dict[Hashable, list[Operation]] = {}
+    for operation in operations:
+        parts.setdefault(operation.key, []).append(operation)
+    return parts
+
+
+# -- the conflict
+
+
+def _conflict(
+    part: list[Operation],
+    others: Iterable[list[Operation]],
+    specification: SequentialSpecification,
+    patience: float,
+) -> tuple[Operation, ...]:
+    """Return the smallest part of a history that is not linearizable.
+
+    There is no order of `part`; whether there is one of the `others` is not known. When the time
+    is over, what was found by then is returned.
+    """
+    deadline = time.monotonic() + patience
+
+    def fails(operations: Sequence[Operation]) -> bool:
+        search = search_for(operations, specification)
+        while time.monotonic() < deadline:
+            found = search.go(_TURN)
+            if found is not None:
+                return not found
+        return False
+
+    end = _first_misfit(part, fails)
+    for other in others:
+        before = _until(other, end)
+        if fails(before):
+            part, end = other, _first_misfit(before, fails)
+    return tuple(_smallest(_until(part, end), specification, fails, deadline))
+
+
+def _first_misfit(part: list[Operation], fails: Callable[[Sequence[Operation]], bool]) -> int:
+    """Return the time of the first response after which no valid order exists."""
+    ends = sorted(one.end for one in part if one.end is not None)
+    return ends[bisect(ends, False, hi=len(ends) - 1, key=lambda end: fails(_until(part, end)))]
+
+
+def _until(operations: Iterable[Operation], end: int) -> list[Operation]:
+    """Return a history as it was at the time `end`: later operations and results removed."""
+    return [
+        one if one.end is not None and one.end <= end else one._replace(end=None, result=None)
+        for one in operations
+        if one.start < end
+    ]
+
+
+def _smallest(
+    operations: list[Operation],
+    specification: SequentialSpecification,
+    fails: Callable[[Sequence[Operation]], bool],
+    deadline: float,
+) -> list[Operation]:
+    """Remove operations from a history as long as it remains not linearizable.
+
+    Leaving out is allowed for reads, and for all that is about one thing: if there were an order
+    with them, there would be one without.
+    """
+    operations = list(relevant(operations, specification))
+    things = values_of_operations(operations, specification)
+
+    def about(some: list[Hashable]) -> list[Operation]:
+        kept = set(some)
+        return [one for one in operations if things[one.start] in kept]
+
+    if things:
+        values = list(dict.fromkeys(things.values()))
+        operations = about(_reduced(values, lambda some: fails(about(some)), deadline))
+    reads = [one for one in operations if one.name in specification.reads]
+    others = [one for one in operations if one.name not in specification.reads]
+    reads = _reduced(reads, lambda some: fails(others + some), deadline)
+    return sorted(others + reads, key=lambda one: one.start)
+
+
+def _reduced(parts: list[Any], fails: Callable[[list[Any]], bool], deadline: float) -> list[Any]:
+    """Return a part of the operations that still fails, found by removing ever smaller groups."""
+    size = max(1, len(parts) // 2)
+    while True:
+        place = 0
+        while place < len(parts) and time.monotonic() < deadline:
+            rest = parts[:place] + parts[place + size :]
+            if fails(rest):
+                parts = rest
+            else:
+                place += size
+        if size == 1:
+            return parts
+        size = (size + 1) // 2
+
+
+# -- as a property of a run
+
+_MOST = 40
+"""Operations up to which every response is judged at once; longer histories at the end only."""
+_EARLY = 1.0
+"""Seconds that these judgements may take together: the device waits for them."""
+_MOST_GUILTY = 8
+"""Operations of a conflict whose events a violation has: those that have begun last."""
+
+
+class Linearizable(Property):
+    """Property that the operations of all clients are linearizable.
+
+    The `specification` of their object is a name such as ``queue``, a class or an object.
+    """
+
+    name = "linearizable"
+    sentence = "The operations of the clients fit one order, each between its call and its answer."
+    safety = prefix_closed = True
+    vacuous = ("_history", "no client has called anything")
+
+    def __init__(self, specification: Specified = Register) -> None:
+        super().__init__()
+        self._specification = specification_of(specification)
+        self._history = History()
+        self._events: list[RawEvent] = []
+        """Invocations and responses, in the order of their places in the history."""
+        self._early = _EARLY
+        self._ends: dict[Hashable, tuple[Any, frozenset[int]]] = {}
+        """By key: the state after a valid order, and the starts of its pending operations."""
+
+    def attach_to(self, run: Simulation) -> Property | SafeProperty:
+        """Return what is to be told of a run: a guard, if the specification may make mistakes."""
+        if type(self._specification) in SPECIFICATIONS.values():
+            return super().attach_to(run)
+        return SafeProperty(self, raises=True).attach_to(run)
+
+    def on_invoke(self, event: RawEvent) -> None:
+        """Note that a client begins an operation."""
+        self._history.on_invoke(event)
+        self._events.append(event)
+
+    def on_respond(self, event: RawEvent) -> None:
+        """Note the result of an operation, and check the history if it is short."""
+        answered = self._history.respond(event[2], event[3], event[1])
+        if answered:
+            self._events.append(event)
+        if answered and len(self._history) <= _MOST and self._early > 0 and not self.violation:
+            began = time.monotonic()
+            try:
+                if not self._fits_last(answered):
+                    self._keep_ends(self._judge(self._early))
+            except CannotTell:
+                self._early = 0  # in the end there is more time, or it is said there
+            self._early -= time.monotonic() - began
+
+    def _fits_last(self, answered: Operation) -> bool:
+        """Append an operation to the order that is known, if its result allows that: most do."""
+        state, pending = self._ends.get(answered.key, (self._specification.initial, frozenset()))
+        if answered.start in pending:
+            return False
+        state, result = self._specification.apply(state, answered.name, answered.argument)
+        self._ends[answered.key] = state, pending
+        return bool(result == answered.result)
+
+    def _keep_ends(self, verdict: Linearization) -> None:
+        for key, order in verdict.orders.items():
+            state = self._specification.initial
+            for operation in order:
+                state, _ = self._specification.apply(state, operation.name, operation.argument)
+            pending = (operation.start for operation in order if operation.end is None)
+            self._ends[key] = state, frozenset(pending)
+
+    def end(self, run: Simulation) -> None:
+        """Check the whole history of operations."""
+        if self.violation is None and (len(self._history) > _MOST or self._early <= 0):
+            self._judge(VERDICT)
+
+    def _judge(self, patience: float) -> Linearization:
+        verdict = linearize(self._history.operations, self._specification, patience)
+        if not verdict.linearizable:
+            self._report(verdict.conflict)
+        return verdict
+
+    def _report(self, conflict: Sequence[Operation]) -> None:
+        """Report a conflict with the events of its operations; the last one fits no order."""
+        guilty = [*conflict[-_MOST_GUILTY:], max(conflict, key=lambda found: found.end or 0)]
+        places = sorted({place for found in guilty for place in (found.start, found.end) if place})
+        self.violated(
+            explain(conflict, self._specification, in_rounds=self._round > 0),
+            *(self._events[place - 1] for place in places),
+            hint=HINT,
+            notes=[*[""] * (len(places) - 1), "fits no order"],
+        )
+
+    def not_judged(self) -> str:
+        """Return that nothing was answered that could contradict anything, where that is so."""
+        answered = self._answered()
+        if not answered:
+            return super().not_judged() or "no operation was answered"
+        is_unread = type(self._specification) is Register and "read" not in answered
+        return "no read was answered" if is_unread else ""
+
+    def looked_at(self) -> str:
+        """Return how many operations were answered."""
+        return f"{len(self._answered()):,} of {len(self._history):,} operations answered"
+
+    def _answered(self) -> list[str]:
+        """Return the names of the operations that were answered."""
+        operations = self._history.operations
+        return [operation.name for operation in operations if operation.end is not None]
+
+    def fork(self) -> Property:
+        """Return an independent copy, for another continuation of the run."""
+        copied = super().fork()
+        assert isinstance(copied, Linearizable)
+        copied._history = self._history.copy()
+        return copied
+
+    def state(self) -> Hashable:
+        """Return the operations in their order, without times, to compare states."""
+        return tuple(one._replace(invoked=0, returned=None) for one in self._history.operations)
+
+
+HINT = "find out, along the messages, who answered the last operation and what it did not know"

@@ -1,0 +1,1 @@
+"""The properties of the textbooks: mutual exclusion, election, consensus, multicast, liveness."""

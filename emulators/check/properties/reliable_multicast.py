@@ -1,0 +1,307 @@
+"""Reliable multicast: validity, agreement and integrity ([CDK] 15.4.2), also in groups.
+
+Contents are what applications hand down by ``send`` and are handed up by ``deliver``. `members`
+says who shall deliver a content, by default all devices. `ADDRESSED` is for groups: all to whom a
+message with the content is sent. What is promised for the end is asked of contents that are older
+than `patience` rounds, more while the network is slow, and not of devices that are merely slow: who
+sends faster than the network can order is right to queue.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Collection, Hashable
+from typing import TYPE_CHECKING
+
+from emulators.check.describe_violations import devices
+from emulators.check.properties.order import CONTENTS, SENDING, View, require_calls, seen_among
+from emulators.check.property import Property, frozen
+from emulators.check.readers import carried
+from emulators.check.slowest_message import longest_way
+from emulators.kernel.time_units import ROUND
+from emulators.trace.events import CALL, RawEvent
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+
+Members = Callable[[Hashable], Collection[int]]
+ADDRESSED = "addressed"
+PATIENCE = 30
+"""Rounds of 0.1 virtual seconds that a content may be on its way …"""
+_QUICK = 10 * ROUND
+"""… for each so many ticks that the slowest message takes."""
+_KEPT = 1_000
+"""Received messages that are kept for a hint."""
+LATELY = 10
+"""Rounds in which a device that works has received something."""
+
+
+class Multicast(Property):
+    """Base class for properties of multicast: notes who has sent and delivered each content."""
+
+    def __init__(
+        self, view: View = CONTENTS, members: Members | str | None = None, patience: int = PATIENCE
+    ) -> None:
+        super().__init__()
+        self._view = view
+        self._members = members
+        self._patience = patience
+        self.calls = view.calls
+        self.senders: dict[Hashable, int] = {}
+        self.times: Counter[Hashable] = Counter()
+        self.given: dict[Hashable, list[int]] = {}
+        self.addressed: dict[Hashable, set[int]] = {}
+        self.crashed: set[int] = set()
+        self._events: dict[tuple[Hashable, int], RawEvent] = {}
+        self._heard: dict[int, int] = {}
+        self._received: list[RawEvent] = []
+        self._slowest, self._slow_until = _QUICK, 0
+        self._is_busy = False
+
+    def begin(self, number_of_devices: int) -> None:
+        """Prepare for a run. Raises `Missing`."""
+        super().begin(number_of_devices)
+        require_calls(self)
+
+    def on_send(self, event: RawEvent) -> None:
+        """Note that a device sends or delivers a content."""
+        kind, time, device, subject = event
+        if kind in self._view.kinds:
+            if seen := seen_among(self._view, event, self.senders):
+                self._note_content(event, *seen)
+        elif kind != CALL:
+            if subject[0] - subject[7] > _QUICK:  # of one that is held back, only on arrival
+                self._slowest = longest_way((subject,), self._slowest)
+                self._slow_until = max(self._slow_until, subject[0])
+            if kind == "receive":
+                self._heard[device] = time
+                if len(self._received) < _KEPT:
+                    self._received.append(event)
+            elif self._members == ADDRESSED:
+                self._note_addressed(event)
+
+    on_receive = on_call = on_send
+
+    def _note_content(self, event: RawEvent, kind: str, device: int, content: Hashable) -> None:
+        if kind == "send":
+            self.senders.setdefault(content, device)
+            self.times[content] += 1
+            self._events.setdefault((content, -1), event)
+        else:
+            self.delivered(device, content, event)
+            self.given.setdefault(content, []).append(device)
+            self._events.setdefault((content, device), event)
+
+    def hears(self, kind: str) -> bool:
+        """Return whether events of a kind can matter, given what counts as a delivery."""
+        if kind == "send" and self._members == ADDRESSED:
+            return True
+        return kind in self._view.kinds or (kind not in SENDING and super().hears(kind))
+
+    def _note_addressed(self, event: RawEvent) -> None:
+        """Note which devices a content is sent to."""
+        for part in map(frozen, carried(event[3])):
+            if self.times.get(part) == 1:
+                self.addressed.setdefault(part, set()).add(event[3][3])
+
+    def members(self, run: Simulation, content: Hashable) -> Collection[int]:
+        """Return the devices that have to deliver a content."""
+        if callable(self._members):
+            return self._members(content)
+        if self._members == ADDRESSED:
+            return self.addressed.get(content, set())
+        return run.ids
+
+    def on_crash(self, event: RawEvent) -> None:
+        """Leave a crashed device out: it need not deliver, nor need its contents be delivered."""
+        self.crashed.add(event[2])
+
+    def delivered(self, device: int, content: Hashable, event: RawEvent) -> None:
+        """Check a delivery; `given` are the earlier deliveries. Subclasses override this."""
+
+    def missing(self, run: Simulation, content: Hashable) -> list[int]:
+        """Return the running devices of a content's group that have not delivered it."""
+        members = set(self.members(run, content))
+        return sorted(members - set(self.given.get(content, ())) - self.crashed)
+
+    def is_old(self, run: Simulation, event: RawEvent) -> bool:
+        """Return whether an event was so long ago that its message should have arrived."""
+        patience = self._patience * ROUND
+        while_slow = event[1] + patience * self._slowest / _QUICK
+        return run.scheduler.now >= min(while_slow, max(event[1], self._slow_until) + patience)
+
+    def is_busy(self, run: Simulation) -> bool:
+        """Return whether a device still handles old messages: then it is slow, not wrong."""
+        lately = run.scheduler.now - LATELY * ROUND
+        self._is_busy = any(
+            envelope[0] < lately <= self._heard.get(envelope[3], -1)
+            for envelope in run.in_transit()
+        )
+        return self._is_busy
+
+    def not_judged(self) -> str:
+        """Return that the devices lag behind, or that there was nothing to judge."""
+        return "the devices were still busy" if self._is_busy else super().not_judged()
+
+    def exempt(self) -> dict[int, str]:
+        """Return the crashed devices."""
+        return dict.fromkeys(self.crashed, "it has crashed")
+
+
+def _so_far(arrived: int, contents: int, whom: str) -> str:
+    rest = ", the others still had time" * (arrived < contents)
+    return f"{arrived:,} of {contents:,} contents reached {whom}{rest}"
+
+
+class Integrity(Multicast):
+    """Integrity of multicast (safety): a content is delivered once, and only if it was sent."""
+
+    name = "integrity"
+    sentence = "A content is delivered at most once, and only if it was sent."
+    vacuous = ("given", "nothing was delivered")
+
+    def ignores(self, kind: str) -> bool:
+        """Return whether events of a kind are neither sends nor deliveries in this view."""
+        return kind in SENDING and kind not in self._view.kinds
+
+    def _delivers(self, device: int, content: Hashable) -> str:
+        return f"device {device} {self._view.verb} {self._view.show(content)}"
+
+    def delivered(self, device: int, content: Hashable, event: RawEvent) -> None:
+        """Report a content that nobody has sent, or that the device delivers a second time."""
+        if content not in self.senders:
+            self.violated(
+                f"{self._delivers(device, content)}, which nobody has sent",
+                event,
+                hint="what is handed up is the content, as the sender handed it down",
+            )
+        elif self.given.get(content, []).count(device) >= self.times[content]:
+            again = "a second time" if self.times[content] == 1 else "more often than it was sent"
+            self.violated(
+                f"{self._delivers(device, content)} {again}",
+                self._events[content, -1],
+                self._events[content, device],
+                event,
+                hint="remember what was delivered",
+            )
+        elif callable(self._members) and device not in self._members(content):
+            self.violated(
+                f"{self._delivers(device, content)}, which was sent to a group that it "
+                "does not belong to",
+                self._events[content, -1],
+                event,
+                hint="who gets the messages of a group?",
+            )
+
+    def looked_at(self) -> str:
+        """Return how many deliveries there were."""
+        return f"{sum(map(len, self.given.values())):,} deliveries"
+
+    def exempt(self) -> dict[int, str]:
+        """Return nobody: what a device delivers before it crashes is judged."""
+        return {}
+
+
+class Validity(Multicast):
+    """Validity of multicast (liveness): a correct device delivers what it sends itself."""
+
+    name = "validity"
+    sentence = "What a correct device sends, it delivers itself in the end."
+    vacuous = ("given", "nothing was delivered")
+
+    def end(self, run: Simulation) -> None:
+        """Report a content that its own sender has not delivered."""
+        for content, sender in self.senders.items() if not self.is_busy(run) else ():
+            sent = self._events[content, -1]
+            if not self.is_old(run, sent) or sender not in self.missing(run, content):
+                continue
+            if not self.is_queued(run, content, sender):
+                self.violated(
+                    f"device {sender} has sent {self._view.show(content)} and not delivered it",
+                    sent,
+                    hint=self._where_it_is(content, sender),
+                )
+
+    def looked_at(self) -> str:
+        """Return how many contents their senders have delivered."""
+        own = [pair for pair in self.senders.items() if pair[1] not in self.crashed]
+        return _so_far(sum(pair in self._events for pair in own), len(own), "their senders")
+
+    def _where_it_is(self, content: Hashable, sender: int) -> str:
+        """Return a hint: the sender has received the content, or has not."""
+        if not self._heard:
+            return f"was it sent to device {sender} itself, received, or is it held back?"
+        got = (one for one in self._received if one[2] == sender)
+        if any(part == content for one in got for part in map(frozen, carried(one[3]))):
+            return f"device {sender} has received it: why does it not hand it up?"
+        return "a device belongs to its own group: it sends to itself, too"
+
+    def is_queued(self, run: Simulation, content: Hashable, sender: int) -> bool:
+        """Return whether a sender still delivers earlier contents, before this one."""
+        own = [one for one, device in self.senders.items() if device == sender]
+        last = max((n for n, one in enumerate(own) if (one, sender) in self._events), default=None)
+        if last is None or last > own.index(content):
+            return False
+        return not self.is_old(run, self._events[own[last], sender])
+
+
+class Agreement(Multicast):
+    """Agreement of multicast (liveness): what one correct device delivers, all deliver."""
+
+    name = "agreement"
+    sentence = "What one correct device delivers, all correct devices of the group deliver."
+    vacuous = ("given", "nothing was delivered")
+    _complete = _begun = 0
+
+    def looked_at(self) -> str:
+        """Return how many of the delivered contents the whole group has."""
+        return _so_far(self._complete, self._begun, "the whole group")
+
+    def end(self, run: Simulation) -> None:
+        """Report a content that some devices have delivered and others have not."""
+        for content, given in self.given.items() if not self.is_busy(run) else ():
+            correct = [device for device in given if device not in self.crashed]
+            missing = self.missing(run, content)
+            self._begun += bool(correct)
+            self._complete += bool(correct) and not missing
+            if not correct or not missing:
+                continue
+            first = self._events[content, correct[0]]
+            if self.is_old(run, first):
+                self.violated(
+                    f"device {correct[0]} has delivered {self._view.show(content)}, "
+                    f"{devices(missing)} {'has' if len(missing) == 1 else 'have'} not",
+                    self._events.get((content, -1), first),
+                    first,
+                    hint=f"follow the message to device {missing[0]}: was it sent, received, "
+                    "or is it held back?",
+                )
+
+
+class Delivered(Multicast):
+    """Property of multicast that something was sent and delivered at all."""
+
+    name = "something_delivered"
+    sentence = "The contents reach the applications."
+
+    def end(self, run: Simulation) -> None:
+        """Report a violation if no application has sent or delivered anything."""
+        if not self.senders:
+            self.violated("no application sends anything")
+        elif not self.given:
+            self.violated("no application is given any content")
+
+
+class Grouped(Multicast):
+    """Property of multicast in groups: not every content goes to all devices."""
+
+    name = "groups"
+    sentence = "There are groups: not every content goes to all devices."
+    vacuous = ("given", "nothing was delivered")
+
+    def end(self, run: Simulation) -> None:
+        """Report a violation if every content was delivered by all devices."""
+        told_apart = [given for content, given in self.given.items() if self.times[content] == 1]
+        if told_apart and all(set(run.ids) <= set(given) for given in told_apart):
+            self.violated("every content is delivered by all devices, as if there were one group")

@@ -1,0 +1,1 @@
+"""Snapshots of devices, through which a property looks at a run without changing it."""

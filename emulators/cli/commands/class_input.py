@@ -1,0 +1,114 @@
+"""Input of `grade --submissions`: the download, the decisions and the sheet, read and checked."""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+from collections.abc import Callable
+from importlib.util import find_spec
+from pathlib import Path
+from typing import TypeVar
+
+from emulators.base.errors import UsageError
+from emulators.base.usage_error import warn
+from emulators.course.catalog import current_course
+from emulators.grading.downloads.download import read_download
+from emulators.grading.gradebook.decisions import (
+    Decisions,
+    called,
+    decisions_beside,
+    not_one,
+    read_decisions,
+)
+from emulators.grading.gradebook.places import places
+from emulators.grading.gradebook.table import check_gradebook, is_workbook
+from emulators.grading.gradebook.written_files import WrittenFiles, copies_of
+from emulators.grading.sheets import Sheet, check_feedback, read_sheet
+from emulators.grading.sheets.filling import usual_targets
+from emulators.grading.suites import suite
+from emulators.start.file_locations import command_line
+
+Value = TypeVar("Value")
+
+
+class ClassInput:
+    """The download, the decisions and the sheet that the options name, and where the output goes.
+
+    Making it raises one `UsageError` for all mistakes. The files of the download can be read until
+    `opened` is closed. `cases` have their weights; `again` are submissions; `own_files` are those
+    of the instructor. Every file is written within `written.replacing`.
+    """
+
+    def __init__(self, options: argparse.Namespace, opened: contextlib.ExitStack) -> None:
+        self._options = options
+        self._questions: list[str] = []
+        self._suite = suite(options.lecture, warns=True)
+        self.places = places(options.lecture, self._suite, options.gradebook, options.results)
+        self.decisions_file: Path = options.decisions or self.places.decisions
+        self.written = WrittenFiles(self.places.results, self.places.overview)
+        self.filled: Path | None = options.to
+        filled = [options.to] if options.to or not options.fill else usual_targets(options.fill)
+        named = filter(None, (options.fill, *filled, options.feedback, options.decisions))
+        self.own_files: tuple[Path, ...] = (*vars(self.places).values(), *named)
+        self.own_files += tuple(copy for file in self.own_files for copy in copies_of(file))
+        self.download = read_download(options.submissions, opened, self.own_files)
+        self._students = [hand_in.student for hand_in in self.download.hand_ins]
+        self.sheet = self._asking(self._read_sheet) if options.fill else None
+        self._asking(self._check_files)
+        self.again = self._asking(self._named_again) or set()
+        self.decisions = self._asking(self._read_decisions) or Decisions()
+        self.cases = self.decisions.weighted(self._suite)
+        if options.feedback:
+            self._asking(lambda: check_feedback(options.feedback, self.download.system))
+        if self._questions:
+            raise UsageError(". Also, ".join(self._questions))
+
+    def _asking(self, read: Callable[[], Value]) -> Value | None:
+        try:
+            return read()
+        except UsageError as error:
+            self._questions.append(str(error))
+            return None
+
+    def _check_files(self) -> None:
+        options, places = self._options, self.places
+        read = {"--submissions": options.submissions, "--fill": options.fill}
+        written = {
+            "--feedback": options.feedback,
+            "--to": self.filled,
+            "--gradebook": places.gradebook,
+            "the page of the class": places.overview,
+        }
+        seen: dict[Path, str] = {}
+        for what, path in {**read, "the decisions": self.decisions_file, **written}.items():
+            if path and (other := seen.setdefault(path.resolve(), what)) != what:
+                raise UsageError(f"{other} and {what} are both {path}: name another")
+            if path and what in written and path.is_dir():
+                raise UsageError(f"{what}: {path} is a folder")
+        check_gradebook(places.gradebook)
+        if is_workbook(self.places.gradebook):
+            find_spec("openpyxl")  # installs it now, and not after an hour of grading
+
+    def _named_again(self) -> set[str]:
+        found = {name: called(name, self._students) for name in self._options.again or ()}
+        if unknown := [not_one(name, [], self._students) for name in found if not found[name]]:
+            raise UsageError(f"--again: {'; '.join(unknown)}")
+        return {student.submission for students in found.values() for student in students}
+
+    def _read_decisions(self) -> Decisions:
+        file, lecture = self.decisions_file, self._options.lecture
+        if not (self._options.decisions or file.exists()):
+            for other in decisions_beside(file, lecture):
+                option = command_line(["--decisions", other])
+                warn(f"the decisions in {other} are not used; to use them, add {option}")
+            return Decisions()
+        return read_decisions(file, lecture, self._suite, self._students)
+
+    def _read_sheet(self) -> Sheet:
+        options = self._options
+        columns = (options.grade_column or "", options.comment_column or "")
+        title = current_course()[options.lecture].title
+        sheet = read_sheet(options.fill, *columns, title, self._students)
+        self.filled = self.filled or sheet.usual_target
+        sheet.check(self.filled, options.scale)
+        return sheet

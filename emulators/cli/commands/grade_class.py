@@ -1,0 +1,172 @@
+"""Command `grade --submissions`: from the download of a class to its gradebook, and back."""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import os
+import sys
+from collections.abc import Iterable, Iterator, Sequence
+from importlib.util import find_spec
+from pathlib import Path
+
+from emulators.base.usage_error import UsageError, write_text
+from emulators.cli.commands.class_input import ClassInput
+from emulators.cli.commands.class_output import tell_of_copies, write_output
+from emulators.cli.options.parser import confirm
+from emulators.course.catalog import current_course
+from emulators.grading.batch.isolated_process import Job
+from emulators.grading.batch.record import FILES, Record
+from emulators.grading.batch.sandbox import Limits, strongest, weakness
+from emulators.grading.batch.submitted_files import Entry
+from emulators.grading.batch.supervision import end_all
+from emulators.grading.batch.worker_answer import ISOLATED
+from emulators.grading.downloads.hand_in import HandIn
+from emulators.grading.gradebook.class_results import Class
+from emulators.grading.gradebook.rows import grade_of
+from emulators.grading.grades import Grade
+from emulators.grading.reports.class_page import Overview
+from emulators.grading.reports.html_page import for_student
+from emulators.processes.child_process import cores
+from emulators.start.progress import Progress, counted
+from emulators.start.required_packages import PACKAGES
+
+
+def grade_many(options: argparse.Namespace) -> int:
+    """Run the command for a whole class; return 0 if everybody has got a grade."""
+    with contextlib.ExitStack() as opened:
+        with Progress("Reading the download"):
+            given = ClassInput(options, opened)
+        opened.callback(tell_of_copies, given)
+        results = Class(
+            options.lecture,
+            options.submissions,
+            given.places.results,
+            options.seeds,
+            Limits(options.cpu, options.budget, options.memory),
+            options.template,
+            {name: decision.file for name, decision in given.decisions.students.items()},
+            given.own_files,
+        )
+        try:
+            grades = _Grading(options, given, results).grades()
+        except KeyboardInterrupt:
+            end_all()
+            folder = given.places.results
+            print(f"Interrupted; the same command goes on from what {folder} has", file=sys.stderr)
+            return 130
+        with Progress("Writing the grades"):
+            return 0 if write_output(options, given, grades, results.page) else 1
+
+
+class _Grading:
+    """The grading of one class, which has only a few submissions in memory at a time."""
+
+    def __init__(self, options: argparse.Namespace, given: ClassInput, results: Class) -> None:
+        self._options, self._given, self._class = options, given, results
+        self._hand_ins = given.download.hand_ins
+        self._stored_files: list[Path] = []
+
+    def grades(self) -> list[Grade]:
+        """Grade what has no valid result, write the pages, and return all grades."""
+        left = [*self._without_result()]
+        with self._given.written.replacing(*self._stored_files):
+            troubled = self._graded(left)
+        overview = Overview(self._options.lecture, self._given.cases)
+        grades = []
+        for hand_in in counted("Writing pages", self._hand_ins):
+            job = self._class.job(hand_in)
+            record = troubled.get(job.entry.name) or self._class.stored(job) or _changed(job)
+            grades.append(self._shown(hand_in, job, record, overview))
+        with self._given.written.replacing(self._given.places.overview):
+            write_text(self._given.places.overview, overview.text())
+        return grades
+
+    def _without_result(self) -> Iterator[HandIn]:
+        for hand_in in counted("Reading", self._hand_ins, "submissions"):
+            job = self._class.job(hand_in)
+            if not self._options.cluster:
+                _install_for(job.entry)
+            if hand_in.student.submission in self._given.again:
+                self._forget(job)
+            if self._class.stored(job) is None:
+                folder = self._class.results / job.entry.name
+                self._stored_files += [self._class.kept(job), folder / FILES]
+                yield hand_in
+
+    def _forget(self, job: Job) -> None:
+        with self._given.written.replacing(self._class.kept(job), self._class.page(job.entry.name)):
+            self._class.forget(job)
+
+    def _graded(self, left: Sequence[HandIn]) -> dict[str, Record]:
+        """Grade submissions; return the results that could not be kept, by their names."""
+        options, size = self._options, len(self._hand_ins)
+        count = min(options.jobs or cores(), cores(), len(left))  # more would only wait in turn
+        where = f"the cluster at {options.cluster}" if options.cluster else f"{count} at a time"
+        parts = (
+            f"Grading lecture {options.lecture}, {size} submission{'s' * (size != 1)}",
+            f"{size - len(left)} kept from before" if len(left) < size else "",
+            where if left else "",
+        )
+        confirm(options, ", ".join(filter(None, parts)))
+        if not left:
+            return {}
+        if not options.cluster:
+            _warn_of_weak_isolation()
+        graded = self._class.graded(map(self._class.job, left), count, options.cluster)
+        troubled = {}
+        with contextlib.closing(graded), Progress("Grading", len(left), "submissions") as progress:
+            for record in graded:
+                progress.update()
+                if record.trouble.endswith(ISOLATED) and not record.verdicts:
+                    end_all()
+                    raise UsageError(record.trouble)  # it would be the same for everybody
+                if record.trouble:
+                    troubled[record.name] = record
+        return troubled
+
+    def _shown(self, hand_in: HandIn, job: Job, record: Record, overview: Overview) -> Grade:
+        """Return the grade of a student, write their page, and add them to the instructor's."""
+        report = self._class.report(record, self._given.cases)
+        decision = self._given.decisions.students.get(hand_in.student.submission)
+        grade = grade_of(hand_in.student, record, report, decision)
+        page, link = self._class.page(record.name), ""
+        if record.trouble:
+            self._forget(job)
+        else:
+            with self._given.written.replacing(page):
+                write_text(page, for_student(report, grade, record.file, job.seeds, job.rests_on))
+            link = _link(page, self._given.places.overview)
+        files = dict(job.entry.version(record.file).files) if record.file else {}
+        program = files.get(current_course().template(job.lecture).name, b"")
+        overview.add(grade, report, program, link)
+        return grade
+
+
+def prepare(entries: Iterable[Entry]) -> None:
+    """Make this machine ready to grade submissions in isolation."""
+    for entry in entries:
+        _install_for(entry)
+    _warn_of_weak_isolation()
+
+
+def _install_for(entry: Entry) -> None:
+    """Install the packages that a submission imports, since it cannot do so in isolation."""
+    for module in entry.imports.intersection(PACKAGES):
+        find_spec(module)  # installs it: emulators/start/bootstrap.py
+
+
+def _warn_of_weak_isolation() -> None:
+    if weak := weakness(strongest()):
+        print(weak)
+
+
+def _changed(job: Job) -> Record:
+    return Record(job.entry.name, "", job.lecture, "", trouble="its files changed during grading")
+
+
+def _link(page: Path, overview: Path) -> str:
+    try:
+        return Path(os.path.relpath(page, overview.parent)).as_posix()
+    except ValueError:  # on another drive
+        return ""

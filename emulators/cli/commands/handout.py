@@ -1,0 +1,71 @@
+"""Command `handout`: writes the students' copy of the course into a folder."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from emulators.base.usage_error import UsageError, warn
+from emulators.cli.options.chosen_lectures import add_lectures, chosen_lectures, in_words
+from emulators.cli.options.option_types import path
+from emulators.cli.options.parser import Parser, confirm, simple_parser
+from emulators.handout.folder import changes_in, write_handout
+from emulators.handout.front_pages import is_for_a_grader
+from emulators.handout.missing_files import missing_files
+from emulators.handout.student_files import student_files
+from emulators.handout.template_points import solved_templates
+from emulators.start.file_locations import command
+from emulators.start.progress import Progress
+
+
+def main(arguments: list[str]) -> int:
+    """Run the command `handout`."""
+    options = _parser().read(arguments)
+    folder: Path | None = options.folder
+    if folder is None:
+        raise UsageError(f"handout needs a folder, as in: {command('handout', '../students')}")
+    numbers = chosen_lectures(options.lectures)
+    with Progress("Collecting the files for students"):
+        files, warnings = student_files(numbers, options.with_hidden_cases)
+    try:
+        changes = changes_in(folder, files)
+        if options.with_hidden_cases:
+            _check_not_for_students(folder)
+        warnings += [*solved_templates(numbers), *missing_files(numbers, files)]
+        write_handout(folder, files, changes)
+    except OSError as error:
+        raise UsageError(f"cannot write {error.filename or folder}: {error.strerror}") from None
+    whom = "A grader's copy, with hidden cases," if options.with_hidden_cases else "The handout"
+    withdrawn = f", {len(changes.withdrawn)} withdrawn" if changes.withdrawn else ""
+    confirm(
+        options,
+        f"{whom} is in {folder.resolve()}: {in_words(numbers)}",
+        f"{len(changes.written)} of {len(files)} files written{withdrawn}",
+    )
+    for name in changes.kept:
+        warn(f"{folder / name} was changed there, and stays so")
+    for warning in warnings:
+        warn(warning)
+    return 0
+
+
+def _check_not_for_students(folder: Path) -> None:
+    readme = folder / "README.md"
+    if readme.is_file() and not is_for_a_grader(readme.read_bytes()):
+        raise UsageError(f"{folder} is a copy for students; hidden cases need another folder")
+
+
+def _parser() -> Parser:
+    parser = simple_parser(
+        "handout",
+        "Writes the students' copy of the course: a project that runs and grades, without "
+        "solutions, mutants, answers and hidden cases.",
+    )
+    where = "a new folder, or an earlier handout"
+    parser.add_argument("folder", type=path, nargs="?", metavar="DIR", help=where)
+    add_lectures(parser)
+    parser.add_argument(
+        "--with-hidden-cases",
+        action="store_true",
+        help="keep the hidden cases: for a grader whose files students cannot read",
+    )
+    return parser

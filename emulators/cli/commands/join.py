@@ -1,0 +1,42 @@
+"""The command `join`: makes one recording of those of several machines."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from emulators.base.usage_error import UsageError
+from emulators.cli.options.parser import confirm, simple_parser
+from emulators.processes.history import DAMAGE, GlobalHistory, join_parts
+from emulators.runs.prepared_run import open_for_writing
+from emulators.start.file_locations import command
+from emulators.trace.recording import write_recording
+
+
+def main(arguments: list[str]) -> int:
+    """Merge the recordings of several machines into one; return the exit status."""
+    parser = simple_parser(
+        "join",
+        "Makes one recording of what several machines have recorded.",
+    )
+    parser.add_argument("file", type=Path, metavar="FILE", help="the recording to write")
+    parser.add_argument("parts", type=Path, nargs="+", metavar="PART", help="one of each device")
+    options = parser.read(arguments)
+    if options.file in options.parts:
+        raise UsageError(f"join: {options.file} is a part; the recording comes first")
+    header, ended, histories = join_parts(options.parts)
+    try:
+        merged = GlobalHistory(histories, header.devices, [])
+    except DAMAGE:
+        raise UsageError("join: a part is damaged: record the run again") from None
+    header.options |= {"lives": [life.as_list() for life in merged.lives], "end": merged.end}
+    with open_for_writing(options.file) as target:
+        write_recording(target.file, header, merged.lines(ended))
+        target.finish()
+    if problem := merged.find_inconsistency():
+        raise UsageError(f"join: the parts do not fit together: {problem}")
+    confirm(
+        options,
+        f"{options.file}: {len(merged.items)} decisions and events of {header.devices} devices",
+    )
+    confirm(options, f"Run it again: {command('--replay', options.file)}")
+    return 0

@@ -1,0 +1,37 @@
+"""The command `keys`: makes the key files for a run on several machines."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+
+from emulators.base import input_limits
+from emulators.base.usage_error import UsageError
+from emulators.cli.options.option_types import whole_number
+from emulators.cli.options.parser import confirm, simple_parser
+from emulators.processes.rendezvous import public_file, secret_file, write_keys
+
+
+def main(arguments: list[str]) -> int:
+    """Create the key files for the devices; return the exit status."""
+    parser = simple_parser(
+        "keys",
+        "Makes a pair of CURVE keys for each device of a run on several machines.",
+    )
+    parser.add_argument("folder", type=Path, metavar="DIR", help="where the keys go")
+    parser.add_argument("--devices", type=whole_number, required=True, metavar="N", help="how many")
+    options = parser.read(arguments)
+    if options.devices < 2:
+        raise UsageError(f"a network needs at least 2 devices, not {options.devices}")
+    input_limits.at_most(options.devices, input_limits.PROCESSES, "devices in real processes")
+    write_keys(options.folder, options.devices)
+    last = options.devices - 1
+    confirm(options, f"Public keys, for every machine: {public_file(options.folder, 0)} … {last}")
+    confirm(
+        options,
+        f"Secret keys, each only for its own machine: {secret_file(options.folder, 0)} … {last}",
+    )
+    if sys.platform == "win32":
+        print("Windows lets everybody read them who may read the folder: keep it in your own one")
+    confirm(options, f'In hosts.toml: keys = "{options.folder.as_posix()}"')
+    return 0

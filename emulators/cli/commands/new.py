@@ -1,0 +1,133 @@
+"""Command `new`: its options, and the copy of the exercise files of an installed framework."""
+
+from __future__ import annotations
+
+import argparse
+from pathlib import Path
+
+from emulators.base.files import write_whole
+from emulators.base.usage_error import UsageError, warn
+from emulators.cli.commands import update_exercises
+from emulators.cli.options.option_types import natural_number, path
+from emulators.cli.options.parser import Parser, confirm, simple_parser, warn_of_ignored
+from emulators.cli.options.suggestions import first_runs
+from emulators.course.catalog import LECTURES
+from emulators.course.editor_settings import editor_settings
+from emulators.course.given_files import RECORD, Given, digest, encode
+from emulators.course.update.plan import Plan
+from emulators.course.update.sources import Source, installed_package
+from emulators.course.update.student_folder import StudentFolder
+from emulators.start.file_locations import INSTALLED, ORIGINALS, command
+
+_PURPOSES = {
+    "docs": "the texts of the lectures, with tasks and hints",
+    "exercises": "the files of the lectures, to work in",
+    "networks": "examples of hostile networks, for --network",
+}
+
+
+def main(arguments: list[str]) -> int:
+    """Run the command `new`. Without ``--update``, no file of the student is changed."""
+    options = parser().read(arguments)
+    if options.lecture is not None:
+        from emulators.cli.commands.new_lecture import write_lecture
+
+        warn_of_ignored(options, ("update", "source", "allow_older"), "with --lecture")
+        return write_lecture(options, options.folder or "")
+    if options.update:
+        return update_exercises.update(options)
+    warn_of_ignored(options, ("allow_older",), "without --update")
+    if update_exercises.preview(options):
+        return 0
+    if not INSTALLED:
+        raise UsageError(f"new: the exercises are in {ORIGINALS} already{update_exercises.hint()}")
+    _copy(options, StudentFolder(path(options.folder or ".")))
+    return 0
+
+
+def _copy(options: argparse.Namespace, folder: StudentFolder) -> None:
+    """Copy the files that are missing, and say of which others the package has newer versions."""
+    source = installed_package()
+    given = _given_by_package(folder, source)
+    missing = [name for name in source.contents if not folder.has(name)]
+    try:
+        for name in missing:
+            (folder.path / name).parent.mkdir(parents=True, exist_ok=True)
+            write_whole(folder.path / name, source.contents[name])
+        for name, content in editor_settings(folder.path).items():
+            if not (folder.has(name) or folder.has_framework):
+                write_whole(folder.path / name, content)
+    except OSError as error:
+        where = error.filename or folder.path
+        raise UsageError(f"new: cannot write {where}: {error.strerror}") from None
+    if given is not None:
+        given = _remember(folder, given, source, missing)
+    place, kept = folder.path.resolve(), len(source.contents) - len(missing)
+    confirm(options, f"{len(missing)} new files in {place}; {kept} were there and stay as they are")
+    confirm(options, *(f"  {name:<12}{purpose}" for name, purpose in _purposes(source)))
+    there = "" if place == Path.cwd() else f"cd {folder.path}, then "
+    confirm(options, f"Begin with: {there}{command(*first_runs()[0], '--type', 'async')}")
+    if given is not None and not source.given.is_older_than(given):
+        update_exercises.announce(options, Plan(folder, given, source), source.given)
+
+
+def _given_by_package(folder: StudentFolder, source: Source) -> Given | None:
+    """Return what a folder was given; None unless the package is what brings it up to date."""
+    try:
+        given = None if folder.has_framework else folder.given(source.given)
+    except UsageError as error:
+        warn(str(error))
+        return None
+    return None if given is None or given.handed_out else given
+
+
+def _remember(folder: StudentFolder, given: Given, source: Source, copied: list[str]) -> Given:
+    """Record the files that were copied, now or by a start that was cut off; return the record."""
+    offered = source.given.files
+    files = {name: file for name, file in offered.items() if folder.digest(name) == file.digest}
+    files |= {**given.files, **{name: offered[name] for name in copied}}
+    given = (source.given if given.is_older_than(source.given) else given)._replace(files=files)
+    if digest(encode(given)) != folder.digest(RECORD):
+        try:
+            write_whole(folder.path / RECORD, encode(given))
+        except OSError as error:
+            warn(f"cannot write {folder.path / RECORD}, which --update needs: {error.strerror}")
+    return given
+
+
+def _purposes(source: Source) -> list[tuple[str, str]]:
+    """Return the folders that a student gets, each with what it is for."""
+    data = {
+        name.partition("/")[0]: f"the data of lecture {number}"
+        for number in LECTURES
+        for name in LECTURES.data(number)
+        if name in source.contents
+    }
+    return [*_PURPOSES.items(), *(item for item in data.items() if item[0] not in _PURPOSES)]
+
+
+def parser() -> Parser:
+    """Return the parser for the command-line options of `new`."""
+    made = simple_parser(
+        "new",
+        "Copies lectures, exercises, their data and examples of networks into a folder, and says "
+        "which of its files have newer versions. Without --update, no file that exists is changed.",
+        "0 done; 1 done, but a FILE.new waits for you to merge it",
+        "--update replaces the files that you have not changed. Into the others it merges what is "
+        "new, and keeps yours as FILE.old. Where that fails, your file stays as it is, and the new "
+        "version is FILE.new: take from it what you need, then delete it.",
+    )
+    add = made.add_argument
+    folder = "the folder (default: the current one); with --lecture, the title"
+    add("folder", nargs="?", metavar="DIR", help=folder)
+    add("--update", action="store_true", help="take newer files, and keep your work")
+    source = (
+        "a newer handout, as a folder or zip archive (default: that of --course, else the package "
+        "or handout that is running); without --update, only list what is newer in it"
+    )
+    add("--from", dest="source", type=path, metavar="NEWER", help=source)
+    older = "with --update: take the files even if they are older than yours"
+    add("--allow-older", action="store_true", help=older)
+    lecture = "for instructors: write a small lecture with this number, to make your own of it"
+    add("--lecture", type=natural_number, metavar="N", help=lecture)
+    return made

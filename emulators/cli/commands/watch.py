@@ -1,0 +1,184 @@
+"""Command `watch`: plays the captioned run of a lecture, writes its page, or records it."""
+
+from __future__ import annotations
+
+import argparse
+import shutil
+import sys
+import textwrap
+from pathlib import Path
+
+from emulators.base.files import write_whole
+from emulators.base.usage_error import UsageError
+from emulators.cli.caller import caller, has_caller
+from emulators.cli.options import run_options
+from emulators.cli.options.option_types import output_path, whole_number
+from emulators.cli.options.options_to_config import config_from, prepare_data
+from emulators.cli.options.parser import (
+    Parser,
+    add_program,
+    confirm,
+    simple_parser,
+    warn_of_ignored,
+)
+from emulators.cli.stepping.step_text import CHANGED, device_lines, headline, in_colors
+from emulators.cli.terminal.display_check import has_window
+from emulators.course.catalog import current_course
+from emulators.course.declaration import Lecture
+from emulators.page.captioned_run import captioned_run, recording_of
+from emulators.page.export_formats import check_path
+from emulators.page.html_page import page
+from emulators.page.run_data import data_of
+from emulators.page.watch_file import WatchFile, read_watch_file
+from emulators.picture.story import Story
+from emulators.runs.config import RunConfig, exercise_file
+from emulators.start.file_locations import command
+from emulators.start.status_line import hidden
+
+_OPTIONS_OF_A_RUN = (
+    *("--set", "--script", "--check", "--network", "--topology", "--latency", "--loss"),
+    *("--duplicate", "--crash", "--cut", "--fifo", "--max-rounds", "--max-time", "--max-messages"),
+)
+_WIDEST = 100
+
+
+def main(arguments: list[str]) -> int:
+    """Run the command `watch`, and return the exit status."""
+    options = parser().read(arguments)
+    if options.lecture is None:
+        raise UsageError(f"--lecture is missing; {_which_have_one()}")
+    lecture = current_course().lecture(options.lecture)
+    if options.html:
+        check_path(options.html, ".html")
+    if options.record:
+        _record(lecture, options)
+    else:
+        warn_of_ignored(options, ("exercises",), "without --record: no program runs")
+    story = captioned_run(lecture)
+    if story is None:
+        raise UsageError(f"{lecture} has no captioned run; {_which_have_one()}")
+    if options.html:
+        _write(options.html, page(data_of(story)).encode())
+        confirm(options, f"Written: {options.html}")
+    elif has_caller():
+        caller().run = story
+    elif not options.record or options.gui is not None:
+        with hidden():
+            return _play(story, options.gui)
+    return 0
+
+
+def _which_have_one() -> str:
+    numbers = [*map(str, filter(current_course().has_captioned_run, current_course()))]
+    if not numbers:
+        return "no lecture of this course has a watch.toml (docs/watching.md)"
+    example = command("watch", "--lecture", numbers[0])
+    return f"there is a run to watch for {', '.join(numbers)}, as in: {example}"
+
+
+def _write(path: Path, content: bytes) -> None:
+    try:
+        write_whole(path, content)
+    except OSError as error:
+        raise UsageError(f"cannot write {path}: {error.strerror}") from None
+
+
+# -- recording
+
+
+def _record(lecture: Lecture, options: argparse.Namespace) -> None:
+    files = current_course().captioned_run(lecture.number)
+    if files is None:
+        raise UsageError(f"{lecture} needs a declaration, beside which its watch.toml lies")
+    path, stored = files
+    watched = read_watch_file(path)
+    config = config_of_watched(lecture, watched, path, options.exercises)
+    _write(stored, recording_of(config, watched, path))
+    confirm(options, f"Written: {stored}, with a run of {exercise_file(config)}")
+
+
+def config_of_watched(
+    lecture: Lecture, watched: WatchFile, path: Path, exercises: Path | None = None
+) -> RunConfig:
+    """Return the run of the watch.toml at `path`; by default that of the lecture's solution."""
+    course = current_course()
+    for word in watched.options:
+        if word.startswith("-") and word.partition("=")[0] not in _OPTIONS_OF_A_RUN:
+            known = ", ".join(_OPTIONS_OF_A_RUN)
+            raise UsageError(f"{path}: options cannot have {word!r}; they can have {known}")
+    try:
+        options = run_options.parser().read([f"--lecture={lecture.number}", *watched.arguments])
+        solution = course.solution(lecture.number)
+        options.exercises = exercises or (solution.parent if solution.is_file() else None)
+        config = config_from(options, None)
+    except UsageError as error:
+        raise UsageError(f"{path}: {error}") from None
+    prepare_data(config)
+    return config
+
+
+# -- playing
+
+
+def _play(story: Story, gui: bool | None) -> int:
+    if gui is not False and has_window(bool(gui), "watching"):
+        from emulators.window.app import play_story
+
+        return play_story(story)
+    _print(story)
+    return 0
+
+
+def _print(story: Story) -> None:
+    """Print the captions with their steps. A person at a terminal goes on with Enter."""
+    is_asked = sys.stdin is not None and sys.stdin.isatty() and sys.stdout.isatty()
+    print(f"{story.title}: {story.about}\n{CHANGED} marks what a step has changed")
+    for number, caption in enumerate(story.captions, 1):
+        step = story.steps[caption.step]
+        print(f"\n{headline(step, together=not step.is_inner)}")
+        if step.above:
+            print(f"  ({in_colors(step.above)})")
+        for line in device_lines(step, step.devices):
+            print(line)
+        count = f"{number}/{len(story.captions)}"
+        if caption.answer:
+            _say(f"{count} Guess first: {caption.text}")
+            is_asked = is_asked and _waited("Enter shows the answer ")
+            _say(f"Answer: {caption.answer}")
+        else:
+            _say(f"{count} {caption.text}")
+        if number < len(story.captions):
+            is_asked = is_asked and _waited("Enter goes on ")
+    end = story.steps[-1]
+    if all(caption.step != end.number for caption in story.captions):
+        print(f"\n{headline(end)}", *device_lines(end, end.devices), sep="\n")
+
+
+def _say(text: str) -> None:
+    print(textwrap.fill(text, min(shutil.get_terminal_size().columns, _WIDEST)))
+
+
+def _waited(prompt: str) -> bool:
+    """Wait for a line; return False if none will come."""
+    print(prompt, end="", flush=True)
+    return bool(sys.stdin.readline())
+
+
+def parser() -> Parser:
+    """Return the parser for the command-line options of `watch`."""
+    made = simple_parser(
+        "watch",
+        "Plays a right run of a lecture with captions. It needs no solution, and shows none.",
+    )
+    add = made.add_argument
+    add("--lecture", type=whole_number, metavar="N", help="number of the lecture")
+    add(
+        "--gui",
+        action=argparse.BooleanOptionalAction,
+        help="in a window or the terminal (default: a window if there is a display)",
+    )
+    add("--html", type=output_path, metavar="FILE", help="write a page that plays the run instead")
+    record = "for instructors: store the run of watch.toml, by default that of the solution"
+    add("--record", action="store_true", help=record)
+    add_program(made)
+    return made

@@ -1,0 +1,164 @@
+"""Conversion of command-line options, and of a recording to replay, to a `RunConfig`."""
+
+from __future__ import annotations
+
+import argparse
+import sys
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from emulators.base.errors import UsageError, shown_path
+from emulators.base.input_limits import read_text
+from emulators.base.usage_error import warn
+from emulators.cli.options.suggestions import first_runs, suggestion
+from emulators.course.catalog import current_course, default_exercises
+from emulators.course.declaration import NO_LECTURE
+from emulators.network.scenario import Network, network_from_options
+from emulators.runs.config import exercise_file, usual_devices, usual_type
+from emulators.runs.run import RunConfig, config_of, digest
+from emulators.runs.unsuitable_runs import lack_of_rounds, only_a_role
+from emulators.start.file_locations import command
+
+if TYPE_CHECKING:
+    from emulators.trace.recording import Recorded
+
+
+_CONFIGURED = (
+    *("lecture", "algorithm", "type", "devices", "seed", "exercises", "latency"),
+    *("max_rounds", "max_time", "max_messages", "load"),
+)
+
+
+def _example(given: dict[str, Any], called: str) -> str:
+    """Return a command that works, with the lecture or the algorithm that was typed."""
+    lecture, algorithm = (
+        current_course().get(given.get("lecture", NO_LECTURE)),
+        given.get("algorithm"),
+    )
+    if _is_one_file(given):
+        typed = suggestion(str(given["exercises"]), ()).split()[-1:]
+        words = ["--file", str(given["exercises"]), "--algorithm", *(typed or ["NAME"])]
+    else:
+        name = algorithm or (lecture and lecture.file)
+        words = (suggestion(name, ()) if name else "").split() or first_runs()[1]
+    return command(*([called] if called else []), *words)
+
+
+def _is_one_file(given: dict[str, Any]) -> bool:
+    return "exercises" in given and bool(given["exercises"].is_file())
+
+
+def config_from(
+    options: argparse.Namespace, recorded: Recorded | None, called: str = ""
+) -> RunConfig:
+    """Return the configuration of a run, from the options and a recording.
+
+    `called` is the command that asks, for its example.
+    """
+    given: dict[str, Any] = {
+        name: getattr(options, name) for name in _CONFIGURED if getattr(options, name) is not None
+    }
+    if options.fifo:
+        given["fifo"] = True
+    if options.settings:
+        given["settings"] = dict(options.settings)
+    if options.script is not None:
+        given = _with_script(options.script, given)
+    checks = tuple(options.checks)
+    if recorded is None:
+        given = _completed(given, called)
+    network = _network(options, given, recorded)
+    if network is not None:
+        given["network"] = network
+    if recorded is not None:
+        return replace(_replayed_config(recorded, given), checks=checks)
+    config = RunConfig(**given, checks=checks)
+    if role := only_a_role(config):
+        warn(f"{config.algorithm} is {role}")
+    if lack := lack_of_rounds(config):
+        warn(lack)
+    return config if "devices" in given else replace(config, devices=usual_devices(config))
+
+
+def _completed(given: dict[str, Any], called: str) -> dict[str, Any]:
+    """Return the settings of a new run with its lecture and its timing. Raises `UsageError`."""
+    given = {"lecture": NO_LECTURE, **given} if _is_one_file(given) else given
+    _check_complete(given, called)
+    folder = given.get("exercises", default_exercises())
+    usual = usual_type(RunConfig(given["lecture"], given["algorithm"], exercises=folder))
+    if given.get("type") == "stepping":
+        return {**given, "synchronous": usual == "sync"}
+    return {"type": usual, **given}
+
+
+def _check_complete(given: dict[str, Any], called: str) -> None:
+    """Raise `UsageError` if the lecture or the algorithm is missing, or there is none to name."""
+    if "lecture" in given and "algorithm" not in given:
+        folder = given.get("exercises", default_exercises())
+        exercise_file(RunConfig(given["lecture"], "", exercises=folder))
+    for name in ("lecture", "algorithm"):
+        if name not in given:
+            raise UsageError(f"--{name} is missing, as in: {_example(given, called)}")
+
+
+def _with_script(path: Path, given: dict[str, Any]) -> dict[str, Any]:
+    """Return the settings of a run with the text of a script added."""
+    course = current_course()
+    lecture = course.get(given.get("lecture", NO_LECTURE))
+    if lecture is None or lecture.script is None:
+        scripted = ", ".join(str(other.number) for other in course.usable() if other.script)
+        which = f"only lecture {scripted}" if scripted else "no lecture"
+        raise UsageError(f"--script: {which} has scripts")
+    text = read_text(path, "script")
+    if not any(line.partition("#")[0].strip() for line in text.splitlines()):
+        warn(f"the script {path} has no commands")
+    settings = {**given.get("settings", {}), "SCRIPT": text or "\n"}
+    return {"devices": lecture.script(text), **given, "settings": settings}
+
+
+def _network(
+    options: argparse.Namespace, given: dict[str, Any], recorded: Recorded | None
+) -> Network | None:
+    """Return the network that the command-line options describe, or None."""
+    kind = given.get("type") or ("sync" if recorded is None else recorded.header.type)
+    rounds = given.pop("latency", None) if kind == "sync" else None
+    if options.network is not None and not Network.load(options.network):
+        warn(f"the scenario {options.network} changes nothing: the network is a reliable one")
+    return network_from_options(
+        options.network,
+        options.topology,
+        options.loss,
+        options.duplicate,
+        rounds,
+        options.crashes,
+        options.cuts,
+    )
+
+
+def _replayed_config(recorded: Recorded, given: dict[str, Any]) -> RunConfig:
+    config = config_of(recorded.header, named := given.pop("exercises", None))
+    if named is None and config.exercises != default_exercises():
+        print(f"This is a run of {shown_path(str(exercise_file(config)))}.", file=sys.stderr)
+    if "network" in given and given.pop("network") != config.network:
+        raise UsageError(
+            f"{recorded.path} was recorded with another network: leave --network, --topology, "
+            "--loss, --duplicate, --crash and --latency out"
+        )
+    for name, value in given.items():
+        if getattr(config, name) != value:
+            raise UsageError(
+                f"{recorded.path} was recorded with {name} {getattr(config, name)}, "
+                f"not {value}: leave --{name.replace('_', '-')} out"
+            )
+    if recorded.is_cut:
+        words = f"{recorded.path} was cut off after {recorded.events} events: so far it is replayed"
+        print(words, file=sys.stderr)
+    if digest(config) != recorded.header.program:
+        print("The exercise file has changed since the recording.", file=sys.stderr)
+    return config
+
+
+def prepare_data(config: RunConfig) -> None:
+    """Let the lecture of a run make the data that its programs need."""
+    current_course().prepare(config.lecture, config.settings)

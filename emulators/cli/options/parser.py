@@ -1,0 +1,222 @@
+"""Parser of the command line of any command, and the options that all commands name alike."""
+
+from __future__ import annotations
+
+import argparse
+from collections.abc import Iterable
+from itertools import pairwise
+from typing import TYPE_CHECKING, Any, NoReturn
+
+from emulators.base.usage_error import UnknownArgument, UsageError, warn
+from emulators.cli.caller import caller
+from emulators.cli.commands.table import all_commands
+from emulators.cli.options.option_types import output_path, path, python_file
+from emulators.cli.options.suggestions import filled, first_runs, suggestion, without_spaces
+from emulators.cli.terminal.closed_pipe import outlive_reader
+from emulators.start.file_locations import PROGRAM, command
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    Options = argparse._ActionsContainer
+
+
+class Parser(argparse.ArgumentParser):
+    """Parser of the options of the command `name`, which reports an error in one line.
+
+    `statuses` says what exit statuses mean, beside those that all commands have. The options that
+    it returns have `typed`: for each that was given, its name.
+    """
+
+    def __init__(self, name: str, description: str, statuses: str = "0 done", more: str = ""):
+        self._command = name
+        self.abbreviated: set[str] = set()
+        """The options that win where a beginning, such as ``--dev``, fits several."""
+        meanings = [*sorted([*statuses.split("; "), "2 wrong input"]), "130 interrupted"]
+        super().__init__(
+            prog=PROGRAM if name == "run" else f"{PROGRAM} {name}",
+            description=description,
+            epilog=f"{more} Exit status: {'; '.join(meanings)}.".strip(),
+            add_help=False,  # adding it here would import what measures the terminal
+        )
+
+    def add_help_option(self, group: Options) -> None:
+        """Add ``--course`` and ``--help``, which all commands have, to a group of options."""
+        course = "folder of the course, if it is not the current one"
+        group.add_argument("--course", type=_written_in_full, metavar="DIR", help=course)
+        group.add_argument("-h", "--help", action="help", help="show this help")
+
+    def read(self, arguments: Sequence[str]) -> argparse.Namespace:
+        """Return the options in a command line. Raises `UsageError`."""
+        options, unknown = self.parse_known_args(arguments)
+        if unknown:
+            self._refuse(unknown[0], list(arguments))
+        given = [one for one in self._actions if _is_given(one, options)]
+        options.typed = {one.dest: _name(one) for one in reversed(given)}
+        caller().adjust(self._command, options)
+        if any(one.type is output_path for one in given):
+            outlive_reader()
+        return options
+
+    def error(self, message: str) -> NoReturn:
+        """Raise a `UsageError` instead of printing the usage."""
+        raise UsageError(message + self._help)
+
+    def _refuse(self, word: str, arguments: list[str]) -> NoReturn:
+        """Raise a `UsageError` for an unknown argument, which says what may be meant."""
+        message = f"unknown argument {' '.join(word.split()) or repr(word)}"
+        known, option = self._option_string_actions, word.partition("=")[0]
+        lists = [name for name, action in known.items() if "," in str(action.metavar)]
+        if joined := without_spaces(word, arguments, lists):
+            self.error(f"{message}: a list has commas and no spaces, as in {joined}")
+        if option == "--seed" and self._command == "grade":
+            raise UsageError(
+                f"{message}: the grader chooses its seeds, and --seeds says how many. To repeat "
+                "one, type the line 'again:' of a failed case, or a run without the word grade: "
+                + command(*_of_run(arguments))
+            )
+        meant = suggestion(word, known)
+        if meant.split(" ")[0] in arguments and word.isdecimal():
+            meant = ""
+        caller().admit(meant)
+        raise UnknownArgument(option, message, f". Did you mean {meant}?" if meant else self._help)
+
+    @property
+    def _help(self) -> str:
+        return f"; {self.prog.replace(PROGRAM, command(), 1)} --help shows all options"
+
+    def format_help(self) -> str:
+        """Return the help text, with examples first."""
+        name = [] if self._command == "run" else [self._command]
+        task = first_runs()[1]
+        typed = [
+            command(*name, *filled(example, task).split())
+            for example in all_commands()[self._command].examples
+        ]
+        places = [one for one in self._actions if not one.option_strings]
+        words = (
+            {"?": "[{}]", "+": "{} ..."}.get(str(one.nargs), "{}").format(one.metavar)
+            for one in places
+        )
+        self.usage = " ".join(["%(prog)s", *words, "[options]"])
+        return "\n".join(["Examples:", *(f"  {one}" for one in typed), "", super().format_help()])
+
+    def _get_option_tuples(self, option_string: str) -> list[Any]:
+        """Return the options that begin with a text; `abbreviated` ones come before all others."""
+        found = super()._get_option_tuples(option_string)
+        return [one for one in found if one[1] in self.abbreviated] or found
+
+    def _print_message(self, message: str, file: Any = None) -> None:
+        """Print a help text; raise `OSError` where argparse would lose it without a word."""
+        print(end=message, file=file, flush=True)
+
+
+def _of_run(arguments: list[str]) -> list[str]:
+    """Return those of the arguments of `grade` that say which run to make."""
+    words = [part for word in arguments for part in word.split("=", word.startswith("--"))]
+    typed = {"--lecture": "N", "--algorithm": "NAME", **dict(pairwise(words))}
+    names = ("--lecture", "--algorithm", "--exercises", "--file", "--seed")
+    return [word for name in names if name in typed for word in (name, typed[name])]
+
+
+def _written_in_full(text: str) -> NoReturn:
+    """Refuse a beginning of ``--course``: main.py reads that option before all others."""
+    raise argparse.ArgumentTypeError("write the name of this option in full")
+
+
+def _is_given(action: argparse.Action, options: argparse.Namespace) -> bool:
+    return bool(getattr(options, action.dest, action.default) != action.default)
+
+
+def _name(action: argparse.Action) -> str:
+    return action.option_strings[0] if action.option_strings else str(action.metavar)
+
+
+def warn_of_ignored(options: argparse.Namespace, names: Iterable[str], where: str) -> None:
+    """Warn of each of some options that was given, because it has no effect `where`."""
+    for name in names:
+        if name in options.typed:
+            warn(f"{options.typed[name]} is ignored {where}")
+
+
+# -- one name for one thing
+
+
+def add_spelled(group: Options, *names: str, help: str, **more: Any) -> None:  # noqa: A002
+    """Add an option under its name, the first one, and under its other spellings."""
+    name, *others = names
+    action = group.add_argument(name, help=f"{help}; also {', '.join(others)}", **more)
+    for other in others:
+        group.add_argument(other, help=argparse.SUPPRESS, **{**more, "dest": action.dest})
+
+
+def add_record(group: Options, what: str, metavar: str = "FILE", **more: Any) -> None:
+    """Add ``--record``: where runs are written."""
+    names = ("--record", "--save", "--out")
+    add_spelled(group, *names, type=output_path, metavar=metavar, help=what, **more)
+
+
+def add_program(group: Options) -> None:
+    """Add ``--exercises`` and ``--file``, which both set `exercises`."""
+    either = group.add_mutually_exclusive_group()
+    folder, file = "folder of the exercise files", "one file in place of that of a lecture"
+    either.add_argument("--exercises", type=path, metavar="DIR", help=folder)
+    either.add_argument("--file", dest="exercises", type=python_file, metavar="FILE", help=file)
+
+
+def add_budget(group: Options, what: str, **more: Any) -> None:
+    """Add ``--budget``: the real time that something may take."""
+    add_spelled(group, "--budget", "--time", metavar="SECONDS", help=what, **more)
+
+
+class _Json(argparse.Action):
+    """``--json`` sets `json`, and ``--json FILE`` sets `json_file`."""
+
+    def __call__(self, parser: Any, options: Any, file: Any, option: Any = None) -> None:
+        options.json = file is None or str(file) == "-"
+        options.json_file = None if options.json else file
+
+
+def add_json(group: Options, what: str) -> None:
+    """Add ``--json``, with and without a file."""
+    group.add_argument(
+        "--json",
+        dest="json_file",
+        action=_Json,
+        nargs="?",
+        type=output_path,
+        metavar="FILE",
+        help=f"write {what} as JSON to FILE; without FILE, print JSON and nothing else",
+    )
+    group.set_defaults(json=False)
+
+
+def add_quiet(group: Options, what: str = "print errors and warnings only") -> None:
+    """Add ``--quiet``."""
+    group.add_argument("--quiet", action="store_true", help=what)
+
+
+def simple_parser(name: str, description: str, statuses: str = "0 done", more: str = "") -> Parser:
+    """Return the parser of a command that writes files, and prints only that it has done so."""
+    parser = Parser(name, description, statuses, more)
+    parser.add_help_option(parser)
+    add_quiet(parser)
+    return parser
+
+
+def confirm(options: argparse.Namespace, *lines: str) -> None:
+    """Print what a command has done, unless it shall be quiet."""
+    if not options.quiet:
+        print(*lines, sep="\n", flush=True)
+
+
+def write_json(options: argparse.Namespace, value: Any) -> None:
+    """Print a result as JSON, or write it to a file, as the options say."""
+    import json
+
+    from emulators.base.usage_error import write_text
+
+    if options.json:
+        print(json.dumps(value, indent=2))
+    elif options.json_file is not None:
+        write_text(options.json_file, json.dumps(value, indent=2) + "\n")

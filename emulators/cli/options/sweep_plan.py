@@ -1,0 +1,212 @@
+"""Conversion of the options of `sweep` to a `Plan`. Each point is made from a command line."""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import io
+import math
+import sys
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import product
+from types import ModuleType
+
+from emulators.base import input_limits
+from emulators.base.usage_error import UsageError, closest_match, warn
+from emulators.check.property_files import reference_in
+from emulators.cli.options import run_options
+from emulators.cli.options.options_to_config import config_from, prepare_data
+from emulators.cli.options.sweep_options import Choice
+from emulators.cli.options.value_lists import expanded, is_list_of_numbers
+from emulators.experiments.measures import GENERAL, PER_ENTRY, ROUNDS, TIME
+from emulators.experiments.plan import (
+    DEVICES,
+    PROGRAM_OPTIONS,
+    Plan,
+    Point,
+    distinct,
+    first_of_each_program,
+)
+from emulators.kernel.decisions import Seeded
+from emulators.kernel.scheduler import active
+from emulators.runs.config import (
+    NO_CHECKS,
+    Misfit,
+    RunConfig,
+    UnknownAlgorithm,
+    check,
+    constant_of,
+    load,
+)
+from emulators.start.file_locations import command
+from emulators.start.progress import Progress
+from emulators.stdlib.loader import capture_output
+
+Axes = Sequence[Sequence[Choice]]
+"""The values of each option."""
+
+
+def plan_from(options: argparse.Namespace, axes: Axes, is_playable: bool = True) -> Plan:
+    """Return the plan of a sweep whose runs can all begin. Raises `UsageError`."""
+    maker = _Points(options.checks)
+    with _warning_once():
+        first = maker.point([axis[0] for axis in axes]).config
+        axes = [*axes, *_constants(options.settings, first, {axis[0].name for axis in axes})]
+        count = math.prod(map(len, axes))
+        input_limits.at_most(min(count, 10**100), input_limits.SWEEP_ROWS, "rows in the table")
+        sizes = (choice.value for axis in axes for choice in axis if choice.name == DEVICES)
+        input_limits.at_most(max(sizes, default=0), input_limits.DEVICES, "devices")
+        with Progress("Preparing", count, "rows") as progress:
+            points = maker.all(axes, progress)
+    typed = options.measures
+    measures = _usual_measures(points, maker.modules) if typed is None else typed.split(",")
+    configs = [point.config for point in first_of_each_program(points).values()]
+    own = {name: read for config in configs for name, read in config.declaration.measures.items()}
+    names = [*dict.fromkeys(map(str.strip, measures))]
+    checks = _properties_among([name for name in names if name not in own], configs)
+    measures = [name for name in names if name not in checks]
+    points = [_as_measured(point, measures, checks) for point in points]
+    if is_playable:
+        points = [point._replace(command=command(*point.words)) for point in points]
+    for point in {
+        repr((point.config.lecture, point.config.settings)): point for point in points
+    }.values():
+        prepare_data(point.config)
+    seed = 1 if options.seed is None else options.seed
+    plan = Plan(points, range(seed, seed + options.seeds), measures, own)
+    return replace(plan, by=_axis(options.by, plan))
+
+
+class _Points:
+    """Makes points, and loads the program of each. `modules` has one for each lecture."""
+
+    def __init__(self, checks: Sequence[str]) -> None:
+        self._parser, self._checks = run_options.parser(), checks
+        self.modules: dict[int, ModuleType] = {}
+
+    def point(self, choices: Sequence[Choice]) -> Point:
+        """Return the point of some choices, with the number of devices in any case."""
+        options = self._parser.parse_args([word for choice in choices for word in choice.words])
+        options.checks = self._checks
+        config = config_from(options, None, "sweep")
+        if config.type in ("stepping", "process", "zeromq"):
+            raise UsageError("a sweep is simulated and runs by itself: --type sync or async")
+        devices = Choice(DEVICES, config.devices, ("--devices", str(config.devices)))
+        given = [choice for choice in choices if "--set" not in choice.words]
+        choices = [*given, devices, *choices[len(given) :]]
+        values = {name: value for name, value, _ in choices}
+        declared = config.declared
+        figures = declared.published or (lambda *_: {})
+        published = figures(config.devices, config.limits.rounds, config.settings)
+        return Point(
+            config, values, {name: words for name, _, words in choices}, declared, published
+        )
+
+    def all(self, axes: Axes, progress: Progress) -> list[Point]:
+        """Return the points of all combinations that can run; warn of the others."""
+        points: list[Point] = []
+        misfits: defaultdict[str, dict[int, Misfit]] = defaultdict(dict)
+        unknown: dict[str, UnknownAlgorithm] = {}
+        for point in map(self.point, product(*axes)):
+            try:
+                self._load(point.config)
+                points.append(point)
+            except Misfit as misfit:
+                misfits[misfit.need][point.config.devices] = misfit
+            except UnknownAlgorithm as error:  # another of the lectures or files may have it
+                unknown.setdefault(point.config.algorithm, error)
+            progress.update()
+        for name in unknown.keys() - {point.config.algorithm for point in points}:
+            raise unknown[name]
+        for need, by_size in misfits.items():
+            if not points:
+                raise next(iter(by_size.values()))
+            sizes = [*map(str, by_size)]
+            sizes[5:-1] = ["…"] * (len(sizes) > 6)
+            warn(f"{need}, so these numbers of devices are left out: {', '.join(sizes)}")
+        return points
+
+    def _load(self, config: RunConfig) -> None:
+        check(config)
+        with capture_output(), active(config.scheduler(Seeded(0))):
+            _, module, _ = load(config)
+        self.modules.setdefault(config.lecture, module)
+
+
+@contextlib.contextmanager
+def _warning_once() -> Iterator[None]:
+    """Context manager: print each warning once, and none if there is an error."""
+    with contextlib.redirect_stderr(io.StringIO()) as warnings:
+        yield
+    for line in dict.fromkeys(warnings.getvalue().splitlines()):
+        print(line, file=sys.stderr)
+
+
+def _constants(settings: Sequence[str], config: RunConfig, options: set[str]) -> Axes:
+    """Return the values of each constant in some texts of ``--set``; the last text counts."""
+    axes = {}
+    for text in settings:
+        name, equals, typed = text.partition("=")
+        if not equals or not name.isidentifier() or not typed:
+            raise UsageError(f"--set {text}: NAME=VALUE is wanted, or NAME=VALUE,VALUE")
+        if ":" in typed and is_list_of_numbers(typed):
+            typed = _without_ranges(typed, name, constant_of(config, name))
+        values = input_limits.literal(f"({typed},)", typed.split(","), f"--set {name}")
+        label = f"set {name}" if name in (*options, *PROGRAM_OPTIONS, DEVICES, "load") else name
+        axes[name] = [
+            Choice(label, value, ("--set", f"{name}={value!r}")) for value in distinct(values)
+        ]
+    return [*axes.values()]
+
+
+def _without_ranges(typed: str, name: str, before: object) -> str:
+    """Return a list with the values of its ranges, unless the constant was a text `before`."""
+    if isinstance(before, str):
+        return typed
+    try:
+        return ",".join(value for part in typed.split(",") for value in expanded(part))
+    except argparse.ArgumentTypeError as error:
+        raise UsageError(f"--set {name}: {error}") from None
+
+
+def _usual_measures(points: Sequence[Point], modules: dict[int, ModuleType]) -> Sequence[str]:
+    has_rounds = all(point.config.type == "sync" for point in points)
+    usual = ("messages", ROUNDS if has_rounds else TIME)
+    named = getattr(modules[points[0].config.lecture], "MEASURES", usual)
+    if not isinstance(named, (tuple, list)) or not all(isinstance(name, str) for name in named):
+        raise UsageError('MEASURES must be a tuple of names, as in MEASURES = ("messages",)')
+    return named
+
+
+def _properties_among(names: Sequence[str], configs: Sequence[RunConfig]) -> list[str]:
+    """Return the names of ``--measures`` that mean properties."""
+    if "" in names:
+        raise UsageError("--measures has an empty name; write as in messages,rounds")
+    others = [name for name in names if name not in GENERAL]
+    known = {name for config in configs for name in config.known_properties()} if others else ()
+    return [name for name in others if name.partition("=")[0] in known or reference_in(name)]
+
+
+def _as_measured(point: Point, measures: Sequence[str], checks: Sequence[str]) -> Point:
+    """Return a point with the load and the properties that some measures need."""
+    config, values, options, *_ = point
+    if PER_ENTRY in measures and "load" not in values:
+        config, options = replace(config, load="low"), {**options, "load": ("--load", "low")}
+    if checks:
+        asked = (name for name in (*config.checks, *checks) if name != NO_CHECKS)
+        config = replace(config, checks=(*dict.fromkeys(asked),))
+    return point._replace(config=config, options=options)
+
+
+def _axis(typed: str, plan: Plan) -> str:
+    """Return the name of the option that ``--by`` means. Raises `UsageError`."""
+    name = typed if typed in plan.values else typed.lstrip("-").replace("_", "-")
+    if typed and name not in plan.values:
+        hint = closest_match(typed, plan.values)
+        known = ", ".join(plan.varied or [DEVICES])
+        raise UsageError(
+            f"--by {typed}: this sweep has {known}" + (f"; did you mean {hint}?" if hint else "")
+        )
+    return name

@@ -1,0 +1,189 @@
+"""Steps through a run in the terminal, records it, and prints its results."""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import sys
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from pathlib import Path
+from queue import SimpleQueue
+from types import ModuleType
+
+from emulators.base.errors import UsageError
+from emulators.check.judgement import BAD
+from emulators.cli.commands import run_summary
+from emulators.cli.stepping.keyboard import Keys, terminal_stream
+from emulators.cli.stepping.step_commands import Walk, say
+from emulators.cli.stepping.step_input import PAUSE, ByKeys, by_lines
+from emulators.cli.terminal.signal_handlers import interruptible
+from emulators.cli.terminal.stuck_run import speaking
+from emulators.picture.lookahead import result_so_far
+from emulators.runs.prepared_run import open_for_writing, report_unrecorded
+from emulators.runs.run import (
+    Result,
+    Run,
+    RunConfig,
+    in_steps,
+    open_recording,
+    save_recording,
+)
+from emulators.runs.stepper import Stepper
+from emulators.runs.verdict import verdict_of
+from emulators.simulation.simulation import Simulation
+from emulators.trace.recording import Recorded
+from emulators.window.presenter_remote import PresenterRemote
+
+
+class _Stepped:
+    """Adapter that gives a stepped run the interface of an ordinary one."""
+
+    def __init__(self, config: RunConfig, stepper: Stepper) -> None:
+        self._config = config
+        self.stepper = stepper
+
+    @property
+    def emulator(self) -> Simulation:
+        """The present emulator of the run; every step back creates a new one."""
+        return self.stepper.emulator
+
+    def result(self, interrupted: bool = False, departure: str = "") -> Result:
+        """Return the result of the run so far."""
+        branch = self.stepper.branch
+        config = replace(self._config, seed=branch.seed, actions=tuple(branch.actions))
+        made = Run(config, self.emulator, ModuleType(config.algorithm))
+        return made.result(interrupted, departure)
+
+
+def run_in_terminal(options: argparse.Namespace, configure: Callable[[], RunConfig]) -> int:
+    """Let the user step through the run that `configure` returns; return the exit status."""
+    stdout = sys.stdout
+    with contextlib.ExitStack() as stack:
+        if options.json:
+            stack.enter_context(contextlib.redirect_stdout(sys.stderr))
+        config, stepper = _begun(options, configure())
+        walk = Walk(config, stepper, options.show_all)
+        stack.callback(walk.close)
+        if options.record:
+            _begin_record(options, config, stepper)
+        stepped = _Stepped(config, stepper)
+        keyboard = stack.enter_context(_keyboard())
+
+        def finish(result: Result) -> None:
+            if keyboard is not None:
+                keyboard.release()
+            if options.json:
+                run_summary.print_json(result, stdout)
+            else:
+                run_summary.print_all(result, options)
+
+        with interruptible(stepped), speaking(stepped, finish):
+            interrupted = _interrupted(options, walk, keyboard)
+        if options.record:
+            _end_record(options.record, config, stepper)
+        walk.close()
+        result = stepped.result(interrupted)
+        finish(result)
+    return run_summary.status(result)
+
+
+def _begin_record(options: argparse.Namespace, config: RunConfig, stepper: Stepper) -> None:
+    """Try to write the recording at the start, so that errors of the file are found at once."""
+    record, replay = options.record, options.replay
+    if replay and record.exists() and record.samefile(replay):
+        raise UsageError(f"{record} cannot be read and written at the same time")
+    if record.is_file():
+        with open_for_writing(record):  # the old one stays until the new one is whole
+            return
+    save_recording(config, stepper, record)
+
+
+def _end_record(record: Path, config: RunConfig, stepper: Stepper) -> None:
+    """Write the complete recording; report an error with the results of the run."""
+    try:
+        save_recording(config, stepper, record)
+    except UsageError as error:
+        report_unrecorded(stepper.emulator, str(error))
+
+
+def _begun(options: argparse.Namespace, config: RunConfig) -> tuple[RunConfig, Stepper]:
+    """Return the configuration and the stepper of a run, at its beginning or the recorded
+    position.
+    """
+    if not options.replay:
+        run_summary.announce(config, None)
+        return in_steps(config, quiet=options.quiet)
+    config, stepper = open_recording(
+        options.replay,
+        options.exercises,
+        quiet=options.quiet,
+        checks=config.checks,
+    )
+    with contextlib.closing(Recorded(options.replay)) as recorded:
+        run_summary.announce(config, recorded)
+    return config, stepper
+
+
+def _open_replay(walk: Walk) -> None:
+    """Say where a replay stands: at its failure, if it has one."""
+    stepper = walk.stepper
+    has_failed = verdict_of(result_so_far(walk.config, stepper.emulator)).tone == BAD
+    where = (
+        "the failure, " if has_failed and walk.open_at_failure() else "the end, " * stepper.ended
+    )
+    print(f"Standing at {where}step {stepper.position}; b or back goes back")
+
+
+@contextlib.contextmanager
+def _keyboard() -> Iterator[Keys | None]:
+    """Context manager: return the keyboard of the terminal, or None if input comes from a pipe."""
+    stream = terminal_stream()
+    if stream is None:
+        yield None
+        return
+    try:
+        keys = Keys(stream)
+    except UsageError as error:
+        say(error)
+        yield None
+        return
+    with keys:
+        yield keys
+
+
+def _interrupted(options: argparse.Namespace, walk: Walk, keyboard: Keys | None) -> bool:
+    """Let the user step, then finish the run; return whether Ctrl-C interrupted it."""
+    try:
+        if options.replay:
+            _open_replay(walk)
+        if keyboard is None:
+            if options.remote:
+                say("--remote: a remote works where keys do, in a terminal or a window")
+            by_lines(walk, sys.stdin)
+        else:
+            _by_keys(options, walk, keyboard)
+        walk.finish()
+    except KeyboardInterrupt:
+        return True
+    return walk.stepper.emulator.stopped_by == "interrupted"
+
+
+def _by_keys(options: argparse.Namespace, walk: Walk, keyboard: Keys) -> None:
+    control = ByKeys(walk, keyboard, PAUSE if options.pace is None else options.pace)
+    if not options.remote:
+        control.run()
+        return
+    asked: SimpleQueue[str] = SimpleQueue()
+    remote = PresenterRemote(step=lambda: asked.put("step"), back=lambda: asked.put("back"))
+    try:
+        remote.start()
+    except UsageError as error:
+        say(error)
+    else:
+        control.remote = asked
+        say("Remote on: page down, right and space step, page up and left go back, in any window")
+    try:
+        control.run()
+    finally:
+        remote.stop()

@@ -1,0 +1,1 @@
+"""The terminal itself: signals, pipes, long output, and whether there is a display."""

@@ -1,0 +1,1 @@
+"""What programs of earlier releases import. Nothing else in the framework uses it."""

@@ -1,0 +1,1 @@
+"""Counterexamples: a schedule as text, its replay, and how it is shrunk."""

@@ -1,0 +1,290 @@
+"""Makes counterexamples shorter, and finds the message delay that would have prevented them.
+
+Steps are left out as long as the rest still violates the property: delta debugging, Zeller and
+Hildebrandt, "Simplifying and isolating failure-inducing input", IEEE TSE 28(2), 2002. Then the
+steps of one device are moved together where the order of devices does not matter, so that a run
+reads as a few paragraphs.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from itertools import islice, pairwise
+from typing import NamedTuple, Protocol, TypeVar
+
+from emulators.explore import budget
+from emulators.explore.answer import UNVIOLATED, VIOLATED, Answer, Counterexample
+from emulators.explore.counterexample.schedule_notation import Schedule
+from emulators.explore.counterexample.schedule_replay import (
+    RecordedPolicy,
+    Replayer,
+    ScheduledRun,
+    replay_schedule,
+)
+from emulators.explore.search.liveness import Judge
+from emulators.explore.search_options import CAN_FINISH, RunChecks
+from emulators.explore.transition import FAULTS, State, Step, Transition
+from emulators.runs.run import RunConfig
+from emulators.simulation.timing.untimed import EnabledAction
+from emulators.stdlib.loader import Program
+
+
+class OfDevice(Protocol):
+    """Interface of a part of a counterexample."""
+
+    @property
+    def device(self) -> int:
+        """The device that it belongs to."""
+
+
+Item = TypeVar("Item", bound=OfDevice)
+Trial = tuple[tuple[int, ...], Sequence[Item]]
+"""The size of a counterexample, and its items; the first one stands for the construction."""
+
+MOST_RUNS, _MOST_IN_ROUNDS = 600, 100
+"""Runs of the program for one minimization, without rounds and with them."""
+_MOST_FOLLOWED = 500_000
+"""Transitions that are followed in the tables for one minimization."""
+
+
+def minimize(
+    first: Trial[Item],
+    replay: Callable[[list[Item]], Trial[Item] | None],
+    changes: Iterable[Callable[[list[Item]], Iterator[list[Item]]]],
+    most: int,
+) -> list[Item]:
+    """Return the smallest counterexample that at most `most` trials find.
+
+    Each of the `changes` proposes variants of a list that always holds the best one so far.
+    `replay` returns what really happens in a variant, or None if the violation does not.
+    """
+    size, best = first[0], list(first[1])
+    for variant in islice((one for change in changes for one in change(best)), most):
+        if budget.is_grace_over():
+            break
+        found = replay(variant)
+        if found is not None and found[0] <= size:
+            size, best[:] = found
+    return best
+
+
+def with_fewer(best: list[Item]) -> Iterator[list[Item]]:
+    """Return shorter variants of a counterexample to try, each with some items left out.
+
+    First go the last items of each device, then ever smaller chunks, as long as `best` shrinks.
+    """
+    before = len(best) + 1
+    while len(best) < before:
+        before = len(best)
+        for device in sorted({one.device for one in best[1:]}):
+            size = sum(one.device == device for one in best)
+            while size:
+                own = [place for place, one in enumerate(best) if one.device == device]
+                length, dropped = len(best), {*own[-size:]}
+                if size <= len(own):
+                    yield [one for place, one in enumerate(best) if place not in dropped]
+                if len(best) == length:
+                    size //= 2
+        size = max(1, before // 4)
+        while size:
+            start = 1
+            while start < (length := len(best)):
+                yield best[:start] + best[start + size :]
+                if len(best) == length:
+                    start += size
+            size //= 2
+
+
+def _with_first_alternatives(best: list[Step]) -> Iterator[list[Step]]:
+    """Replace the results of the random draws of a step by 0."""
+    for place, step in enumerate(best):
+        if any(step.draws):
+            yield [*best[:place], step._replace(draws=()), *best[place + 1 :]]
+
+
+def grouped_by_device(best: list[Item]) -> Iterator[list[Item]]:
+    """Move an item right behind the previous one of its device."""
+    for place, one in enumerate(best):
+        last = next((at for at in range(place - 1, 0, -1) if best[at].device == one.device), place)
+        if last < place - 1:
+            yield [*best[: last + 1], one, *best[last + 1 : place], *best[place + 1 :]]
+
+
+def short_path(
+    judge: Judge, name: str, states: list[State], is_shortest: bool
+) -> tuple[list[Transition], State]:
+    """Shorten the path through `states` to a violation; return its transitions and last state."""
+    system, start, last = judge.system, Transition(-1), states[-1]
+    edges, followed = system.edges, 0
+
+    def follow(wanted: list[Transition]) -> tuple[list[Transition], State]:
+        """Take enabled transitions of `wanted` up to a violation; return path and last state."""
+        path, state = [start], states[0]
+        for transition in (*wanted[1:], start):
+            bad = [edge for edge in edges(state) if edge[1][-2] in system.monitors.violations]
+            if chosen := bad or [one for one in edges(state) if one[0].steps == transition.steps]:
+                path.append(chosen[0][0])
+                state = chosen[0][1]
+            if bad:
+                break
+        return path, state
+
+    def replay(wanted: list[Transition]) -> Trial[Transition] | None:
+        nonlocal followed
+        followed += len(wanted)
+        if followed > _MOST_FOLLOWED:
+            return None
+        path, state = follow(wanted)
+        return ((len(path),), path) if judge(state, system.expand(state)[1]) == name else None
+
+    path = [start]
+    path += [next(one for one, to in edges(old) if to == new) for old, new in pairwise(states)]
+    if name != CAN_FINISH:
+        changes = [grouped_by_device] if is_shortest else [with_fewer, grouped_by_device]
+        shorter = minimize(((len(path),), path), replay, changes, 10 * MOST_RUNS)
+        if shorter != path:
+            path, last = follow(shorter)
+    return system.constructions[states[0]] + path[1:], last
+
+
+def short_run(run: ScheduledRun) -> ScheduledRun:
+    """Return a short recorded run that violates the same property as a random one."""
+    config, checks, name, program = run.config, run.checks, run.violations[0].property, Program()
+
+    def trial(one: ScheduledRun) -> Trial[Step]:
+        return (one.events, one.schedule.length), one.schedule.steps
+
+    def replay(steps: list[Step]) -> Trial[Step] | None:
+        one = ScheduledRun(config, checks, Replayer(config, steps), program=program)
+        return trial(one) if one.violation(name) else None
+
+    steps = run.schedule.steps
+    with suppress(KeyboardInterrupt):  # a longer run shows it as well
+        if run.schedule.rounds:  # no device can miss its turn
+            steps = minimize(trial(run), replay, [_with_first_alternatives], _MOST_IN_ROUNDS)
+        else:
+            changes = (with_fewer, _with_first_alternatives, grouped_by_device)
+            steps = minimize(trial(run), replay, changes, MOST_RUNS)
+    length = None if run.schedule.rounds else len(steps) - 1
+    return ScheduledRun(config, checks, Replayer(config, steps), length, record=True)
+
+
+def shortest(name: str, *examples: Counterexample | None) -> Counterexample:
+    """Return the first counterexample for a property that has the fewest messages."""
+    found = [one for one in examples if one is not None and one.violation.property == name]
+    return min(found, key=lambda one: one.events)
+
+
+# -- one schedule, and the delay that would have prevented its violation
+
+AFTERWARDS = 700
+"""Moves after the end of a schedule: at least 50 rounds, for which some properties wait."""
+_MOST_TRIES = 40
+_MOST_DELAYED = 12
+_LONGEST_DELAY = 100
+"""Moves for which a message is held back, at most."""
+
+
+class _FairReplayer(Replayer):
+    """Replays a schedule, then lets the devices take turns and delivers the oldest messages first.
+
+    The message of the step `held` is delivered only after another one to its device, or late.
+    """
+
+    def __init__(self, config: RunConfig, steps: Sequence[Step], held: Step | None = None) -> None:
+        super().__init__(config, steps)
+        self._last = -1
+        self._held = held
+        self._delay_left = _LONGEST_DELAY
+
+    def at_end(self, menu: Sequence[EnabledAction]) -> int:
+        """Choose the action of the next device in turn, and return its index in `menu`."""
+        possible = [one for one in menu if one.kind not in FAULTS]
+        held = self.action_of(self._held) if self._held is not None else None
+        possible = [one for one in possible if one != held] or possible
+        self._delay_left -= 1
+        if not possible:
+            return len(menu)
+        devices = sorted({one.device for one in possible})
+        self._last = next((one for one in devices if one > self._last), devices[0])
+        own = [one for one in possible if one.device == self._last]
+        messages = [one for one in own if one.kind == "message"]
+        chosen = min(messages, key=lambda one: int(one.subject)) if messages else own[0]
+        overtaken = self._held is not None and chosen[:2] == ("message", self._held.device)
+        if overtaken or not self._delay_left:
+            self._held = None
+        return menu.index(chosen)
+
+
+def answer_for_schedule(config: RunConfig, checks: RunChecks, schedule: Schedule) -> Answer:
+    """Run one schedule, and a fair continuation of it; return whether a property is violated."""
+    run = replay_schedule(config, checks, schedule)
+    if run.mismatch:
+        reason = f"this schedule does not fit the program any more: {run.mismatch}"
+        return Answer(UNVIOLATED, [reason])
+    if not schedule.rounds:
+        replayer, moves = _FairReplayer(config, schedule.steps), schedule.length + AFTERWARDS
+        longer = ScheduledRun(config, checks, replayer, moves, record=True)
+        if not (run.violations and longer.violations):  # the end of a schedule is no end of a run
+            run = longer
+    if not run.violations:
+        return Answer(UNVIOLATED, ["this one schedule violates nothing"])
+    example = replace(run.counterexample(run.violations[0]), followed=schedule)
+    return Answer(VIOLATED, counterexample=example)
+
+
+class Prevention(NamedTuple):
+    """A run without a violation, and in words how it differs from the counterexample."""
+
+    change: str
+    config: RunConfig
+
+
+def prevention_of_saved(config: RunConfig, checks: tuple[str, ...]) -> Prevention | None:
+    """Return `preventing_delay` for a counterexample that was read from its recording."""
+    assert config.plan is not None
+    policy, judged = RecordedPolicy(config), RunChecks(checks)
+    run = ScheduledRun(replace(config, decisions=()), judged, policy, config.plan.moves)
+    example = answer_for_schedule(run.config, judged, run.schedule).counterexample
+    return None if example is None else preventing_delay(example, judged)
+
+
+def preventing_delay(example: Counterexample, checks: RunChecks) -> Prevention | None:
+    """Find a message whose later arrival prevents the violation.
+
+    The program is run with one message delayed: each of the last messages is delivered behind each
+    later message to the same device, and behind all of them.
+    """
+    program = Program()
+    config = replace(example.config, decisions=())
+    original = example.followed.steps
+    received = (one.text.partition(" receives ")[2] for one in example.lines)
+    places = (place for place, step in enumerate(original) if step.kind == "message")
+    messages = dict(zip(places, filter(None, received), strict=False))
+    for place, behind, steps in islice(_with_a_delay(original), _MOST_TRIES):
+        if budget.is_grace_over():
+            break
+        held = original[place] if behind < 0 else None
+        replayer, moves = _FairReplayer(config, steps, held), len(steps) + AFTERWARDS
+        run = ScheduledRun(config, checks, replayer, moves, record=True, program=program)
+        if not run.violations and place in messages:
+            how = f"{messages[behind]} first" if behind in messages else f"{messages[place]} later"
+            change = f"if device {original[place].device} receives {how}"
+            return Prevention(change, run.repetition())
+    return None
+
+
+def _with_a_delay(steps: Sequence[Step]) -> Iterator[tuple[int, int, Sequence[Step]]]:
+    """Return schedules with one message delayed: its index, the index it moves behind, the
+    steps.
+    """
+    places = [place for place, step in enumerate(steps) if step.kind == "message"]
+    for place in places[::-1][:_MOST_DELAYED]:
+        device = steps[place].device
+        for behind in places:
+            if behind > place and steps[behind].device == device:
+                moved = (*steps[place + 1 : behind + 1], steps[place])
+                yield place, behind, (*steps[:place], *moved, *steps[behind + 1 :])
+        yield place, -1, (*steps[:place], *steps[place + 1 :])

@@ -1,0 +1,687 @@
+"""A device that runs alone, suspended at each request, with the search in the place of the network.
+
+Each look for a message, wait or random draw is a request; what the device does between two of them
+are its outputs.
+
+The same responses in the same order always lead to the same state. So a device that is gone can be
+had again: a new one gets the responses of the past.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from copy import deepcopy
+from functools import cached_property
+from math import ceil
+from types import CodeType, FrameType
+from typing import Any, NamedTuple
+
+from emulators.base import errors
+from emulators.base.blame import FrameworkFault, calls_program, fault, is_ours
+from emulators.base.errors import SourceLocation, StudentError, describe
+from emulators.Device import Device, explain_missing_init
+from emulators.EmulatorStub import EmulatorStub, set_active_emulator
+from emulators.explore.device.fingerprint import Fingerprint, chain, fingerprint, ignore_content_of
+from emulators.explore.device.next_life import STORED, Life
+from emulators.explore.device.suspended_frame import NotComparable, analysis_of, is_stack_readable
+from emulators.explore.fault_model import Faults
+from emulators.explore.monitors.scene import Reporter, Snapshots
+from emulators.explore.transition import Abstraction, BoundedDecisions, Output, Step
+from emulators.kernel.coroutines import Killed
+from emulators.kernel.scheduler import Scheduler, Task, Timer, active, set_active_scheduler
+from emulators.kernel.time_units import ROUND, seconds, ticks
+from emulators.Medium import CallMedium, Medium
+from emulators.MessageStub import MessageStub
+from emulators.network.byzantine import Byzantine
+from emulators.network.topology import Graph
+from emulators.simulation.device_lifecycle import stable_attributes
+from emulators.simulation.port import check_message, run_device
+from emulators.simulation.timing.untimed import (
+    OF_LENGTH,
+    OF_WORK,
+    Bounds,
+    FaultScope,
+    representative,
+)
+from emulators.trace.copies import all_immutable, copy_message_fields, has_slots
+from emulators.trace.events import CALL, RawEnvelope, open_envelope
+
+_MOST_CALLS_OF_DEAD = 10
+_BODY = Scheduler._body.__code__
+"""Code at the bottom of each task, below that of a thread."""
+
+
+Request = tuple[Any, ...]
+"""What a task of a device waits for: a word, and for random draws the numbers of alternatives."""
+BEGIN: Request = ("begin",)
+RECEIVE: Request = ("receive",)
+RECEIVE_ALL: Request = ("receive all",)
+FIRST: Request = ("first",)
+NEXT: Request = ("next",)
+LISTEN: Request = ("listen",)
+LISTEN_FOR_A_TIME: Request = ("listen", "for a time")
+RECEIVE_FROM, LISTEN_FROM = "receive from", "listen from"
+"""Words of requests for a message of certain senders, whose indices follow."""
+WAIT: Request = ("wait",)
+PARKED: Request = ("parked",)
+OVER: Request = ("over",)
+
+
+def is_blocking(request: Request) -> bool:
+    """Return whether only a message, another task or a timeout ends a request."""
+    return request[0] in (LISTEN[0], LISTEN_FROM, PARKED[0])
+
+
+class Sent(NamedTuple):
+    """Subject of a ``send`` event: the content of a message at the moment of sending."""
+
+    destination: Any
+    cls: type[MessageStub]
+    fields: dict[str, Any]
+
+
+class Failed(NamedTuple):
+    """Subject of a ``fail`` event: the problem and where it happened."""
+
+    problem: str
+    place: SourceLocation | None
+    hint: str
+
+
+class MessageTable:
+    """Table of all different messages that were sent in a search; each has a number."""
+
+    def __init__(self) -> None:
+        self._numbers: dict[Any, int] = {}
+        self.envelopes: list[RawEnvelope] = []
+        self.senders: list[int] = []
+        self.destinations: list[int] = []
+        self.origins: list[tuple[Any, ...]] = []
+
+    def number(self, sender: int, sent: Sent, origin: tuple[Any, ...], serial: int = 0) -> int:
+        """Return the number of a message; messages with equal contents have the same number.
+
+        `origin` is the step that sent the message: the device, its stimulus, the place among the
+        outputs. It identifies a message that cannot be compared. A `serial` number makes each
+        message different.
+        """
+        try:
+            content: tuple[Any, ...] = (sent.destination, sent.cls, *fingerprint(sent.fields, ()))
+        except NotComparable:
+            content = ("opaque", *origin)
+        key = (sender, serial, *content)
+        number = self._numbers.get(key)
+        if number is None:
+            number = self._numbers[key] = len(self.envelopes)
+            self.origins.append(origin)
+            self.senders.append(sender)
+            self.destinations.append(sent.destination)
+            fields, serial = sent.fields, serial or number + 1
+            plain = all_immutable(map(type, fields.values())) and not has_slots(sent.cls)
+            self.envelopes.append((0, serial, sender, sent.destination, sent.cls, fields, plain, 0))
+        return number
+
+
+class ProgramModel(NamedTuple):
+    """The program and the network of a search.
+
+    Equal messages are different where they are `numbered`. A device that is `watched` keeps its
+    attributes at its end. `graph` is the topology, None a complete one; `ordered` has for each
+    device the senders of its FIFO channels; `liars` are the byzantine devices. With `timeouts`,
+    timers may end at any moment. Internal steps are joined where the search is `reduced`; with
+    `keep_all` no other state is left out. `open_parts` gets what is not implemented yet.
+    There are `snapshots` where a property looks at the devices.
+    """
+
+    kind: Callable[[int, int, Medium], Any]
+    devices: int
+    abstraction: Abstraction
+    medium: type[Medium]
+    bounds: Bounds
+    synchronous: bool
+    numbered: bool
+    watched: bool
+    snapshots: Snapshots | None
+    graph: Graph | None
+    ordered: tuple[frozenset[int], ...]
+    liars: Mapping[int, Byzantine]
+    faults: Faults
+    where: FaultScope
+    timeouts: bool
+    reduced: bool
+    keep_all: bool
+    open_parts: dict[str, None]
+
+    def may_restart(self, index: int) -> bool:
+        """Return whether a device may restart in this search."""
+        is_victim = self.where.may_crash(index) and index not in self.liars
+        return bool(self.faults.restarts) and is_victim
+
+
+class IsolatedDevice(EmulatorStub):
+    """Emulator of a single device, which is suspended at each request until the search responds.
+
+    With `responses` from the past it runs at once to the state that they lead to. With a
+    `life` it is a device that restarts.
+    """
+
+    scheduler: IsolatedScheduler
+
+    def __init__(
+        self,
+        program: ProgramModel,
+        index: int,
+        responses: Sequence[Any] = (),
+        life: Life | None = None,
+    ) -> None:
+        self.done_work = 0
+        self.sent = 0
+        self.in_critical_section = False
+        self.rounds_left = 0
+        self.unsupported = ""
+        self.has_read_clock = False
+        self.in_lazy_loop = False
+        self.program = program
+        self.past_responses = list(responses)[::-1]
+        self.index = index
+        self.device: Any = None
+        self.outputs: list[Output] = []
+        self.before_receive: list[Output] = []
+        self.reporter = None if program.snapshots is None else Reporter(program.snapshots)
+        self.left_lazy_loop = False
+        self.dead = 0
+        self.scheduler = IsolatedScheduler(self)
+        self.scheduler.attach()
+        self._may_restart, self._beginning = program.may_restart(index), life
+        if life is not None:
+            _, self.done_work, self.sent, self.scheduler.time = life
+        self.scheduler.on_task_end, self.scheduler.on_refusal = self._task_ended, self._fail
+        self.medium = program.medium(index, self)
+        lies, choices = program.liars.get(index), self.scheduler.choices
+        self.liar = None if lies is None else lies.liar(index, program.devices, choices)
+        self._response: Any = None
+        self._timers: dict[Callable[[], Any], Timer] = {}
+        self.requests: dict[Task, Request] = {}
+        self._durations: dict[object, int] = {}
+        self.scheduler.callback_owner = self
+        self.main = self.scheduler.spawn(self._run_device, f"device {index}", self)
+        self.scheduler.ready.clear()
+        self.advance(Step("go"), None)
+
+    # -- calls of the search
+
+    @property
+    def all_requests(self) -> tuple[Request, ...]:
+        """The request of each task."""
+        return tuple(self.requests.values()) or (OVER,)
+
+    @property
+    def request(self) -> Request:
+        """The request at which the main task of the device is suspended."""
+        return self.requests.get(self.main, OVER)
+
+    def advance(self, step: Step, response: Any) -> None:
+        """Answer the request of a suspended task, and run the device until its next request.
+
+        Afterwards `outputs` are those of this step, and `before_receive` precede its message.
+        """
+        self.outputs, self.before_receive = [], []
+        scheduler = self.scheduler
+        set_active_emulator(self)
+        before = set_active_scheduler(scheduler)
+        try:
+            if step.kind == "alarm":
+                scheduler.ring()
+                self._start_ready_tasks()
+            else:
+                chosen = list(self.requests)[step.task] if self.requests else self.main
+                self._response = response
+                if step.kind == "message" and self.reporter is not None:
+                    self.before_receive = self.reporter.at_event(self.device)
+                self._resume(chosen)
+        finally:
+            set_active_scheduler(before)
+        if scheduler.ready:
+            self._request_turns()
+        if self.reporter is not None and self._is_between_steps():
+            unblocked = [task for task, asked in self.requests.items() if not is_blocking(asked)]
+            self.outputs += self.reporter.after_step(unblocked)
+
+    def _is_between_steps(self) -> bool:
+        """Return whether the device is constructed, and a run would let others go on now."""
+        within = ("draw", "receive") if self.program.synchronous else ("draw",)
+        requests = self.requests.values()
+        return self.device is not None and not any(request[0] in within for request in requests)
+
+    def _start_ready_tasks(self) -> None:
+        """Run the new tasks that a timer has started; other ready tasks wait for their turn."""
+        ready = self.scheduler.ready
+        for task in [task for task in ready if task not in self.requests]:
+            ready.remove(task)
+            assert isinstance(task, Task)
+            self._resume(task)
+
+    def _resume(self, task: Task) -> None:
+        self.scheduler.current = task
+        self.requests[task] = PARKED
+        task.resume()
+        self.scheduler.current = None
+        if self.reporter is not None and self._is_between_steps():
+            is_blocked = is_blocking(self.requests.get(task, PARKED))
+            self.outputs += self.reporter.at_wait(self.device, task, is_blocked)
+
+    def _request_turns(self) -> None:
+        """Suspend all ready tasks until the search lets each of them continue."""
+        ready = self.scheduler.ready
+        while ready:
+            task = ready.popleft()
+            if isinstance(task, Task) and task.alive and self.main.alive:
+                self.requests[task] = BEGIN
+
+    @calls_program
+    def _run_device(self) -> None:
+        """Construct the device and call its `run`: the function of its main task."""
+        program = self.program
+        self.device = program.kind(self.index, program.devices, self.medium)
+        if not isinstance(self.device, Device):
+            name = getattr(program.kind, "__name__", "it")
+            raise StudentError(
+                f"{name} made {self.device!r}, which is no Device",
+                "let the class extend Device, or its __new__ return one",
+            )
+        self.device.index  # raises where __init__ of Device was not called  # noqa: B018
+        self.scheduler.callback_owner = None
+        if self._beginning is not None:
+            for name, value in self._beginning.stable.items():
+                setattr(self.device, name, deepcopy(value))
+            self._beginning = None
+            self.tell("restart")
+        self.query(BEGIN)
+        run_device(self.device)
+
+    def query(self, request: Request) -> Any:
+        """Suspend the running task until the search responds; return the response."""
+        if self.dead:
+            self.dead += 1
+            if self.dead <= _MOST_CALLS_OF_DEAD:
+                raise Killed
+            return self.scheduler.suspend()
+        current = self.scheduler.current
+        assert isinstance(current, Task)
+        if self.in_lazy_loop and (request[0] not in ("next", "draw") or len(self.requests) > 1):
+            self.left_lazy_loop = True
+        if self.past_responses:
+            response = self.past_responses.pop()
+            if not self.past_responses:
+                self.outputs.clear()
+            return response
+        self.requests[current] = request
+        self.scheduler.suspend()
+        return self._response
+
+    def query_for(self, duration: int, request: Request) -> Any:
+        """Return the response to a request that lasts `duration` ticks, unless a message comes."""
+        task = self.scheduler.current
+        self._durations[task] = duration
+        response = self.query(request)
+        del self._durations[task]
+        if not isinstance(response, tuple):
+            self.scheduler.time += duration
+        return response
+
+    def _task_ended(self, task: Task, error: BaseException | None) -> None:
+        self.requests.pop(task, None)
+        if self.dead:
+            return
+        if error is not None and is_ours(error):
+            raise FrameworkFault(fault(error))
+        if error is not None and not isinstance(error, errors.Refusal):  # told when it was raised
+            self._fail(explain_missing_init(error))
+        if task is self.main:
+            self.requests.clear()  # nobody asks its threads and timers any more
+            self.scheduler.alarms.clear()
+            if error is None:
+                self.device._finished = True
+                self.tell("end")
+
+    def _fail(self, error: BaseException) -> None:
+        hint = getattr(error, "hint", "")
+        self.tell("fail", Failed(describe(error), errors.location_of_error(error), hint))
+
+    def tell(self, kind: str, subject: Any = None) -> None:
+        """Record an event of the device, such as a send, for the search."""
+        if not self.dead and not self.past_responses:
+            if self.reporter is not None and self.device is not None and kind != "todo":
+                self.outputs += self.reporter.at_event(self.device)
+            self.outputs.append(Output(kind, subject))
+
+    def stop(self) -> None:
+        """Stop the device; its ``finally`` blocks run, but their outputs are lost."""
+        self.dead = 1
+        with active(self.scheduler):
+            self.scheduler.kill_all()
+
+    # -- calls of the device
+
+    def queue(self, index: int, message: MessageStub) -> None:
+        """Send a message of the device; a byzantine device may change it."""
+        if self.dead:
+            self.query(WAIT)
+        if self.liar is None:
+            self._send(message)
+            return
+        check_message(message)
+        private = (0, 0, 0, None, type(message), copy_message_fields(message), False, 0)
+        for said in self.liar.sends(open_envelope(private)):
+            self._send(said)
+
+    def _send(self, message: MessageStub) -> None:
+        self.sent += 1
+        if self.past_responses:
+            return
+        check_message(message)
+        fields = copy_message_fields(message)
+        destination = fields.get("_destination")
+        known = isinstance(destination, int) and self._reaches(destination)
+        subject = Sent(destination, type(message), fields)
+        if known and (life := self.next_life()):
+            self.outputs.append(Output(STORED, life))
+        self.tell("send" if known else "undeliverable", subject)
+
+    def _reaches(self, destination: int) -> bool:
+        graph = self.program.graph
+        if graph is None or destination == self.index:
+            return 0 <= destination < self.program.devices
+        return destination in graph.neighbors[self.index]
+
+    def dequeue(self, index: int) -> MessageStub | None:
+        """Receive a message, or None; the search decides which of them."""
+        return self._opened(self.query(RECEIVE))
+
+    def receive_all(self) -> Iterable[MessageStub]:
+        """Return all messages that have arrived, in the order that the search decides.
+
+        Where a `for` loop goes over them, each one is a request of its own, made when the loop gets
+        there.
+        """
+        caller = sys._getframe(2)
+        lazy = self.program.abstraction.lazy_loops
+        lazy = lazy and analysis_of(caller.f_code).is_iterated(caller.f_lasti)
+        if lazy and is_stack_readable() and len(self.requests) == 1:
+            return LazyInbox(self)
+        return [open_envelope(envelope) for envelope in self.query(RECEIVE_ALL)]
+
+    def dequeue_from(self, index: int, sources: Collection[int]) -> MessageStub | None:
+        """Receive a message of one of these devices, or None."""
+        return self._query_from(RECEIVE_FROM, sources)
+
+    def await_from(self, index: int, sources: Collection[int]) -> MessageStub | None:
+        """Wait for a message of one of these devices."""
+        return self._query_from(LISTEN_FROM, sources)
+
+    def _query_from(self, word: str, sources: Collection[int]) -> MessageStub | None:
+        if self.program.synchronous:
+            self.unsupported = "chooses whose messages it takes, in rounds"
+            self.query(PARKED)
+        return self._opened(self.query((word, *sources)))
+
+    def await_message(self, index: int, timeout: float | None) -> MessageStub | None:
+        """Wait for a message and return it; return None only after a timeout."""
+        if self.program.synchronous and timeout is not None:
+            return self._await_rounds(ceil(timeout))
+        if timeout is None:
+            return self._opened(self.query(LISTEN))
+        return self._opened(self.query_for(ticks(timeout), LISTEN_FOR_A_TIME))
+
+    def _await_rounds(self, rounds: int) -> MessageStub | None:
+        """Wait up to a number of rounds for a message; return it, or None."""
+        self.rounds_left = rounds
+        message = self._opened(self.query(RECEIVE))
+        while message is None and self.rounds_left:
+            self.rounds_left -= 1
+            self.done(self.index)
+            message = self._opened(self.query(RECEIVE))
+        self.rounds_left = 0
+        return message
+
+    def _opened(self, response: Any) -> MessageStub | None:
+        return open_envelope(response) if isinstance(response, tuple) else None
+
+    def done(self, index: int) -> None:
+        """End the turn of the device, and wait for the next round."""
+        self.query(WAIT)
+        self.scheduler.time += ROUND
+
+    def now(self) -> float:
+        """Return the local time of the device: the sum of its own waits."""
+        now = self.scheduler.now
+        return now // ROUND + 1 if self.program.synchronous else seconds(now)
+
+    @property
+    def ids(self) -> list[int]:
+        """The indices of all devices."""
+        return list(range(self.program.devices))
+
+    def neighbors(self, index: int) -> list[int]:
+        """Return the devices to which there is a channel."""
+        if self.program.graph is not None:
+            return list(self.program.graph.neighbors[index])
+        return [other for other in range(self.program.devices) if other != index]
+
+    def set_timer(self, index: int, delay: float, callback: Callable[[], Any]) -> None:
+        """Call `callback` as a task of the device when the timer ends."""
+        scheduler = self.scheduler
+        duration = round(delay * ROUND) if self.program.synchronous else ticks(delay)
+        self._timers[callback] = scheduler.call_at(
+            scheduler.time + duration, lambda: scheduler.spawn(callback, "timer", self)
+        )
+
+    def cancel_timer(self, callback: Callable[[], Any]) -> None:
+        """Cancel the timer that was last set for `callback`."""
+        timer, alarms = self._timers.pop(callback, None), self.scheduler.alarms
+        alarms[:] = [alarm for alarm in alarms if alarm[2] is not timer]
+
+    @property
+    def in_rounds(self) -> bool:
+        """Whether the search is through synchronous runs."""
+        return self.program.synchronous
+
+    def log(self, index: int, text: str, name: str = "") -> None:
+        """Record a line that the device prints."""
+        self.tell("log", text)
+
+    def ask(self, index: int) -> None:
+        """Record that the device has work to do."""
+        self.tell("ask")
+
+    def note(self, index: int, kind: str, subject: Any) -> None:
+        """Record that an operation of the device, such as a read, begins or ends."""
+        self.tell(kind, subject)
+
+    def report_call(self, name: str, value: Any) -> None:
+        """Record a call between the device and its application."""
+        self.tell(CALL, (name, value))
+
+    def device_at(self, index: int) -> Device | None:
+        """Return the device, if it has this index: no other one runs here."""
+        return self.device if index == self.index else None
+
+    def todo(self, text: str, file: str, line: int) -> None:
+        """Record that the device reached a part of the exercise that is not implemented yet."""
+        self.program.open_parts[text] = None
+        self.tell("todo", (text, file, line))
+
+    def is_byzantine(self) -> bool:
+        """Return whether the device is byzantine."""
+        return self.liar is not None
+
+    def draw(self, count: int) -> int:
+        """Draw for a worker whether it has work (`count` 2), or how long the work takes (4)."""
+        if count == OF_LENGTH and not self.program.synchronous:
+            return 0  # as long as the schedule makes it
+        if count != OF_WORK:
+            return self.decide(count)
+        drawn = self.program.bounds.work_drawn(self.done_work, self.decide)
+        self.done_work += drawn if self.program.bounds.work is not None else 0
+        return drawn
+
+    def decide(self, count: int) -> int:
+        """Return an integer from 0 to `count` - 1; the search tries all of them."""
+        most = self.program.bounds.most
+        response: int = self.query(("draw", min(count, most), count))
+        return representative(response, count, most)
+
+    def enter(self, index: int) -> None:
+        """Record that the device enters the critical section."""
+        self.tell("enter")
+        self.in_critical_section = True
+
+    def leave(self, index: int) -> None:
+        """Record that the device leaves the critical section."""
+        if self.in_critical_section and not self.dead:
+            self.in_critical_section = False
+            self.tell("leave")
+
+    # -- its state
+
+    def next_life(self) -> Life | None:
+        """Return how the device would begin if it restarted now; None if it cannot restart."""
+        device, program = self.device, self.program
+        if not self._may_restart or device is None or self.request is OVER:
+            return None
+        try:
+            stable = {name: deepcopy(getattr(device, name)) for name in stable_attributes(device)}
+        except Exception:
+            self.unsupported = "has a stable attribute that cannot be kept over a crash"
+            return None
+        sent = self.sent if program.numbered else 0
+        is_timed = program.abstraction.reads_clock
+        return Life(stable, self.done_work, sent, self.scheduler.time if is_timed else 0)
+
+    def fingerprint(self) -> Fingerprint:
+        """Return a value that is equal for equal states of the device. Raises `NotComparable`."""
+        if self.request is OVER:
+            return (*OVER, *(fingerprint(self.device, ()) if self.program.watched else ()))
+        is_timed = self.program.abstraction.reads_clock or self.scheduler.alarms
+        extras = (
+            *self.request,
+            self.done_work,
+            self.sent if self.program.numbered else 0,
+            self.scheduler.time if self.program.abstraction.reads_clock else 0,
+            tuple(map(self._durations.get, self.requests)) if is_timed else None,
+            self.in_critical_section,
+            self.rounds_left,
+            self.liar,
+            self._beginning,
+        )
+        frames = self._frames(self.main, IsolatedDevice._run_device.__code__)
+        if not self.several:
+            return fingerprint(self.device, frames, *extras)
+        threads = [task for task in self.requests if task is not self.main]
+        for task in threads:
+            frames += self._frames(task, _BODY)
+        requests = [list(request) for request in self.requests.values()]
+        return fingerprint(self.device, frames, *extras, threads, requests, self._alarms())
+
+    def _frames(self, task: Task, base: CodeType) -> list[FrameType]:
+        """Return the stack frames of a suspended task."""
+        coroutine = task.coroutine
+        if self.requests.get(task) is BEGIN or coroutine is None:
+            return []
+        return chain(coroutine.frames(), base)
+
+    def _alarms(self) -> list[Any]:
+        """Return the timers of the device, with the time from now until each ends."""
+        scheduler = self.scheduler
+        return [
+            (max(0, time - scheduler.time), timer.resume) for time, _, timer in scheduler.alarms
+        ]
+
+    @property
+    def several(self) -> bool:
+        """Whether the device has several tasks, or may get more by a timer."""
+        return len(self.requests) > 1 or bool(self.scheduler.alarms)
+
+    @cached_property
+    def source_line(self) -> SourceLocation | None:
+        """The line of the student's code at which a device stands that will not be continued."""
+        coroutine = self.main.coroutine
+        return errors.location_of_frames(coroutine.frames()) if coroutine else None
+
+
+class LazyInbox:
+    """Iterator over the arrived messages; the search chooses each one when the loop asks for it."""
+
+    def __init__(self, isolated: IsolatedDevice) -> None:
+        self._isolated = isolated
+        self._request = FIRST
+
+    def __iter__(self) -> LazyInbox:
+        return self
+
+    def __next__(self) -> MessageStub:
+        response = self._isolated.query(self._request)
+        self._request = NEXT
+        self._isolated.in_lazy_loop = isinstance(response, tuple)
+        if not self._isolated.in_lazy_loop:
+            raise StopIteration
+        return open_envelope(response)
+
+
+class BatchMedium(Medium):
+    """Medium that receives all messages in one step, for programs without receive events."""
+
+    _emulator: IsolatedDevice
+
+    def receive_all(self) -> Any:
+        """Return all messages that have arrived, perhaps none."""
+        return self._emulator.receive_all()
+
+
+class BatchCallMedium(CallMedium, BatchMedium):
+    """The same as `BatchMedium`, for exercise files that call `id()` as a method."""
+
+
+class IsolatedScheduler(Scheduler):
+    """Scheduler of a single device, in which waits and random draws are requests to the search."""
+
+    def __init__(self, isolated: IsolatedDevice) -> None:
+        self._isolated = isolated
+        self.time = 0
+        self.alarms: list[tuple[int, int, Timer]] = []
+        super().__init__(BoundedDecisions(isolated.decide, isolated.program.bounds.most))
+
+    @property
+    def now(self) -> int:
+        """The local time of the device in ticks. Reading it makes the clock a part of the state."""
+        self._isolated.has_read_clock = True
+        return self.time
+
+    @now.setter
+    def now(self, time: int) -> None:
+        self.time = time
+
+    def time_stamp(self) -> int:
+        """Return the local time, without making it a part of the state."""
+        return self.time
+
+    def pause(self, duration: int) -> None:
+        """Suspend the task for some time; the search decides when it continues."""
+        self._isolated.query_for(duration, WAIT)
+
+    def call_at(self, time: int, function: Callable[[], Any]) -> Timer:
+        """Set a timer that calls a function at a time."""
+        timer = Timer(function)
+        self.alarms.append((time, self.next_serial(), timer))
+        self.alarms.sort(key=lambda alarm: alarm[:2])
+        return timer
+
+    def ring(self) -> None:
+        """Let the first timer end, which starts its task."""
+        time, _, timer = self.alarms.pop(0)
+        self.time = max(self.time, time)
+        timer.resume()
+
+
+ignore_content_of(IsolatedDevice, IsolatedScheduler, BoundedDecisions, LazyInbox)

@@ -1,0 +1,417 @@
+"""A single device as an automaton, whose transitions are each computed once, by running it.
+
+When a suspended device is needed a second time, a new one repeats its history. It must then be in
+the same state; if not, the program depends on something that is no decision of the schedule.
+"""
+
+from __future__ import annotations
+
+import time
+from collections import OrderedDict
+from collections.abc import Iterable, Sequence
+from typing import Any, NamedTuple
+
+from emulators.Device import serves
+from emulators.explore.device.fingerprint import Fingerprint
+from emulators.explore.device.global_variables import SharedVariables
+from emulators.explore.device.isolated_device import (
+    BEGIN,
+    LISTEN,
+    LISTEN_FOR_A_TIME,
+    LISTEN_FROM,
+    OVER,
+    PARKED,
+    WAIT,
+    IsolatedDevice,
+    ProgramModel,
+    Request,
+)
+from emulators.explore.device.next_life import STORED, Lives
+from emulators.explore.device.suspended_frame import NotComparable
+from emulators.explore.monitors.property_monitors import OBSERVE, UNOBSERVED, PropertyMonitors
+from emulators.explore.monitors.scene import LOOK, REST
+from emulators.explore.transition import (
+    SENDS,
+    Nondeterministic,
+    Numbering,
+    Output,
+    SearchStopped,
+    Step,
+    Transition,
+    Unsupported,
+)
+
+_MOST_SUSPENDED = 3000
+"""Suspended devices that are kept for the next step from their state."""
+_SEVERAL_ALIKE_FROM = 100
+"""Repeated histories from which on several devices are kept in one state, to repeat fewer."""
+_MOST_STEPS = 2000
+"""Steps of a transition; with more, the device is taken not to stop by itself."""
+_ALWAYS_CHECKED, _CHECKED_EACH = 300, 16
+"""The first repeated histories are compared step by step with the past, then one out of a few."""
+_MOST_OUTPUTS = 64
+"""Outputs after which a transition may be interrupted by other devices."""
+
+
+ABSENT = -1
+"""State of a device that is not constructed yet, or has crashed."""
+
+Stimulus = tuple[int, Step, int]
+"""Cause of a transition: a state, a step, and the number for the values of shared variables."""
+_CONSTRUCT = Step("construct")
+
+
+class DeviceState(NamedTuple):
+    """State of an automaton: the request of each task, and the stimulus that first led there.
+
+    A `busy` worker has work that is not done; `observed` stands for what conditions read. `life`
+    is the number of that which a restart would begin, 0 if there can be none.
+    """
+
+    requests: tuple[Request, ...]
+    origin: Stimulus
+    fingerprint: Fingerprint | None = None
+    observed: int = UNOBSERVED
+    busy: bool = False
+    worked: int = 0
+    alarm: bool = False
+    life: int = 0
+
+    @property
+    def is_over(self) -> bool:
+        """Whether the device has ended or crashed."""
+        return self.requests == (OVER,)
+
+    @property
+    def is_waiting(self) -> bool:
+        """Whether the device waits for a message, a lock or the critical section."""
+        return self.busy or all(
+            one in (LISTEN, PARKED) or one[0] == LISTEN_FROM for one in self.requests
+        )
+
+
+class ProcessAutomaton:
+    """All states of one device, as numbers, and the transitions between them."""
+
+    def __init__(
+        self, program: ProgramModel, index: int, shared: SharedVariables, monitors: PropertyMonitors
+    ) -> None:
+        self.program, self.index, self.shared, self.monitors = program, index, shared, monitors
+        self.message_table = monitors.message_table
+        self.states = {ABSENT: DeviceState((OVER,), (ABSENT, _CONSTRUCT, 0))}
+        self.numbers: Numbering[Any] = Numbering()
+        self.known: dict[Stimulus, Transition] = {}
+        """The transitions of single steps."""
+        self.lives = Lives()
+        self.is_worker = self.serves = False
+        self.most_worked = 0
+        self.executed = 0
+        self.not_comparable = ""
+        self.history_dependent = 0
+        self.deadline = float("inf")
+        self._replayed = 0
+        self._joined: dict[Stimulus, list[Transition]] = {}
+        self._suspended: OrderedDict[int, list[IsolatedDevice]] = OrderedDict()
+        self._count_suspended = 0
+        self._shown: OrderedDict[int, IsolatedDevice] = OrderedDict()
+
+    def check_time(self) -> None:
+        """Raise `SearchStopped` if the time budget of the search is used up."""
+        if time.monotonic() > self.deadline:
+            raise SearchStopped("time")
+
+    # -- single steps
+
+    def responses(self, state: int) -> list[Step]:
+        """Return the possible steps that are no message or timeout: to continue, and draws."""
+        found = []
+        for task, request in enumerate(self.states[state].requests):
+            if request in (WAIT, BEGIN):
+                found.append(Step("go", self.index, task))
+            elif request[0] == "draw":
+                found += [Step("draw", self.index, task, None, (one,)) for one in range(request[1])]
+        return found
+
+    def timeouts(self, state: int) -> list[Step]:
+        """Return the possible steps in which a timer or a timeout ends."""
+        found = [
+            Step("nothing", self.index, task)
+            for task, request in enumerate(self.states[state].requests)
+            if request == LISTEN_FOR_A_TIME
+        ]
+        return [*found, Step("alarm", self.index)] if self.states[state].alarm else found
+
+    def after(self, state: int, step: Step, shared: int = 0) -> Transition:
+        """Return the transition of a single step; run the device if it is new."""
+        stimulus = (state, step, shared)
+        known = self.known.get(stimulus)
+        if known is None:
+            self.check_time()
+            isolated = self._run(None if state == ABSENT else self._device_in(state), stimulus)
+            known = self.known[stimulus] = self._transition_of(isolated, stimulus)
+            self._keep(isolated, known.state)
+        return known
+
+    def transition(
+        self, state: int, shared: int, steps: Iterable[Step], outputs: Sequence[Output]
+    ) -> Transition:
+        """Return a transition of this device, with the effects that its outputs have on others."""
+        index, kinds, to = self.index, self.monitors.kinds, self.message_table.destinations
+        messages = tuple([(to[subject], subject) for kind, subject in outputs if kind == "send"])
+        observed = tuple([(kind, index, subject) for kind, subject in outputs if kind in kinds])
+        return Transition(-1, messages, observed, shared, index, state, (*steps,), (*outputs,))
+
+    def _run(
+        self, isolated: IsolatedDevice | None, stimulus: Stimulus, past: Sequence[Any] = ()
+    ) -> IsolatedDevice:
+        """Let a device take one step; if `isolated` is None, construct it with `past` responses."""
+        _, step, shared = stimulus
+        self.executed += 1 + len(past)
+        self.shared.restore(shared)
+        self.shared.at_work = True
+        if isolated is None:
+            isolated = IsolatedDevice(self.program, self.index, past, self.lives.at[step.task])
+        else:
+            isolated.advance(step, self._response(step))
+        self.shared.at_work = False
+        return isolated
+
+    def _response(self, step: Step) -> Any:
+        """Return the result of the device's request: messages, an alternative, or None."""
+        if step.kind == "message":
+            return self.message_table.envelopes[step.message]
+        if step.kind == "batch":
+            return [self.message_table.envelopes[one] for one in step.message]
+        return step.draws[0] if step.draws else None
+
+    def _transition_of(self, isolated: IsolatedDevice, stimulus: Stimulus) -> Transition:
+        """Return the transition that a device has just made."""
+        before, step, _ = stimulus
+        shared = self.shared.current()
+        state, outputs = self._number(isolated, stimulus), self._outputs(isolated, stimulus)
+        self._check_assumptions(isolated, shared)
+        if self.states[state].observed != self.states[before].observed:
+            outputs.append(Output(OBSERVE, self.states[state].observed))
+        steps = [step]
+        if step.kind == "batch":  # a run receives them one by one, until it finds nothing
+            steps = [Step("message", self.index, step.task, one) for one in step.message]
+            steps.append(Step("nothing", self.index, step.task))
+        if sends := sum(one.kind in SENDS for one in outputs):
+            steps[-1] = steps[-1]._replace(sends=sends)
+        return self.transition(state, shared, () if before == ABSENT else steps, outputs)
+
+    def _check_assumptions(self, isolated: IsolatedDevice, shared: int) -> None:
+        """Raise `RestartSearch` or `Unsupported` if a device breaks an assumption of the search."""
+        require = self.program.abstraction.require
+        if shared:
+            if self.program.faults.restarts:
+                raise Unsupported("devices share variables, and restart")
+            require(shares_variables=True)
+        if isolated.unsupported:
+            raise Unsupported(f"device {self.index} {isolated.unsupported}")
+        if isolated.several:
+            if self.program.synchronous:
+                raise Unsupported(f"device {self.index} starts a thread or sets a timer, in rounds")
+            require(has_threads=True)
+        if isolated.left_lazy_loop:
+            require(lazy_loops=False)
+        if isolated.has_read_clock:
+            require(reads_clock=True)
+
+    def _outputs(self, isolated: IsolatedDevice, stimulus: Stimulus) -> list[Output]:
+        """Return the events of the last step of a device, with messages as numbers."""
+        step, program, index = stimulus[1], self.program, self.index
+        received = [step.message] if step.kind == "message" else step.message or ()
+        found = [*isolated.before_receive, *(Output("receive", message) for message in received)]
+        sent = isolated.sent - sum(output.kind in SENDS for output in isolated.outputs)
+        for output in isolated.outputs:
+            if output.kind in SENDS:
+                sent += 1
+                serial = sent * program.devices + index + 1 if program.numbered else 0
+                origin = (index, stimulus, len(found))
+                number = self.message_table.number(index, output.subject, origin, serial)
+                found.append(Output(output.kind, number))
+            elif output.kind == STORED:
+                life = self.lives.number(output.subject, (stimulus, len(found)))
+                found.append(Output(STORED, life))
+            else:
+                found.append(output)
+        return found
+
+    def _number(self, isolated: IsolatedDevice, stimulus: Stimulus) -> int:
+        """Return the number of the device's present state; equal states have the same number."""
+        key: Any
+        try:
+            key = fingerprint = isolated.fingerprint()
+        except NotComparable as reason:
+            if isolated.device is not None:  # in a constructor, the history is only a few draws
+                self.not_comparable = self.not_comparable or str(reason)
+            key, fingerprint = ("opaque", stimulus), None
+        observed = self._observed_by_conditions(isolated, stimulus[0], key)
+        reported = isolated.reporter and isolated.reporter.state(isolated.requests)
+        number = self.numbers[key, observed, reported]
+        if number not in self.states:
+            busy = bool(getattr(isolated.device, "_has_work", False))
+            worked, alarm = isolated.done_work, bool(isolated.scheduler.alarms)
+            next_life = isolated.next_life()
+            life = 0 if next_life is None else self.lives.number(next_life, stimulus)
+            self.states[number] = DeviceState(
+                isolated.all_requests, stimulus, fingerprint, observed, busy, worked, alarm, life
+            )
+            self.history_dependent += fingerprint is None
+            self.is_worker |= busy
+            self.serves |= serves(isolated.device)
+            self.most_worked = max(self.most_worked, worked)
+        return number
+
+    def _observed_by_conditions(self, isolated: IsolatedDevice, before: int, key: Any) -> int:
+        """Return a number that stands for the attributes which conditions read of the device.
+
+        In the middle of a random draw or a loop over messages it stays the same.
+        """
+        observed = self.monitors.observed_states
+        if not observed.conditions or isolated.device is None:
+            return UNOBSERVED
+        within = {"draw", "next", *(["receive"] if self.program.synchronous else [])}
+        if any(request[0] in within for request in isolated.requests.values()):
+            return self.states[before].observed
+        return observed.number(self.index, isolated.device, len(self.numbers), key)
+
+    # -- several steps
+
+    def joined(self, state: int, step: Step, shared: int) -> list[Transition]:
+        """Return the transitions that begin with a step: one for each result of random draws.
+
+        The device continues after a wait, if nothing is shared and no monitor sees what follows:
+        another device that could interrupt it there could as well come before or after. One that
+        may restart does not: it may do so at each wait.
+        """
+        known = self._joined.get((state, step, shared))
+        if known is not None:
+            return known
+        ended: dict[Any, Transition] = {}
+        seen: set[Any] = set()
+        todo = [(self.after(state, step, shared), frozenset[Any]())]
+        while todo:
+            self.check_time()
+            one, before = todo.pop()
+            place = (one.state, one.outputs, one.shared)
+            if place in seen and place not in before:
+                continue
+            seen.add(place)
+            onward = self._continuations(one, place in before, state == ABSENT)
+            if not onward:
+                ended.setdefault(place, one)
+            todo += [(one.then(more), before | {place}) for more in onward]
+        known = self._joined[state, step, shared] = list(ended.values())
+        return known
+
+    def constructions(self, shared: int, life: int = 0) -> list[Transition]:
+        """Return the transitions that construct the device, up to the beginning of `run`."""
+        return self.joined(ABSENT, _CONSTRUCT._replace(task=life), shared)
+
+    def _continuations(self, one: Transition, is_cycle: bool, is_new: bool) -> list[Transition]:
+        """Return the transitions that may follow `one` at once, before any other device acts."""
+        steps, state = self.responses(one.state), self.states[one.state]
+        if not steps or len(one.steps) > _MOST_STEPS or len(one.outputs) > _MOST_OUTPUTS:
+            return []
+        if draws := [step for step in steps if step.kind == "draw"]:
+            return [self.after(one.state, step, one.shared) for step in draws]
+        if len(state.requests) > 1 or state.alarm or self.program.abstraction.shares_variables:
+            return []
+        if self.program.may_restart(self.index):
+            return []
+        if is_cycle or (is_new and state.requests == (BEGIN,)):
+            return []
+        more = self.after(one.state, steps[0], one.shared)
+        return [] if more.observed else [more]
+
+    # -- suspended devices
+
+    def _keep(self, isolated: IsolatedDevice, state: int) -> None:
+        """Keep a suspended device for the next step from its state, and stop the oldest ones."""
+        alike = self._suspended.setdefault(state, [])
+        if isolated.request is OVER or (alike and self._replayed < _SEVERAL_ALIKE_FROM):
+            isolated.stop()
+        else:
+            alike.append(isolated)
+            self._count_suspended += 1
+        while self._count_suspended > _MOST_SUSPENDED:
+            for other in self._suspended.popitem(last=False)[1]:
+                other.stop()
+                self._count_suspended -= 1
+
+    def _device_in(self, state: int) -> IsolatedDevice:
+        """Return a running device in the given state, ready to continue."""
+        alike = self._suspended.get(state)
+        if not alike:
+            return self._rebuild(state)
+        self._count_suspended -= 1
+        return alike.pop()
+
+    def inspect(self, state: int) -> IsolatedDevice:
+        """Return a device in the given state for reading only: it must not be continued."""
+        isolated = self._shown.pop(state, None) or self._rebuild(state)
+        self._shown[state] = isolated
+        if len(self._shown) > _MOST_SUSPENDED:
+            self._shown.popitem(last=False)[1].stop()
+        return isolated
+
+    def _rebuild(self, state: int) -> IsolatedDevice:
+        """Create a new device, and repeat the history of a state with it.
+
+        Raises `Nondeterministic` where it does not get into that state.
+        """
+        wanted = self.states[state]
+        path = [wanted.origin]
+        while path[-1][0] != ABSENT:
+            path.append(self.states[path[-1][0]].origin)
+        path.reverse()
+        self._replayed += 1
+        is_trusted = self._replayed >= _ALWAYS_CHECKED and self._replayed % _CHECKED_EACH
+        is_trusted = is_trusted and self.program.snapshots is None  # each step is reported
+        if is_trusted and all(
+            not shared and step.kind != "alarm" and len(self.states[place].requests) == 1
+            for place, step, shared in path
+        ):  # a single task gets all responses at once
+            isolated = self._run(None, path[0], [self._response(one[1]) for one in path[1:]])
+            if isolated.all_requests != wanted.requests or isolated.past_responses:
+                self._raise_nondeterministic(isolated, "it goes on elsewhere")
+            return isolated
+        isolated = self._repeat(None, path[0])
+        for stimulus in path[1:]:
+            self._repeat(isolated, stimulus)
+        if wanted.fingerprint is not None and isolated.fingerprint() != wanted.fingerprint:
+            self._raise_nondeterministic(isolated, "its variables have other contents")
+        return isolated
+
+    def _repeat(self, isolated: IsolatedDevice | None, stimulus: Stimulus) -> IsolatedDevice:
+        """Run a known step again; raise `Nondeterministic` unless it does the same."""
+        isolated, known = self._run(isolated, stimulus), self.known[stimulus]
+        if _comparable(self._outputs(isolated, stimulus)) != _comparable(known.outputs):
+            self._raise_nondeterministic(isolated, "it does something else")
+        if isolated.all_requests != self.states[known.state].requests:
+            self._raise_nondeterministic(isolated, "it goes on elsewhere")
+        return isolated
+
+    def _raise_nondeterministic(self, isolated: IsolatedDevice, how: str) -> None:
+        place = isolated.source_line
+        where = f", at {place}" if place is not None else ""
+        isolated.stop()
+        raise Nondeterministic(
+            f"told the same once more, device {self.index} is not the same: {how}{where}"
+        )
+
+    def close(self) -> None:
+        """Stop all devices that are kept in memory."""
+        while self._suspended:
+            for isolated in self._suspended.popitem()[1]:
+                isolated.stop()
+        while self._shown:
+            self._shown.popitem()[1].stop()
+
+
+def _comparable(outputs: Iterable[Output]) -> list[Any]:
+    """Return the parts of outputs that must be the same when their step is repeated."""
+    own = (output for output in outputs if output.kind not in (OBSERVE, LOOK, REST))
+    return [output if output.kind in SENDS else output.kind for output in own]

@@ -1,0 +1,1 @@
+"""Properties in a search: what they see, and how their state is kept."""

@@ -1,0 +1,1 @@
+"""The state space of a program, and the strategies that visit it."""

@@ -1,0 +1,333 @@
+"""Violations of liveness: deadlocks, states without a way to completion, and livelocks.
+
+A livelock is a cycle in which no device makes progress (enters, leaves, ends, decides), and which a
+fair schedule can repeat for ever: a device that can move again and again does so, and a message
+that can be received again and again is received. That is strong fairness ([Lynch] 8.3). The cycles
+are found as in Emerson and Lei, "Modalities for model checking", 1987: from a strongly connected
+component, the states that make it unfair are removed, and the rest is examined again.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Collection, Iterable, Iterator
+from types import SimpleNamespace
+from typing import Any, NoReturn
+
+from emulators.check.describe_violations import devices, wait
+from emulators.check.property import Violation
+from emulators.Device import Device, serves
+from emulators.explore.device.process_automaton import ABSENT, DeviceState
+from emulators.explore.search.global_states import Edge, TransitionSystem
+from emulators.explore.search.local_states import FEW_INTERNAL, not_reaching, strong_components
+from emulators.explore.search_options import CAN_FINISH, GRAPH_CHECKS, LIVELOCK, QUIESCENT_CHECKS
+from emulators.explore.transition import State, Transition
+from emulators.simulation.hints.suspicious_lines import hidden_errors
+from emulators.trace.events import CALL
+
+
+class Judge:
+    """Decides which property a global state violates, and describes the violation.
+
+    `ends` counts the ends of runs. `doubt` says in words why a state could not be judged.
+    """
+
+    def __init__(self, system: TransitionSystem, quiescent_checks: Collection[str]) -> None:
+        self.system = system
+        self._checks = [name for name in QUIESCENT_CHECKS if name in quiescent_checks]
+        self.ends, self.doubt = 0, ""
+
+    def __call__(self, state: State, quiescent: bool) -> str:
+        """Return the name of the property that a state violates, or an empty text."""
+        system = self.system
+        if state[-2] in system.monitors.violations:
+            return system.monitors.violations[state[-2]].property
+        if not quiescent:
+            return ""
+        ways = self._last_transitions(state)
+        counting = [one.index for one in system.local_states if state[one.index] in one.cut_off]
+        self.ends += not counting
+        name = next((name for name in self._checks if self._stuck(name, state)), "")
+        if not name and (violation := self._final_violation(state, ways)):
+            name = violation.property
+        if name and counting:
+            system.program.abstraction.require(follows_counts=True)
+            # As in a run, a long silence while a worker waits to enter is a deadlock.
+            last = tuple(one.target for one in (ways | self._stuck(name, state)).values())
+            if name != "deadlock" or not any(one.busy for one in self.device_states(last)):
+                self._cannot_tell(name, counting)
+                return ""
+        return name
+
+    def _cannot_tell(self, name: str, counting: list[int]) -> None:
+        found = "there is a deadlock" if name == "deadlock" else f"{name} is violated"
+        self.doubt = self.doubt or (
+            f"the search could not follow a loop of {devices(counting)} to its end; if it never "
+            f"ends, {found}. Let the loop count less far, or not at all"
+        )
+
+    def device_states(self, state: State) -> list[DeviceState]:
+        """Return the state of each device in a global state."""
+        return [one.device_state(state[one.index]) for one in self.system.local_states]
+
+    def _last_transitions(self, state: State) -> dict[int, Transition]:
+        """Return for each device a path to where it remains when nothing else can happen."""
+        every = enumerate(self.system.local_states)
+        return {device: one.to_quiescence(state[device])[-1] for device, one in every}
+
+    @property
+    def _is_silent(self) -> bool:
+        """Whether no device has sent a message so far, in any schedule."""
+        return self.system.devices > 1 and not self.system.message_table.envelopes
+
+    @property
+    def has_workers(self) -> bool:
+        """Whether any device has had work for a critical section, in any schedule."""
+        return any(one.is_worker for one in self.system.automata)
+
+    def _stuck(self, name: str, state: State) -> dict[int, Transition]:
+        """Return the devices that violate ``deadlock`` or ``termination``, with their last paths.
+
+        A device that looks for messages again and again may be a server, and so is in no deadlock,
+        unless no message was sent at all.
+        """
+        found: dict[int, Transition] = {}
+        must_end = name == "termination" or self._is_silent
+        for device, states in enumerate(self.system.local_states):
+            is_server = self.system.automata[device].serves
+            for one in () if is_server else states.to_quiescence(state[device]):
+                last = states.device_state(one.target)
+                if (must_end and not last.is_over) or (name == "deadlock" and last.is_waiting):
+                    found.setdefault(device, one)
+        return found
+
+    def _final_violation(self, state: State, ways: dict[int, Transition]) -> Violation | None:
+        """Return the violation of a property that is checked at the end of a run, or None."""
+        if not self.system.monitors.judges_end:
+            return None
+        return self.system.monitors.violation_at_end(state[-2], _FinalRun(self.system, ways))
+
+    def _wanting_to_work(self, state: State) -> list[int]:
+        """Return the devices that have work to do now, or may still get some."""
+        return [
+            automaton.index
+            for automaton, one in zip(self.system.automata, self.device_states(state), strict=True)
+            if not one.is_over and (one.busy or one.worked < automaton.most_worked)
+        ]
+
+    def _is_complete(self, state: State) -> bool:
+        """Return whether all work is done; without any work, whether all devices have ended."""
+        if self.has_workers:
+            return not self._wanting_to_work(state)
+        return not self.system.expand(state)[0] and not self._stuck("termination", state)
+
+    def first_incompletable(self, states: Collection[int]) -> int | None:
+        """Return the first of all states that violates ``can_finish``, or None."""
+        system = self.system
+        complete = [one for one in states if self._is_complete(system.unpack(one))]
+        stuck = not_reaching(complete, states, system.table.successors)
+        if stuck and (counting := [one.index for one in system.local_states if one.cut_off]):
+            system.program.abstraction.require(follows_counts=True)
+            self._cannot_tell(CAN_FINISH, counting)
+            return None
+        return stuck[0] if stuck else None
+
+    def describe(self, name: str, state: State) -> tuple[Violation | None, list[Transition]]:
+        """Return the violation in a state, and the internal transitions that complete its run.
+
+        It is None for a property of events, which the run itself describes better.
+        """
+        if name == CAN_FINISH:
+            busy = self._wanting_to_work(state)
+            pairs = zip(self.system.automata, self.device_states(state), strict=True)
+            lasting = [own.index for own, last in pairs if not (last.is_over or own.serves)]
+            what = "be let in" if busy else "come to an end"
+            reason = f"{devices(busy or lasting)} can never {what} any more, whatever happens"
+            return Violation(name, GRAPH_CHECKS[name], reason), []
+        if state[-2] in self.system.monitors.violations:
+            return None, []
+        ways = self._last_transitions(state)
+        if name not in self._checks:
+            return self._final_violation(state, ways), [*ways.values()]
+        guilty = self._stuck(name, state)
+        if name == "deadlock":
+            whom = "each other" if len(guilty) > 1 else "a message that never comes"
+            reason = f"{devices(guilty)} {wait(guilty)} for {whom}"
+        else:
+            ends = "ends" if len(guilty) == 1 else "end"
+            reason = f"{devices(guilty)} never {ends}, and nothing can happen any more"
+        hint = "look at who should have sent or released what the others wait for"
+        if self._is_silent:
+            reason += ": no message was sent at all"
+            hint = "did you forget self.medium.send(...)?"
+        if open_parts := self.system.program.open_parts:
+            hint = f"write what is not implemented yet: {next(iter(open_parts))}"
+        hint = hidden_errors(one.inspect(0).device for one in self.system.automata) or hint
+        violation = Violation(name, QUIESCENT_CHECKS[name], reason, (), hint)
+        return violation, [*(ways | guilty).values()]
+
+
+_LATE = 10**15
+"""Time of the end of a run, in ticks: later than any timeout."""
+_OF_END = ("devices", "ids", "standing", "deadlocked")
+
+
+class _FinalRun:
+    """Stands for a finished simulation, for properties that are checked at the end of a run."""
+
+    def __init__(self, system: TransitionSystem, ways: dict[int, Transition]) -> None:
+        states = {at: system.local_states[at].contents[one.target][0] for at, one in ways.items()}
+        alive = [system.automata[at].inspect(one) for at, one in states.items() if one != ABSENT]
+        self.devices: list[Device] = [one.device for one in alive if one.device is not None]
+        self.ids = list(range(system.devices))
+        waiting = (device for device in alive if device.requests and not serves(device.device))
+        self.standing = {device.index: device.source_line for device in waiting}
+        self.deadlocked = any(
+            automaton.states[states[automaton.index]].is_waiting and not automaton.serves
+            for automaton in system.automata
+        )
+        self.standstill = False
+        self.scheduler = SimpleNamespace(now=_LATE)
+        self.failures: list[Any] = []
+        self.closed = True
+
+    def __getattr__(self, name: str) -> NoReturn:
+        raise AttributeError(f"in a search the run has no {name}; it has {', '.join(_OF_END)}")
+
+    def in_transit(self) -> list[Any]:
+        """Return the messages in transit: always none at the end of a run."""
+        return []
+
+
+# -- livelocks
+
+_PROGRESS = frozenset({"enter", "leave", "end", "respond", "cut", CALL})
+"""Kinds of events that are progress of a device."""
+
+
+StateGraph = dict[State, list[Edge]]
+
+
+def find_livelock(
+    judge: Judge, look: Callable[[int], object]
+) -> tuple[list[Transition], Violation] | None:
+    """Return a path to a livelock and once around it, with its description; or None."""
+    system = judge.system
+    graph: StateGraph = {}
+    todo = list(system.constructions)
+    for state in todo:
+        if state not in graph:
+            graph[state] = system.edges(state)
+            todo += [after for _, after in graph[state]]
+            look(len(graph))
+    for cycle in _fair_cycles(graph):
+        waiting = [
+            device
+            for device, states in enumerate(zip(*map(judge.device_states, cycle), strict=True))
+            if all(one.busy if judge.has_workers else not one.is_over for one in states)
+            and not system.automata[device].serves
+        ]
+        if waiting:
+            start = next(state for state in graph if state in cycle)
+            around = _way_around(cycle, start)
+            reason = (
+                f"{devices(waiting)} {wait(waiting)} for ever, while "
+                f"{devices({one.device for one in around})} may do the last {len(around)} moves "
+                "of this run again and again"
+            )
+            path = next(way for at, way in _paths(graph, system.constructions) if at == start)
+            return path + around, Violation(LIVELOCK, GRAPH_CHECKS[LIVELOCK], reason)
+    return None
+
+
+def _fair_cycles(graph: StateGraph) -> Iterator[StateGraph]:
+    """Return the strongly connected parts without progress in which a fair schedule can remain."""
+
+    def edges_in(part: Collection[State], state: State) -> list[Edge]:
+        return [
+            (one, after)
+            for one, after in graph[state]
+            if after in part and not one.fault and _PROGRESS.isdisjoint(dict(one.outputs))
+        ]
+
+    def served(edges: Iterable[Edge]) -> set[tuple[int, Any]]:
+        """Return the devices that move, and the messages that they receive."""
+        steps = [step for one, _ in edges if not one.fault for step in one.steps]
+        return {(step.device, what) for step in steps for what in (None, step.message)}
+
+    todo = [set(graph)]
+    while todo:
+        part = todo.pop()
+        successors = {state: [after for _, after in edges_in(part, state)] for state in part}
+        for found in map(set[State], strong_components(sorted(part), successors.__getitem__)):
+            cycle = {state: edges_in(found, state) for state in found}
+            if inside := served(edge for edges in cycle.values() for edge in edges):
+                fair = {state for state in found if served(graph[state]) <= inside}
+                if fair == found:
+                    yield cycle
+                else:
+                    todo.append(fair)
+
+
+def _way_around(cycle: StateGraph, start: State) -> list[Transition]:
+    """Return a way from a state of a cycle back to it, on which all devices of the cycle act."""
+    reached: dict[State, list[Transition]] = {start: []}
+    for device in sorted({one.device for edges in cycle.values() for one, _ in edges}):
+        reached = next(
+            {after: [*way, one]}
+            for state, way in _paths(cycle, reached)
+            for one, after in cycle[state]
+            if one.device == device
+        )
+    return next(way for state, way in _paths(cycle, reached) if state == start)
+
+
+def _paths(
+    graph: StateGraph, starts: dict[State, list[Transition]]
+) -> Iterator[tuple[State, list[Transition]]]:
+    """Return each state that is reachable from `starts` with a path to it, breadth first."""
+    seen, todo = set(starts), deque(starts.items())
+    while todo:
+        state, way = todo.popleft()
+        yield state, way
+        for one, after in graph[state]:
+            if after not in seen:
+                seen.add(after)
+                todo.append((after, [*way, one]))
+
+
+# -- bounds of a search
+
+
+def incomparable_devices(system: TransitionSystem) -> Iterator[str]:
+    """Return in words which devices have states that cannot be compared, and why."""
+    found = [one.index for one in system.automata if one.not_comparable]
+    if found:
+        yield (
+            f"{devices(found)} cannot be looked into ({system.automata[found[0]].not_comparable}): "
+            "different histories count as different states"
+        )
+
+
+def bounds_of_devices(system: TransitionSystem) -> Iterator[str]:
+    """Return in words which behaviour of the devices was left out of the search."""
+    most = system.program.bounds.most
+    states = (state for one in system.automata for state in one.states.values())
+    if any(one[0] == "draw" and one[2] > most for state in states for one in state.requests):
+        yield (
+            f"of draws with more than {most} alternatives only {most} were taken, "
+            "the first ones and the last"
+        )
+    if system.program.abstraction.reads_clock and not system.program.synchronous:
+        yield "clocks show what the waits of a device add up to, 0.1 s each"
+    for index, local in enumerate(system.local_states):
+        reason = system.automata[index].not_comparable
+        if local.cut_off and reason:
+            yield f"device {index} has a hidden part ({reason}), so the search is not complete"
+        elif local.cut_off:
+            yield (
+                f"device {index} counts further than a search can follow; only {FEW_INTERNAL} "
+                "internal steps in a row were explored in every order"
+            )
+        if local.crowded:
+            yield f"device {index} has many messages at once, not taken in all orders"

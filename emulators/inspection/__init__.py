@@ -1,0 +1,1 @@
+"""Reading students' objects and source, without running their code."""

@@ -1,0 +1,1 @@
+"""Faults in a run: those of a scenario, of an adversary, and of a story."""

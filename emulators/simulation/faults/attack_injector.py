@@ -1,0 +1,299 @@
+"""Attack injector: carries out the faults of an adversary, and keeps them for a repetition.
+
+An adversary and a recording both hand their faults to `plan`, and nothing else touches the run. So
+the same faults, in the same order, give the same run.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict, deque
+from collections.abc import Callable
+from functools import partial
+from typing import TYPE_CHECKING, Any
+
+from emulators.kernel.time_units import NEVER, ROUND, ticks
+from emulators.network.attack import Attack, Cue, Fault, MessageName
+from emulators.network.message_parts import with_part
+from emulators.simulation.faults import cues
+from emulators.simulation.port import Port, Transmit
+from emulators.trace.events import RawEnvelope
+
+if TYPE_CHECKING:
+    from emulators.simulation.faults.fault_injector import FaultInjector
+
+_HARMLESS = ("hold", "repeat")
+"""After any other fault, devices may need their timeouts before a quiet network means anything."""
+_LAST = 1 << 40
+"""Rank of what comes after all faults of the same moment."""
+
+
+class AttackInjector:
+    """Stands between the ports and the channels of a run, and makes planned faults happen.
+
+    `sending` is the name of the message that is being sent, from its event to its channel.
+    """
+
+    def __init__(self, network: FaultInjector, attack: Attack | None) -> None:
+        attack = attack or Attack()
+        self._network, self._simulation = network, network.simulation
+        self._scheduler = self._simulation.scheduler
+        self._attack = attack._replace(faults=(), cues=(), alarms=(), stays_open=False)
+        self._onward: Transmit = network.transmit
+        self.sending: MessageName | None = None
+        self.names: dict[int, MessageName] = {}
+        self.faults: list[Fault] = []
+        self._sent: dict[MessageName, RawEnvelope] = {}
+        self._counts: Counter[tuple[int, int, str]] = Counter()
+        self._at_send: dict[MessageName, list[int]] = defaultdict(list)
+        self._open: dict[int, None] = {}
+        self._at_first: list[int] = []
+        self.has_begun = False
+        self._began: dict[int, int] = {}
+        self._ends: dict[int, Callable[[], object]] = {}
+        self._queues: dict[tuple[int, int], deque[RawEnvelope]] = {}
+        self._holds: Counter[int] = Counter()
+        self._settled = 0
+        self._cues: list[Cue] = []
+        self._alarms: list[int] = []
+        for fault in attack.faults:
+            self.plan(fault)
+        for cue in attack.cues:
+            self.plan_cue(cue)
+        for time in attack.alarms:
+            self.set_alarm(time)
+        if attack.stays_open:
+            self.stay_open()
+        if attack.healed is not None:
+            self.heal_at(attack.healed)
+        if attack.end is not None:
+            self.end_at(attack.end)
+
+    @property
+    def attack(self) -> Attack:
+        """The attack so far, with the faults that have happened."""
+        faults = tuple(self.faults[at] for at in sorted(self._began))
+        return self._attack._replace(
+            faults=faults, cues=tuple(self._cues), alarms=tuple(self._alarms)
+        )
+
+    @property
+    def is_settled(self) -> bool:
+        """Whether the devices have had the time to get over the faults."""
+        if self._attack.stays_open:
+            return False
+        return self._scheduler.now >= self._settled or self._simulation.lifecycle.all_ended()
+
+    @property
+    def has_plans(self) -> bool:
+        """Whether a fault is known to begin or to end later, or the attack has an end."""
+        times = [self._attack.healed, self._attack.end, *(fault.at for fault in self.faults)]
+        is_to_end = any(self.faults[number].lasts is not None for number in self._ends)
+        return is_to_end or max(filter(None, times), default=0) > self._scheduler.now
+
+    def open(self, kind: str) -> list[int]:
+        """Return the numbers of the faults of a kind that last, or are about to begin."""
+        return [number for number in self._open if self.faults[number].kind == kind]
+
+    # -- planning
+
+    def plan(self, fault: Fault) -> int:
+        """Let a fault happen when its moment comes; return its number."""
+        number = len(self.faults)
+        self.faults.append(fault)
+        if fault.kind in ("hold", "cut"):
+            self._open[number] = None
+        if fault.at == 0:
+            self._at_first.append(number)
+        elif fault.at is not None:
+            self._scheduler.call_first_at(fault.at, 2 * number, partial(self._happen, number))
+        elif fault.message is not None:
+            self._at_send[fault.message].append(number)
+        return number
+
+    def plan_cue(self, cue: Cue, on_return: Callable[[Any], object] = id) -> None:
+        """Let a device carry out a cue when its moment comes, after the faults of that moment."""
+        self._cues.append(cue)
+        give = partial(cues.give, self._simulation, cue, on_return)
+        self._scheduler.call_first_at(cue.at, _LAST, give)
+
+    def set_alarm(self, time: int) -> None:
+        """Let the scheduler take a step at a time. That can add a round, so it is kept."""
+        self._alarms.append(time)
+        self._scheduler.call_first_at(time, _LAST, lambda: None)
+
+    def stay_open(self) -> None:
+        """Let the run go on until it is cut off, even if all devices end or wait for ever."""
+        self._attack = self._attack._replace(stays_open=True)
+        self._simulation.lifecycle.returning += 1
+
+    def begin(self) -> None:
+        """Let the faults happen that come before any device begins."""
+        self.has_begun = True
+        for number in self._at_first:
+            self._happen(number)
+
+    def shorten(self, number: int, end: int) -> None:
+        """Let a hold or a partition end at a time, unless it ends before."""
+        fault = self.faults[number]
+        began = self._began.get(number, fault.at or self._scheduler.now)
+        if fault.lasts is None or began + fault.lasts > end:
+            self.faults[number] = fault._replace(lasts=max(0, end - began))
+            if number in self._ends:
+                self._plan_end(number)
+
+    def heal_at(self, time: int) -> None:
+        """Let all faults end at a time, and none begin after it."""
+        self._attack = self._attack._replace(healed=time)
+        self._scheduler.call_first_at(time, _LAST, partial(self._heal, time))
+
+    def end_at(self, time: int) -> None:
+        """Cut the run off after a time."""
+        self._attack = self._attack._replace(end=time)
+        self._scheduler.call_first_at(time + 1, -1, lambda: self._scheduler.stop("moves"))
+
+    def _heal(self, time: int) -> None:
+        if time != self._attack.healed:  # it was done sooner
+            return
+        for number in [*self._ends]:
+            self._end(number)
+        if self._settled:
+            limits = self._simulation.limits
+            last = ticks(limits.time) if limits.time else (limits.rounds or 0) * ROUND
+            self._settled = max(time, (time + last) // 2)
+            self._scheduler.call_first_at(self._settled, _LAST, lambda: None)
+
+    def _begin(self, number: int, end: Callable[[], object] | None = None) -> None:
+        self._began[number] = self._scheduler.now
+        if self._attack.healed is not None and self.faults[number].kind not in _HARMLESS:
+            self._settled = NEVER
+        if end is not None:
+            self._ends[number] = end
+            self._plan_end(number)
+
+    def _plan_end(self, number: int) -> None:
+        if (lasts := self.faults[number].lasts) is not None:
+            end = self._began[number] + lasts
+            self._scheduler.call_first_at(end, 2 * number + 1, partial(self._end, number))
+
+    def _end(self, number: int) -> None:
+        self._open.pop(number, None)
+        self._ends.pop(number, lambda: None)()
+
+    @property
+    def _is_over(self) -> bool:
+        return self._attack.healed is not None and self._scheduler.now > self._attack.healed
+
+    # -- devices and partitions
+
+    def _happen(self, number: int) -> None:
+        fault = self.faults[number]
+        if self._is_over:
+            return
+        port = self._simulation.ports[fault.device]
+        if fault.kind == "crash" and not port.ended:
+            returns, back = fault.lasts is not None, self._scheduler.now + (fault.lasts or 0)
+            self._begin(number, partial(self._network.recover, port) if returns else None)
+            self._network.crash(port, (lambda: back) if returns else None)
+        elif fault.kind == "restart" and port.ended and port.main is None:
+            self._begin(number)
+            self._simulation.lifecycle.restart(port)
+        elif fault.kind == "cut":
+            self._begin(number, lambda: self._network.heal(split))
+            split = self._network.split([[*group] for group in fault.groups])
+        elif fault.kind == "repeat" and fault.message in self._sent:
+            self._begin(number)
+            self._repeat(self._sent[fault.message])
+
+    # -- messages
+
+    def on_send(self, event: Any) -> None:
+        """Give a name to a message."""
+        envelope = event[3]
+        key = envelope[2], int(envelope[3]), envelope[4].__name__
+        self._counts[key] = count = self._counts[key] + 1
+        self.sending = name = self.names[envelope[1]] = MessageName(*key, count)
+        self._sent[name] = envelope
+
+    def on_duplicate(self, event: Any) -> None:
+        """Give a copy the name of its original."""
+        self.names[event[3][1]] = self.names[event[3].original]
+
+    def transmit(self, target: Port, envelope: RawEnvelope) -> None:
+        """Pass a message on to its channel, after the faults that are planned for it."""
+        name = self.sending
+        if name in self._at_send and not self._is_over:
+            self._attacked(name, envelope)
+        elif self._queues:
+            self._pass(envelope)
+        else:
+            self._onward(target, envelope)
+        self.sending = None
+
+    def _attacked(self, name: MessageName, envelope: RawEnvelope) -> None:
+        planned = defaultdict(list)
+        for number in self._at_send.pop(name):
+            planned[self.faults[number].kind].append(number)
+        for number in planned["lose"][:1]:
+            self._begin(number)
+            is_lie = name.sender in self._simulation.liars
+            self._network.lose(envelope, "a liar omits it" if is_lie else "on its way")
+        if not planned["lose"]:
+            for number in (*planned["change"], *planned["shorten"]):
+                envelope = self._sent[name] = self._changed(number, envelope)
+            for number in planned["hold"]:
+                self._holds[envelope[1]] += 1
+                self._begin(number, partial(self._release, envelope))
+            self._pass(envelope)
+            for number in planned["repeat"]:
+                self._begin(number)
+                self._repeat(envelope)
+        self.sending = None
+        for number in planned["crash"][:1]:
+            self._simulation.lifecycle.after_this_send(partial(self._happen, number))
+
+    def _changed(self, number: int, envelope: RawEnvelope) -> RawEnvelope:
+        fault = self.faults[number]
+        try:
+            fields = with_part(
+                envelope[5],
+                fault.path,
+                lambda part: fault.value if fault.kind == "change" else part[:-1],
+            )
+        except (KeyError, TypeError):  # in this run the message has no such part
+            return envelope
+        self._begin(number)
+        envelope = (*envelope[:5], fields, *envelope[6:])
+        self._simulation.observers.emit("corrupt", int(envelope[3]), envelope)
+        return envelope
+
+    def _repeat(self, envelope: RawEnvelope) -> None:
+        self._pass(self._simulation.duplicate(int(envelope[3]), envelope))
+
+    def _pass(self, envelope: RawEnvelope) -> None:
+        """Send a message on, unless it is held, or an earlier one on its FIFO channel is."""
+        channel = envelope[2], int(envelope[3])
+        if not self._holds[envelope[1]] and channel not in self._queues:
+            self._send_on(envelope)
+            return
+        self._network.detained[envelope[1]] = envelope
+        if self._simulation.keeps_order(*channel):
+            self._queues.setdefault(channel, deque()).append(envelope)
+
+    def _release(self, envelope: RawEnvelope) -> None:
+        self._holds[envelope[1]] -= 1
+        channel = envelope[2], int(envelope[3])
+        queue = self._queues.get(channel) or deque([envelope])
+        while queue and not self._holds[queue[0][1]]:
+            first = queue.popleft()
+            if self._network.detained.pop(first[1], None):  # unless a person has taken it
+                self._send_on(first)
+        if not queue:
+            self._queues.pop(channel, None)
+
+    def _send_on(self, envelope: RawEnvelope) -> None:
+        """Put a message into its channel; a late one needs as long from here as it would have."""
+        simulation, now = self._simulation, self._scheduler.now
+        if envelope[7] < now:
+            way = simulation.timing.latency() if simulation.in_rounds else envelope[0] - envelope[7]
+            envelope = (now + way, *envelope[1:])
+        self._onward(simulation.ports[envelope[3]], envelope)

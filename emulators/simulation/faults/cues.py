@@ -1,0 +1,57 @@
+"""Cues: a device is made to call one of its methods, as a task of its own.
+
+A recording holds the cues of its run, and may come from anybody. So a cue can call only a public
+method that the class of the device adds to `Device`, and only with plain values.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from inspect import getattr_static
+from math import isfinite
+from types import FunctionType
+from typing import TYPE_CHECKING, Any
+
+from emulators.base.blame import calls_program
+from emulators.Device import Device
+from emulators.network.attack import Cue
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+
+def cued_method(device: object, name: str) -> FunctionType | None:
+    """Return the method of a device that a cue with this name calls; None if it may call none."""
+    if name.startswith("_") or hasattr(Device, name):
+        return None
+    method = getattr_static(type(device), name, None)
+    return method if isinstance(method, FunctionType) else None
+
+
+def is_plain(value: object) -> bool:
+    """Return whether an argument comes out of a recording as it went in."""
+    return all(map(_is_word, value)) if type(value) is tuple else _is_word(value)
+
+
+def _is_word(value: object) -> bool:
+    return isfinite(value) if type(value) is float else type(value) in (bool, int, str, type(None))
+
+
+def in_words(method: str, arguments: tuple[object, ...]) -> str:
+    """Return what a cue does to a device: ``is asked to submit('A')``."""
+    return f"is asked to {method}({', '.join(map(repr, arguments))})"
+
+
+def give(run: Simulation, cue: Cue, on_return: Callable[[Any], object]) -> None:
+    """Let a device carry out a cue now, unless it is down or has no such method."""
+    port = run.ports[cue.device]
+    device, method = port.device, cued_method(port.device, cue.method)
+    if method is None or port.main is None:
+        return
+
+    @calls_program
+    def call() -> None:
+        on_return(method(device, *cue.arguments))
+
+    run.log(cue.device, in_words(cue.method, cue.arguments))
+    run.scheduler.spawn(call, cue.method, port)

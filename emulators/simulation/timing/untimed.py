@@ -1,0 +1,500 @@
+"""Runs without time: decisions choose which device continues, and which message arrives.
+
+Whatever may happen next is on a list, and what does is a decision of the schedule. So a schedule is
+a list of small numbers, which a search can find, shorten and write down. It is what "asynchronous"
+means in theory ([Lynch] 8; [CDK] 2.4.1: no bounds on speeds and delays), without probabilities.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Callable, Collection, Sequence
+from itertools import count
+from typing import Any, NamedTuple
+
+from emulators.base.blame import calls_program
+from emulators.Device import Device
+from emulators.kernel.decisions import DecisionSource
+from emulators.kernel.scheduler import Scheduler, Task, Timer
+from emulators.kernel.time_units import ROUND
+from emulators.MessageStub import MessageStub
+from emulators.network.scenario import without_timing
+from emulators.simulation.port import Port
+from emulators.simulation.stepping_emulator import SteppingEmulator
+from emulators.simulation.timing.event_timing import EventTiming
+from emulators.trace.events import RawEnvelope
+
+OF_WORK, OF_LENGTH = 2, 4
+"""Of how many alternatives a worker draws whether it has work, and how long its work takes."""
+MOMENT = ROUND // 10
+"""Ticks from one move to the next, so that a trace has an order to look at."""
+RESTART_AFTER = "restart after"
+STOPS = {"crash": "crash", "restart": "restart", RESTART_AFTER: "restart"}
+"""How a device may stop at a send, with the fault that it is: before the send, or right after."""
+
+
+class Bounds(NamedTuple):
+    """Limits how many results of random draws are considered, and how often devices get work.
+
+    A worker has work `work` times, None without end, and where it is `eager` at once. Of a draw
+    with more than `most` alternatives, only the first ones and the last one are taken.
+    """
+
+    work: int | None = 2
+    eager: bool = False
+    most: int = 4
+
+    def work_drawn(self, had: int, decide: Callable[[int], int]) -> int:
+        """Return 1 if a worker that had work `had` times gets work again, else 0."""
+        if self.work is not None and had >= self.work:
+            return 0
+        return 1 if self.eager else decide(OF_WORK)
+
+
+def representative(number: int, count: int, most: int) -> int:
+    """Return the integer below `count` that `number` stands for, where only `most` are tried."""
+    return count - 1 if number == most - 1 and count > most else number
+
+
+Channel = tuple[int, int]
+
+
+class FaultScope(NamedTuple):
+    """Where faults may happen: on which channels, sorted, and devices; None means on all."""
+
+    losses: tuple[Channel, ...] | None = None
+    duplicates: tuple[Channel, ...] | None = None
+    crashes: tuple[int, ...] | None = None
+
+    def may(self, kind: str, source: int, destination: int) -> bool:
+        """Return whether a message on this channel may be lost or duplicated."""
+        channels = self.losses if kind == "lose" else self.duplicates
+        if channels is None:
+            return True
+        place = bisect_left(channels, (source, destination))
+        return channels[place : place + 1] == ((source, destination),)
+
+    def may_crash(self, device: int) -> bool:
+        """Return whether a device may crash, for good or with a restart."""
+        return self.crashes is None or device in self.crashes
+
+    @classmethod
+    def parse(cls, plain: Sequence[Any]) -> FaultScope:
+        """Create the object from the values in a recording."""
+        losses, duplicates, crashes = plain
+        return cls(
+            None if losses is None else tuple((one, other) for one, other in losses),
+            None if duplicates is None else tuple((one, other) for one, other in duplicates),
+            None if crashes is None else tuple(crashes),
+        )
+
+
+ANYWHERE = FaultScope()
+"""Faults on any channel, to any device."""
+
+
+class ScheduleOptions(NamedTuple):
+    """Options of an untimed run: bounds, numbers and places of faults, and the limit of moves."""
+
+    bounds: Bounds = Bounds()
+    losses: int = 0
+    duplicates: int = 0
+    crashes: int = 0
+    moves: int | None = None
+    where: FaultScope = FaultScope()
+    restarts: int = 0
+
+    def plain(self) -> dict[str, Any]:
+        """Return these options as plain values for a recording."""
+        plain = {**self._asdict(), "bounds": list(self.bounds), "where": list(self.where)}
+        if not self.restarts:  # earlier releases can open it
+            del plain["restarts"]
+        return plain
+
+    @classmethod
+    def parse(cls, plain: dict[str, Any]) -> ScheduleOptions:
+        """Create the options from the values in a recording."""
+        where = FaultScope.parse(plain.get("where", FaultScope()))
+        return cls(**{**plain, "bounds": Bounds(*plain["bounds"]), "where": where})
+
+
+class EnabledAction(NamedTuple):
+    """An action that is possible now: its kind, its device, and its task or message."""
+
+    kind: str
+    device: int
+    task: int = 0
+    subject: Any = None
+
+
+class UntimedScheduler(Scheduler):
+    """Scheduler without time: each wait ends when a decision says so."""
+
+    def __init__(self, choices: DecisionSource) -> None:
+        self.at_once = False
+        self.own: dict[Any, int] = {}
+        self.tasks_of: dict[Any, list[Task]] = {}
+        self.questions: dict[Task, str] = {}
+        self.alarms: list[tuple[int, int, Any, Timer]] = []
+        super().__init__(choices)
+
+    def local_time(self) -> int:
+        """Return the time of the running device: the sum of its own waits."""
+        task = self.current
+        return self.own.get(task.owner, 0) if isinstance(task, Task) else self.now
+
+    time_after = Scheduler.local_time_after
+
+    def spawn(self, function: Callable[[], Any], name: str, owner: Any = None) -> Task:
+        """Return a new task that calls `function` when it is first chosen to run.
+
+        What an alarm calls begins at once, so that alarms keep their order.
+        """
+
+        @calls_program
+        def begun() -> None:
+            self.query("go")
+            function()
+
+        task = super().spawn(function if self.at_once else begun, name, owner)
+        self.tasks_of[owner] = [*(one for one in self.tasks_of.get(owner, ()) if one.alive), task]
+        return task
+
+    def wake(self, task: Task) -> None:
+        """Make a suspended task ready, so that it can be chosen to run."""
+        self.questions[task] = "go"
+
+    def query(self, question: str) -> None:
+        """Suspend the running task until it is chosen to continue."""
+        task = self.current
+        assert isinstance(task, Task)
+        self.questions[task] = question
+        self.suspend()
+
+    def pass_time(self, duration: int) -> None:
+        """Advance the local time of the running device."""
+        task = self.current
+        if isinstance(task, Task):
+            self.own[task.owner] = self.own.get(task.owner, 0) + duration
+
+    def pause(self, duration: int) -> None:
+        """Suspend the running task until it is chosen to continue."""
+        self.query("go")
+        self.pass_time(duration)
+
+    def call_at(self, time: int, function: Callable[[], Any]) -> Timer:
+        """Set a timer of the running device."""
+        timer = Timer(function)
+        task = self.current
+        owner = task.owner if isinstance(task, Task) else self.callback_owner
+        self.alarms.append((time, self.next_serial(), owner, timer))
+        self.alarms.sort(key=lambda alarm: alarm[:2])
+        return timer
+
+    def cancel(self, timer: Timer) -> None:
+        """Cancel a timer, so that its end is nothing to decide on."""
+        self.alarms[:] = [alarm for alarm in self.alarms if alarm[3] is not timer]
+
+
+def scheduled_emulator(*arguments: Any, plan: ScheduleOptions, **options: Any) -> SteppingEmulator:
+    """Return an emulator with a `ScheduleTiming`; it needs an `UntimedScheduler`."""
+    options |= {"synchronous": False, "network": without_timing(options.get("network"))}
+    return SteppingEmulator(*arguments, timing=lambda run: ScheduleTiming(run, plan), **options)
+
+
+class ScheduleTiming(EventTiming):
+    """Timing in which a decision chooses each next action, for the moves of a `plan`.
+
+    `enabled` has the actions of which the present decision chooses one. `on_quiescent` is called
+    with the devices each time when all of them wait, and at the end. `sends` counts the calls of
+    ``send`` in the present move.
+
+    A restart follows its crash at once: to be down for a while is no different from being slow.
+    """
+
+    controls_devices = is_scheduled = True
+    simulation: SteppingEmulator
+    scheduler: UntimedScheduler
+
+    def __init__(self, simulation: SteppingEmulator, plan: ScheduleOptions) -> None:
+        super().__init__(simulation)
+        self.latency = int  # 0
+        self.ports = simulation.ports
+        self.plan = plan
+        self.moves = 0
+        self.left = {"lose": plan.losses, "duplicate": plan.duplicates}
+        self.left |= {"crash": plan.crashes, "restart": plan.restarts}
+        self.worked: dict[int, int] = {}
+        self.wanted: dict[Task, frozenset[int]] = {}
+        self.sends = 0
+        self._due: EnabledAction | None = None
+        self.decision_kind = ""
+        self.enabled: list[EnabledAction] = []
+        self.on_quiescent: Callable[[dict[int, Device]], object] = lambda devices: None
+        self._chosen: dict[Port | Task, RawEnvelope] = {}
+
+    def begin(self) -> None:
+        """Let a decision say what happens whenever all devices wait."""
+        self.scheduler.on_idle = self._decide
+
+    def all_ended(self) -> None:
+        """Stop the run, and show its last state."""
+        super().all_ended()
+        self.on_quiescent(self.present)
+
+    # -- messages and waits
+
+    def put(self, port: Port, envelope: RawEnvelope) -> None:
+        """Accept a message, which may be received at any moment from now on.
+
+        Its sender may restart right now.
+        """
+        port.inbox.append(envelope)
+        task = self.scheduler.task() if self.left["restart"] else None
+        if task is not None and self._decides_to(RESTART_AFTER, task.owner):
+            self.simulation.stepped(None)  # the port does not get to count the message
+            self._stop(RESTART_AFTER, task.owner)
+
+    def take(self, port: Port) -> RawEnvelope | None:
+        """Return any message of the inbox, or None: a decision says which."""
+        return self._listen(port, "receive")
+
+    def take_from(self, port: Port, sources: Collection[int]) -> RawEnvelope | None:
+        """Return any message from one of these devices, or None: a decision says which."""
+        return self._listen(port, "receive", sources)
+
+    def await_message(self, port: Port, duration: int | None) -> MessageStub | None:
+        """Wait for a message; with a `duration`, a decision may return None instead."""
+        envelope = self._listen(port, "listen" if duration is None else "listen for a time")
+        if envelope is not None:
+            return port.deliver(envelope)
+        self.scheduler.pass_time(duration or 0)
+        return None
+
+    def await_from(self, port: Port, sources: Collection[int]) -> MessageStub | None:
+        """Wait for a message from one of these devices."""
+        envelope = self._listen(port, "listen", sources)
+        return None if envelope is None else port.deliver(envelope)
+
+    def _listen(
+        self, port: Port, question: str, sources: Collection[int] | None = None
+    ) -> RawEnvelope | None:
+        """Suspend the running task until a decision gives it a message or None; return that."""
+        task = port.own_task()
+        self._chosen.pop(self._receiver(port, task), None)
+        if sources is not None:
+            self.wanted[task] = frozenset(sources)
+        self.scheduler.query(question)
+        self.wanted.pop(task, None)
+        return self._chosen.get(self._receiver(port, task))
+
+    def _receiver(self, port: Port, task: Task) -> Port | Task:
+        """Return who gets a chosen message: one task; in the first release, all of its device."""
+        return port if self.simulation.first_release else task
+
+    def wait(self, port: Port, task: Task) -> None:
+        """Suspend the running task until it is chosen to continue."""
+        self.scheduler.pause(ROUND)
+
+    # -- what may happen
+
+    def enabled_actions(self) -> list[EnabledAction]:
+        """Return all actions that are possible now, in a fixed order."""
+        ports = self.simulation.unfinished()
+        found = [option for port in ports for option in self._of_device(port)]
+        return found + self.timeouts() + self._faults()
+
+    def timeouts(self) -> list[EnabledAction]:
+        """Return the possible actions that only time causes: ends of waits and timers."""
+        return [one for port in self.simulation.unfinished() for one in self._in_time(port)]
+
+    def _of_device(self, port: Port) -> list[EnabledAction]:
+        found: list[EnabledAction] = []
+        for number, task in self._tasks(port):
+            question = self.scheduler.questions.get(task, "")
+            if question == "go":
+                found.append(EnabledAction("go", port.index, number))
+            if question == "receive":
+                found.append(EnabledAction("nothing", port.index, number))
+            if question in ("receive", "listen", "listen for a time"):
+                coming = self._next(port, self.wanted.get(task))
+                found += [EnabledAction("message", port.index, number, one) for one in coming]
+        return found
+
+    def _tasks(self, port: Port) -> list[tuple[int, Task]]:
+        """Return the tasks of a device with their numbers: 0 is that of `run`, as in a search,
+        although a thread that the constructor started is older.
+        """
+        threads = count(1)
+        mine = (task for task in self.scheduler.tasks_of.get(port, ()) if task.alive)
+        return [(0 if task is port.main else next(threads), task) for task in mine]
+
+    def _next(self, port: Port, sources: frozenset[int] | None = None) -> list[int]:
+        """Return the numbers of the messages that a device may receive next."""
+        found: dict[Any, int] = {}
+        for envelope in port.inbox:
+            if sources is not None and envelope[2] not in sources:
+                continue
+            ordered = self.simulation.keeps_order(envelope[2], port.index)
+            found.setdefault(("from", envelope[2]) if ordered else envelope[1], envelope[1])
+        return list(found.values())
+
+    def _in_time(self, port: Port) -> list[EnabledAction]:
+        found = [
+            EnabledAction("nothing", port.index, number)
+            for number, task in self._tasks(port)
+            if self.scheduler.questions.get(task) == "listen for a time"
+        ]
+        rings = any(owner is port for _, _, owner, _ in self.scheduler.alarms)
+        return [*found, EnabledAction("alarm", port.index)] if rings else found
+
+    def _faults(self) -> list[EnabledAction]:
+        found: list[EnabledAction] = []
+        where = self.plan.where
+        for kind in ("lose", "duplicate"):
+            if self.left[kind]:
+                found += [
+                    EnabledAction(kind, port.index, 0, envelope[1])
+                    for port in self.simulation.unfinished()
+                    for envelope in port.inbox
+                    if where.may(kind, envelope[2], port.index)
+                ]
+        for kind in ("crash", "restart"):
+            ports = self.simulation.unfinished() if self.left[kind] else ()
+            found += [EnabledAction(kind, port.index) for port in ports if self._may(kind, port)]
+        return found
+
+    def _may(self, fault: str, port: Port) -> bool:
+        """Return whether a device may crash, or restart, now. A liar needs no restart."""
+        injector = self.simulation.fault_injector
+        if fault == "restart" and injector is not None and port.index in injector.liars:
+            return False
+        return bool(self.left[fault]) and self.plan.where.may_crash(port.index)
+
+    # -- what does
+
+    def _decide(self) -> bool:
+        """Choose one of the possible actions and carry it out; return False if there is none."""
+        due, self._due = self._due, None
+        if due is not None:
+            self._do(due)
+            return True
+        self.on_quiescent(self.present)
+        menu = self.enabled = self.enabled_actions()
+        if not menu:
+            return False
+        if self.simulation.picked and self._go_towards_picked():
+            return True
+        options = len(menu)
+        if all(option.kind in self.left for option in menu):
+            options += 1  # nothing has to go wrong
+        if self.plan.moves is not None and self.moves >= self.plan.moves:
+            self.scheduler.stop("moves")
+            return False
+        self.moves += 1
+        self.sends = 0
+        self.scheduler.now += MOMENT
+        self.decision_kind = "move"
+        chosen = self.scheduler.choices.below(options)
+        self.decision_kind = ""
+        if chosen < len(menu):
+            self._do(menu[chosen])
+        return chosen < len(menu)
+
+    def _go_towards_picked(self) -> bool:
+        """Let the device of a picked message receive it, or go on; return whether it can."""
+        port, picked = self.simulation.preferred(), self.simulation.picked
+        own = [] if port is None else self._of_device(port)
+        useful = [one for one in own if one.subject == picked]
+        useful += [one for one in own if one.kind == "go"]
+        if useful:
+            self.scheduler.now += MOMENT
+            self._do(useful[0])
+        return bool(useful)
+
+    def _do(self, option: EnabledAction) -> None:
+        if option.kind in self.left:
+            self.left[option.kind] -= 1
+            self._inject(option)
+            return
+        port = self.ports[option.device]
+        if option.kind == "alarm":
+            self._ring(port)
+            return
+        task = next(task for number, task in self._tasks(port) if number == option.task)
+        if option.kind == "message":
+            place = [envelope[1] for envelope in port.inbox].index(option.subject)
+            self._chosen[self._receiver(port, task)] = port.inbox.pop(place)
+        self.scheduler.questions.pop(task, None)
+        self.scheduler.ready.append(task)
+
+    def _inject(self, fault: EnabledAction) -> None:
+        if fault.kind == "restart":
+            self._restart(self.ports[fault.device])
+        elif fault.kind == "crash":
+            self.simulation.stop_device(self.ports[fault.device])
+        else:
+            self.simulation.carry_out("drop" if fault.kind == "lose" else fault.kind, fault.subject)
+
+    def _restart(self, port: Port) -> None:
+        """Crash a device and start it again, without its timers; its messages go on waiting."""
+        lifecycle, alarms = self.simulation.lifecycle, self.scheduler.alarms
+        lifecycle.crash(port)
+        alarms[:] = [alarm for alarm in alarms if alarm[2] is not port]
+        lifecycle.restart(port)
+        lifecycle.stop_when_all_ended()
+
+    @property
+    def present(self) -> dict[int, Device]:
+        """The devices that have not crashed, by their indices."""
+        ports = self.ports.values()
+        return {port.index: port.device for port in ports if port.main is not None}
+
+    def before_send(self, port: Port) -> None:
+        """Decide whether a device crashes or restarts before it sends one of its messages."""
+        if self.scheduler.task() is None:
+            return
+        self.sends += 1
+        for stop in ("crash", "restart"):
+            if self._decides_to(stop, port):
+                self._stop(stop, port)
+
+    def _decides_to(self, stop: str, port: Port) -> bool:
+        """Return whether the running device stops at its present send, in one of the `STOPS`."""
+        if not self._may(STOPS[stop], port):
+            return False
+        self.decision_kind = stop
+        stops = self.scheduler.choices.below(2)
+        self.decision_kind = ""
+        return bool(stops)
+
+    def _stop(self, stop: str, port: Port) -> None:
+        """Suspend the running task for good: the fault of its device is what happens next."""
+        self._due = EnabledAction(STOPS[stop], port.index)
+        self.scheduler.suspend()
+
+    def _ring(self, port: Port) -> None:
+        alarms = self.scheduler.alarms
+        place = next(number for number, alarm in enumerate(alarms) if alarm[2] is port)
+        time, _, _, timer = alarms.pop(place)
+        self.scheduler.own[port] = max(self.scheduler.own.get(port, 0), time)
+        self.scheduler.at_once = True
+        timer.resume()
+        self.scheduler.at_once = False
+
+    # -- what devices ask for
+
+    def draw(self, count: int) -> int:
+        """Return a choice below `count`; draws for a `WorkerDevice` keep to the search's bounds.
+
+        `OF_WORK` asks whether the device has work, `OF_LENGTH` how long the work takes.
+        """
+        if count == OF_LENGTH:
+            return 0
+        if count != OF_WORK:
+            return super().draw(count)
+        task = self.scheduler.task()
+        index = task.owner.index if task is not None else -1
+        drawn = self.plan.bounds.work_drawn(self.worked.get(index, 0), super().draw)
+        self.worked[index] = self.worked.get(index, 0) + drawn
+        return drawn

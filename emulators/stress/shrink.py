@@ -1,0 +1,310 @@
+"""Makes a failing run short, by delta debugging as in `explore`: it leaves out what it can.
+
+Where delays have no bound and safety is violated, the run becomes moves of devices with their own
+clocks, and moves are left out. Any other run keeps its one clock and its latencies, since they may
+carry meaning, and only faults are left out. So each variant is possible wherever the run was.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable, Iterator, Mapping
+from dataclasses import replace
+from functools import partial
+from itertools import takewhile
+from typing import Any, NamedTuple
+
+from emulators.explore.counterexample.shrink import grouped_by_device, minimize, with_fewer
+from emulators.kernel.decisions import Seeded
+from emulators.network.attack import Attack, MessageName
+from emulators.network.scenario import Network
+from emulators.runs.config import RunConfig
+from emulators.simulation.timing.own_clocks import StepTiming
+from emulators.stdlib.loader import Program
+from emulators.stress.draws import Drawn, KeptDraws
+from emulators.stress.model import Model
+from emulators.stress.moves import ENDLESS, Move, Player, Transcript
+from emulators.stress.size import Size
+from emulators.stress.trial import NO_FAILURE, Flaw, Trial
+
+EFFORT = 80_000
+"""Steps of the scheduler that one run may cost to be made short: about ten seconds."""
+_OF_SETUP = 40
+"""What it costs to load a program and construct its devices, in such steps."""
+_TABLES = ("crashes", "partitions", "pauses")
+_START = Move(-1, "wake", -1, 0, {})
+"""Stands for the construction of the devices, which `minimize` never leaves out."""
+
+
+class FailingRun(NamedTuple):
+    """A run with a flaw. Its `config` repeats it, and ends at a flaw of safety."""
+
+    config: RunConfig
+    flaw: Flaw
+    size: Size
+
+
+class _Cause(NamedTuple):
+    """Something that may be left out of a run with one clock; `table` says where it stands."""
+
+    device: int
+    table: str
+    item: Any
+
+
+class _Outcome(NamedTuple):
+    """A failing run, with what is needed to vary it."""
+
+    run: FailingRun
+    drawn: Mapping[Hashable, Drawn]
+    moves: list[Move]
+    unlucky: list[MessageName]
+
+
+class Shortener:
+    """Makes runs short that are possible in a `model`; `effort` is what each may cost.
+
+    `go_on` is asked before each variant.
+    """
+
+    def __init__(
+        self,
+        model: Model,
+        program: Program,
+        effort: int = EFFORT,
+        go_on: Callable[[], bool] = lambda: True,
+    ) -> None:
+        self._go_on = go_on
+        self._model, self._program, self._effort = model, program, effort
+        self._left = 0
+        self._kind: tuple[str, ...] | None = None
+
+    def measured(self, config: RunConfig) -> FailingRun | None:
+        """Do a run, and return it if it has a flaw."""
+        self._kind = None
+        outcome = self._run(config, KeptDraws(config.choices(Seeded(config.seed or 0))))
+        return outcome and outcome.run
+
+    def shortened(self, failing: FailingRun) -> FailingRun:
+        """Return the shortest variant of a run that was found to fail in the same way."""
+        self._kind, self._left, checks = failing.flaw.kind, self._effort, failing.config.checks
+        config = replace(failing.config, checks=only(checks, failing.flaw))
+        if failing.flaw.is_costly or config.plan is not None or config.real_run is not None:
+            return failing
+        best = None
+        if failing.flaw.is_safety and self._model.is_asynchronous and _is_without_rounds(config):
+            best = self._with_fewer_moves(config)
+        if best is None and not config.has_own_clocks:
+            best = self._with_fewer_faults(config)
+        if best is None or (
+            failing.size.is_below(best.run.size) and not best.run.size.is_below(failing.size)
+        ):
+            return failing
+        return best.run._replace(config=replace(best.run.config, checks=checks))
+
+    # -- one run
+
+    def _run(
+        self, config: RunConfig, draws: KeptDraws, player: Player | None = None, moves: bool = False
+    ) -> _Outcome | None:
+        """Do a run; return it if it has the flaw. With `moves` it is written down."""
+        if config.attack is None and config.plan is None and config.real_run is None:
+            config = replace(config, attack=Attack())
+        transcript = Transcript(draws)
+        observers = [*([player] if player else []), *([transcript] if moves else [])]
+        trial = Trial(config, self._program, draws, observers=observers)
+        draws.scheduler = trial.scheduler
+        run = draws.run = trial.build().emulator
+        if moves:
+            transcript.watch(run)
+        if player is not None and isinstance(run.timing, StepTiming):
+            run.timing.steps = player.steps(run)
+        flaw = trial.run()
+        self._left -= _OF_SETUP + trial.scheduler.steps
+        if flaw is None or self._kind not in (None, flaw.kind):
+            return None
+        if moves:
+            transcript.close(trial.last_device)
+        repeated = replace(trial.config, decisions=tuple(draws.sequence))
+        if run.stopped_by == "moves" and repeated.attack and not repeated.has_own_clocks:
+            repeated = replace(repeated, attack=repeated.attack._replace(end=trial.scheduler.now))
+        names = run.attack_injector.names if run.attack_injector else {}
+        unlucky = [names[serial] for serial in trial.measure.unlucky if serial in names]
+        failing = FailingRun(repeated, flaw, trial.size)
+        return _Outcome(failing, draws.taken, transcript.moves, [*dict.fromkeys(unlucky)])
+
+    def _first(self, config: RunConfig, moves: bool = False) -> _Outcome | None:
+        return self._run(config, KeptDraws(config.choices(Seeded(config.seed or 0))), None, moves)
+
+    def _affordable(self, change: Callable[[Any], Iterator[Any]]) -> Callable[[Any], Iterator[Any]]:
+        return lambda best: takewhile(
+            lambda variant: self._left > 0 and self._go_on(), change(best)
+        )
+
+    # -- with a clock for each device
+
+    def _with_fewer_moves(self, config: RunConfig) -> _Outcome | None:
+        original = self._first(config, moves=True)
+        if original is None:
+            return None
+        model = _allowing(self._model, original.run.size)
+        given = {owner: drawn for owner, drawn in original.drawn.items() if _is_before_run(owner)}
+        longest = 2 * max((move.wait for move in original.moves), default=0)
+        config = replace(
+            config,
+            type="async",
+            actions=(),
+            steps=None,
+            decisions=(),
+            attack=Attack(steps=()),
+            max_time=ENDLESS,
+            max_rounds=None,
+            network=_without_faults(config.network),
+        )
+        best: _Outcome | None = None
+
+        def replay(moves: list[Move], loose: bool) -> tuple[tuple[int, ...], list[Move]] | None:
+            nonlocal best
+            draws = KeptDraws.after(given, config.seed or 0)
+            found = self._run(config, draws, Player(moves[1:], model, draws, longest, loose), True)
+            if found is None or not found.run.flaw.is_safety:
+                return None
+            if best is None or _length(found) <= _length(best):
+                best = found
+            return _length(found), [_START, *found.moves]
+
+        for loose in (True, False):
+            first = replay([_START, *(best or original).moves], loose)
+            if first is not None:
+                changes = (_causal_past, _without_waits, with_fewer, _simpler, with_fewer)
+                late = () if loose else (grouped_by_device,)
+                affordable = map(self._affordable, (*changes, *late))
+                minimize(first, partial(replay, loose=loose), affordable, self._effort)
+        return best
+
+    # -- with one clock
+
+    def _with_fewer_faults(self, config: RunConfig) -> _Outcome | None:
+        first = self._first(config)
+        if first is None:
+            return None
+        best = first
+
+        def replay(causes: list[_Cause]) -> tuple[tuple[int, ...], list[_Cause]] | None:
+            nonlocal best
+            spared = {*best.unlucky} - {cause.item for cause in causes if cause.table == "luck"}
+            given = {owner: drawn for owner, drawn in best.drawn.items() if owner not in spared}
+            variant = _with_causes(best.run.config, causes)
+            found = self._run(variant, KeptDraws.after(given, config.seed or 0))
+            if found is None or _burden(found) > _burden(best):
+                return None
+            best = found
+            return _burden(found), _causes(found)
+
+        changes = map(self._affordable, (lambda causes: iter([causes[:1]]), with_fewer))
+        minimize((_burden(best), _causes(best)), replay, changes, self._effort)
+        return best
+
+
+def only(checks: tuple[str, ...], flaw: Flaw) -> tuple[str, ...]:
+    """Return those of some checks that find a flaw; all of them for a failure."""
+    own = tuple(text for text in checks if flaw.kind[0] in (text, text.partition("=")[0]))
+    return checks if flaw.kind[0] == NO_FAILURE and not flaw.is_safety else own
+
+
+def _is_without_rounds(config: RunConfig) -> bool:
+    swaps = any(action.kind == "swap" for action in config.actions)
+    return config.type == "async" or (
+        config.type == "stepping" and not config.synchronous and not swaps
+    )
+
+
+def _allowing(model: Model, size: Size) -> Model:
+    """Return a model in which the faults that a run has had are allowed, too."""
+    had = {*size.faults, *(["loss"] if size.faults["partition"] else [])}
+    return replace(
+        model, faults=model.faults | had, most_crashes=max(model.most_crashes, size.faults["crash"])
+    )
+
+
+def _is_before_run(owner: Hashable) -> bool:
+    return owner is None or type(owner) is tuple
+
+
+def _without_faults(network: Network | None) -> Network | None:
+    if network is None:
+        return None
+    kept = replace(network, loss=0.0, duplicate=0.0, crashes=(), partitions=(), pauses=())
+    return replace(kept, stated=network.stated)
+
+
+def _length(outcome: _Outcome) -> tuple[int, ...]:
+    return outcome.run.size.total, len(outcome.moves)
+
+
+def _causal_past(moves: list[Move]) -> Iterator[list[Move]]:
+    """Leave out all moves of which the last one knows nothing."""
+    devices, senders, kept = {moves[-1].device}, set(), []
+    for move in reversed(moves[1:]):
+        if move.device in devices or move.number in senders:
+            devices.add(move.device)
+            senders.add(move.message and move.message.move)
+            kept.append(move)
+    yield [moves[0], *reversed(kept)]
+
+
+def _without_waits(moves: list[Move]) -> Iterator[list[Move]]:
+    """Let time pass only where a device waits for it."""
+    yield [move if move.kind == "wake" else move._replace(wait=0) for move in moves]
+
+
+def _simpler(moves: list[Move]) -> Iterator[list[Move]]:
+    """Leave out a crash with its restart, or a short stretch of the moves of all or of one."""
+    for place in range(len(moves) - 1, 0, -1):
+        if place >= len(moves):
+            continue
+        move, before, after = moves[place], moves[:place], moves[place + 1 :]
+        if move.sends or move.kind == "crash":
+            back = next((later for later in after if later.device == move.device), None)
+            rest = [later for later in after if later is not back]
+            yield [*before, *([move._replace(sends=0)] if move.sends else []), *rest]
+        for length in (2, 3, 5):
+            if place + length < len(moves):
+                yield [*moves[:place], *moves[place + length :]]
+        own = [later for later in moves[place:] if later.device == move.device][:2]
+        yield [kept for kept in moves if all(kept is not left for left in own)]
+
+
+def _burden(outcome: _Outcome) -> tuple[int, ...]:
+    return (outcome.run.size.weight,)
+
+
+def _causes(outcome: _Outcome) -> list[_Cause]:
+    """Return what may be left out of a run, after a first item that stands for all the rest."""
+    config = outcome.run.config
+    faults = config.attack.faults if config.attack else ()
+    planned = {fault.message for fault in faults}
+    network = config.network or Network()
+    return [
+        _Cause(-1, "", None),
+        *(_Cause(0, table, item) for table in _TABLES for item in getattr(network, table)),
+        *(_Cause(1, "faults", at) for at, fault in enumerate(faults) if fault.kind != "restart"),
+        *(_Cause(2, "luck", name) for name in outcome.unlucky if name not in planned),
+        *(_Cause(3, "actions", action) for action in config.actions),
+        *(_Cause(4, "cues", cue) for cue in (config.attack.cues if config.attack else ())),
+    ]
+
+
+def _with_causes(config: RunConfig, causes: list[_Cause]) -> RunConfig:
+    def left(table: str) -> tuple[Any, ...]:
+        return tuple(cause.item for cause in causes if cause.table == table)
+
+    attack, network = config.attack or Attack(), config.network
+    kept = {*left("faults")}
+    faults = [
+        fault for at, fault in enumerate(attack.faults) if at in kept or fault.kind == "restart"
+    ]
+    if network is not None:
+        network = replace(network, **{table: left(table) for table in _TABLES})  # type: ignore[arg-type]
+    end = attack.end if attack.stays_open else None
+    attack = attack._replace(faults=tuple(faults), cues=left("cues"), end=end)
+    return replace(config, network=network, attack=attack, actions=left("actions"), decisions=())

@@ -1,0 +1,272 @@
+"""Storm: an adversary in a run with one clock, which ends all its faults in time to judge progress.
+
+Each run has a style of its own: some of the faults, at rates that are drawn (swarm testing: Groce,
+Zhang, Eide, Chen and Regehr, ISSTA 2012). Crashes, partitions and old messages come at blind
+moments, and right after an event that the device has not had for a while.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Hashable
+from dataclasses import replace
+from math import ceil, inf
+from random import Random
+
+from emulators.kernel.time_units import ROUND, seconds, ticks
+from emulators.network.byzantine import Byzantine
+from emulators.network.scenario import Network
+from emulators.runs.config import RunConfig
+from emulators.simulation.faults.adversary import Adversary
+from emulators.stress.lies import Lies
+from emulators.stress.model import Model
+from emulators.stress.novelty import Shape, changes, kind_of, shape_of
+from emulators.stress.survey import Survey, length_of
+from emulators.trace.events import RawEvent
+
+_OF_MESSAGES = ("loss", "duplicate", "delay")
+_STRIKES = ("partition", "crash", "restart")
+_MOST_MESSAGES = 600
+"""Messages after which the faults end at the latest, unless a calm run has more."""
+
+
+class Storm(Adversary):
+    """The adversary of one run, which is to have its `config`. A `calm` one causes no fault.
+
+    Without `to_the_end`, the run is cut off soon after it has healed.
+    """
+
+    def __init__(
+        self, model: Model, survey: Survey, seed: int, to_the_end: bool, calm: bool = False
+    ) -> None:
+        self._model, self._survey, self._to_the_end = model, survey, to_the_end
+        luck = self._luck = Random(seed)
+        allowed = [] if calm else sorted(model.faults)
+        self._faults = [fault for fault in allowed if luck.random() < 0.7] or allowed
+        self._scale = survey.timeout * luck.choice((0.5, 1, 2, 2, 4))
+        wanted = max(survey.duration, 4 * self._scale) * luck.choice((0.3, 0.6, 1, 2))
+        self._length = min(wanted, length_of(model.config))
+        self._liars = self._draw_liars()
+        self._lies = Lies(luck, survey.words, model.config.devices, model.plausible_lies)
+        self._draw_style()
+        self._rules: dict[Hashable, tuple[str, float, float]] = {}
+        self._shapes: dict[int, Shape] = {}
+        self._seen: dict[Hashable, int] = {}
+        self._old: dict[int, dict[Hashable, list[RawEvent]]] = defaultdict(dict)
+        self._held: dict[int, list[RawEvent]] = defaultdict(list)
+        self._down: set[int] = set()
+        self._losses, self._struck, self._busy = 0, -inf, 0
+        self._is_over = False
+        self.config = self._configured(seed)
+
+    def _draw_liars(self) -> list[int]:
+        model, known = self._model, self._survey.liars
+        honest = [device for device in model.victims if device not in known]
+        room = min(model.most_liars - len(known), len(honest)) * ("byzantine" in self._faults)
+        count = self._luck.choice((room, room, self._luck.randint(1, room))) if room > 0 else 0
+        return sorted(self._luck.sample(honest, count))
+
+    def _draw_style(self) -> None:
+        luck, faults = self._luck, self._faults
+        self._of_messages = [fault for fault in _OF_MESSAGES if fault in faults]
+        self._strikes = [fault for fault in _STRIKES if fault in faults and self._model.victims]
+        self._rates = {fault: luck.choice((0, 0, 0.03, 0.1, 0.3)) for fault in self._of_messages}
+        self._aim = luck.choice((0, 0.1, 0.3, 0.6)) * bool(self._of_messages)
+        self._aims_by = luck.choice(((0,), (1, 2), (1, 2), (1,), (0, 1), (0, 2), (0, 1, 2)))
+        self._rarity = ticks(self._scale * luck.choice((0.3, 0.7, 1.5)))
+        self._eagerness = luck.choice((0, 0.3, 0.3, 0.7))
+        self._echo = luck.choice((0, 0.5, 1)) * ("duplicate" in faults)
+        self._respite = self._scale * luck.choice((0, 0.2, 0.7))
+        self._blind = luck.choice((0, 1, 1, 3)) / min(self._survey.messages, _MOST_MESSAGES)
+
+    def _configured(self, seed: int) -> RunConfig:
+        """Return the configuration with the liars, and with its whole limit after the faults."""
+        config = replace(self._model.config, seed=seed)
+        if self._liars:  # they tell the truth but for what this adversary does
+            network = config.network or Network()
+            liars = [Byzantine(device, "silent", probability=0.0) for device in self._liars]
+            config = replace(
+                config, network=replace(network, byzantine=(*network.byzantine, *liars))
+            )
+        if not self._faults:
+            return config
+        limits = config.limits
+        return replace(
+            config,
+            max_rounds=limits.rounds and limits.rounds + ceil(self._length / seconds(ROUND)),
+            max_time=limits.time and round(limits.time + self._length, 6),
+            max_messages=limits.messages and limits.messages + self._most_messages,
+        )
+
+    @property
+    def _most_messages(self) -> int:
+        return max(_MOST_MESSAGES, 2 * self._survey.messages)
+
+    # -- the course of the run
+
+    def begin(self) -> None:
+        """Plan the end of the faults, and perhaps let a device be down from the start."""
+        if not self._faults:
+            return
+        self._heal_at(ticks(self._length))
+        if self._echo:
+            self.after(0.9 * self._length, self._remind_the_silent)
+        if self._strikes and self._luck.random() < 0.15:
+            self._strike(self._luck.choice(self._model.victims), self._luck.choice(self._strikes))
+        if self._strikes and self._luck.random() < 0.6:
+            self.after(self._luck.random() * min(self._scale, self._length), self._stir)
+
+    def _heal_at(self, time: int) -> None:
+        self._healed = time
+        self._injector.heal_at(time)
+        if not self._to_the_end:
+            self._injector.end_at(time + ticks(3 * self._survey.timeout))
+
+    @property
+    def _may_begin(self) -> bool:
+        now, until = self.run.scheduler.now, self._model.faults_until
+        return bool(self._faults) and now < self._healed and (until is None or now <= ticks(until))
+
+    def _stir(self) -> None:
+        """Strike at a blind moment, unless a fault is recent; the busiest device is a good aim."""
+        if self._may_begin:
+            luck, victims = self._luck, self._model.victims
+            if seconds(self.run.scheduler.now) - self._struck > self._scale:
+                is_aimed = self._busy in victims and luck.random() < 0.7
+                self._strike(
+                    self._busy if is_aimed else luck.choice(victims), luck.choice(self._strikes)
+                )
+            self.after(self._scale * luck.uniform(0.3, 1), self._stir)
+
+    def on_restart(self, event: RawEvent) -> None:
+        """Note that a device is up again."""
+        self._down.discard(event[2])
+
+    def on_send(self, event: RawEvent) -> None:
+        """Decide on the fate of a message, and on what follows from it."""
+        _, now, sender, envelope = event
+        if self._liars:
+            self._lie(event)
+        if not self._may_begin:
+            return
+        if self.run.sent >= self._most_messages and not self._liars and not self._is_over:
+            self._is_over = True
+            self._heal_at(now + 1)
+        kind = kind_of(envelope)
+        if sender != envelope[3]:
+            self._decide_fate(event, kind)
+        self._busy = sender if sender in self._model.victims else self._busy
+        if self._strikes and sender == self._busy and self._luck.random() < self._blind:
+            self._strike(sender, self._luck.choice(self._strikes))
+        if (self._strikes and self._eagerness) or self._echo or self._held:
+            self._watch(sender, kind, now)
+
+    def _lie(self, event: RawEvent) -> None:
+        name, envelope = self._injector.sending, event[3]
+        if event[2] not in self._liars:
+            self._lies.words.learn(envelope)
+        elif name is not None and name.destination != name.sender:
+            for fault in self._lies.faults(name, envelope):
+                self._injector.plan(fault)
+
+    # -- messages
+
+    def _decide_fate(self, event: RawEvent, kind: Hashable) -> None:
+        luck, envelope = self._luck, event[3]
+        if self._echo and not self.run.keeps_order(envelope[2], envelope[3]):
+            self._old[envelope[3]].setdefault((envelope[2], kind), []).append(event)
+        for fault, rate in self._rates.items():
+            if rate and luck.random() < rate:
+                self._hit(event, fault, luck.random())
+                return
+        if self._aim:
+            parts = kind, envelope[2], envelope[3]
+            key = tuple(parts[part] for part in self._aims_by)
+            if key not in self._rules:
+                rate = luck.choice((0.3, 0.7, 1, 1)) * (luck.random() < self._aim)
+                self._rules[key] = luck.choice(self._of_messages), rate, luck.random()
+            fault, rate, share = self._rules[key]
+            if rate and luck.random() < rate:
+                self._hit(event, fault, share)
+
+    def _hit(self, event: RawEvent, fault: str, share: float) -> None:
+        """Lose, repeat or hold a message; `share` says how long, from a latency to two scales."""
+        model = self._model
+        if fault == "duplicate":
+            self.repeat(event)
+        elif fault == "delay":
+            longest = 2 * self._scale if model.longest_delay is None else model.longest_delay
+            self.hold(event, min(longest, self._survey.latency + share * share * longest))
+            self._held[event[3][3]].append(event)
+        elif model.most_losses is None or self._losses < model.most_losses:
+            self._losses += 1
+            self.lose(event)
+
+    # -- rare events
+
+    def _watch(self, device: int, kind: Hashable, now: int) -> None:
+        """React if a device has not sent such a message, after such a change, for a while."""
+        luck, shape = self._luck, shape_of(self.run.device_at(device))
+        what = kind, changes(self._shapes.get(device, shape), shape, self._survey.roles)
+        since = now - self._seen.get((device, what), -self._rarity)
+        self._shapes[device], self._seen[device, what] = shape, now
+        if since < self._rarity:
+            return
+        if luck.random() < 0.3:
+            for held in self._held.pop(device, ()):
+                self.release(held)
+        if luck.random() < self._echo:
+            for old in self._old[device].values():
+                if luck.random() < 0.4:
+                    self._repeat_old(luck.choice((old[-1], luck.choice(old))))
+        if self._strikes and device in self._model.victims:
+            if what not in self._rules:
+                rate = luck.choice((0.5, 1)) * (luck.random() < self._eagerness)
+                self._rules[what] = luck.choice(self._strikes), rate, 0
+            fault, rate, _ = self._rules[what]
+            if luck.random() < rate:
+                self._rules[what] = fault, 0.8 * rate, 0
+                self._strike(device, fault)
+
+    def _repeat_old(self, sent: RawEvent) -> None:
+        """Repeat a message, unless its copy would be later than any message may be."""
+        longest = self._model.longest_delay
+        if longest is None or self.run.scheduler.now - sent[1] < ticks(longest):
+            self.repeat(sent)
+
+    def _remind_the_silent(self) -> None:
+        """Repeat old messages to devices that have sent nothing, and so have had no rare event."""
+        if self._may_begin:
+            for device in sorted(self._old.keys() - self._shapes.keys() - self._down):
+                for old in self._old[device].values():
+                    self._repeat_old(self._luck.choice(old))
+
+    def _strike(self, device: int, fault: str) -> None:
+        """Crash a device or cut it off, unless the last fault has had no time to show an effect."""
+        luck, model, now = self._luck, self._model, seconds(self.run.scheduler.now)
+        if now < self._struck + self._respite or device not in model.victims:
+            return
+        longest = 1.5 * self._scale if model.longest_outage is None else model.longest_outage
+        if fault == "partition":
+            self._struck = now
+            self._cut_off(device, longest * luck.uniform(0.3, 1))
+            return
+        faulty = len(self._down) + len(self._liars) + self._survey.crashes
+        is_up = device not in self._down and not self.run.ports[device].ended
+        if is_up and faulty < model.most_crashes:
+            self._struck = now
+            self._down.add(device)
+            outage = longest * luck.choice((0, luck.random()))
+            self.crash(device, outage if fault == "restart" else None)
+
+    def _cut_off(self, device: int, duration: float) -> None:
+        """Cut off a minority of victims around a device, in place of the last partition."""
+        luck, victims = self._luck, self._model.victims
+        others = [victim for victim in victims if victim != device]
+        minority = [device, *luck.sample(others, luck.randrange(max(1, len(victims) // 2)))]
+        majority = [victim for victim in victims if victim not in minority]
+        if self._model.longest_outage is not None and self._injector.open("cut"):
+            return  # one partition after another would be a longer one
+        self.heal()
+        sides = [minority, majority] if majority and luck.random() < 0.7 else [minority]
+        self.cut(*sides, heal_after=duration)

@@ -1,0 +1,125 @@
+"""Comparisons of two runs: two branches, or a run with a violation and one without it."""
+
+from __future__ import annotations
+
+import contextlib
+import sys
+
+from emulators.base.errors import UsageError
+from emulators.check.describe_violations import message_label
+from emulators.picture.description import STEPS, EventRow
+from emulators.picture.lookahead import Lookahead
+from emulators.picture.sentences import names_of, plain, with_devices
+from emulators.runs.breakpoints import violated
+from emulators.runs.run import RunConfig, in_steps
+from emulators.runs.stepper import Stepper, without_output
+from emulators.runs.verdict import is_stuck
+from emulators.window.model.walk import Walk
+
+_UNAVOIDABLE = "none found: it also happens if any one of the last messages comes later"
+_MOST_TRIED = 12
+_MARGIN = 20
+"""Steps that a run without a violation goes on after the place where it was."""
+
+
+def compare(walk: Walk, first: int, second: int) -> None:
+    """Report two branches with their events, and restore the present position."""
+    branch, position = walk.stepper.branch, walk.stepper.position
+    found = []
+    for number in (first, second):
+        there = walk.branch(number)
+        walk.move_to(there, there.steps)
+        found.append(_rows_of(walk.config, walk.stepper))
+    walk.move_to(branch, position)
+    walk.report("compared", (f"Branch {first}", f"Branch {second}", *found))
+
+
+def _rows_of(config: RunConfig, stepper: Stepper) -> tuple[EventRow, ...]:
+    with contextlib.closing(Lookahead()) as lookahead:
+        step = lookahead.step(config, stepper, stepper.position, hurried=True)
+        return tuple(lookahead.rows[: step.rows])
+
+
+def avoid(walk: Walk) -> None:
+    """Search for a message whose delay prevents the violation that the present step shows.
+
+    Reports the run with the violation and the one without it, with their events.
+    """
+    walk.rebuild_if_closed()
+    stepper = walk.stepper
+    branch, position = stepper.branch, stepper.position
+    step = walk.step_at(position)
+    if step.failure is None:
+        raise UsageError("no property is violated here")
+    try:
+        walk.move_to(branch, step.failure.step)
+        with walk.output.capture():  # a step shows what its device is still to do
+            while not (broken := _broken(walk)) and stepper.step():
+                pass
+        if not broken:
+            raise UsageError("no property is violated here")
+        if walk.config.plan is not None:
+            change, rows = _other_order(walk, broken)
+        else:
+            change, rows = _later_message(walk, broken, step.failure.step), None
+        other = stepper.branch
+    finally:
+        walk.move_to(branch, position)
+    remark = with_devices(
+        f"This does not happen {change}: the lower picture", names_of(step.devices)
+    )
+    walk.report("noted", plain(remark))
+    if rows is None:
+        compare(walk, branch.number, other.number)
+    else:
+        walk.report("compared", ("This run", "Another order", *rows))
+
+
+def _later_message(walk: Walk, broken: set[str], last: int) -> str:
+    """Move to a new branch in which a message up to the `last` step comes later; say which."""
+    stepper = walk.stepper
+    branch = stepper.branch
+    until = sys.maxsize if stepper.ended else stepper.position + _MARGIN
+    steps = [event for event in stepper.trace if event.kind in STEPS][:last]
+    received = [(at, event.envelope) for at, event in enumerate(steps) if event.kind == "receive"]
+    for before, envelope in received[: -_MOST_TRIED - 1 : -1]:
+        assert envelope is not None
+        walk.move_to(branch, before)
+        with walk.output.capture():
+            stepper.act("delay", envelope.serial)
+            stepper.go_to(until)
+            is_avoided = not broken & _broken(walk)
+        if stepper.position < until and not stepper.ended:
+            branch.children.remove(stepper.branch)
+            raise UsageError("the search was stopped")
+        if is_avoided:
+            return (
+                f"if device {envelope.destination} gets {message_label(envelope)} "
+                f"from device {envelope.sender} later"
+            )
+        branch.children.remove(stepper.branch)
+    raise UsageError(_UNAVOIDABLE)
+
+
+def _other_order(walk: Walk, broken: set[str]) -> tuple[str, list[tuple[EventRow, ...]]]:
+    """Return an order of messages that avoids the violation of a saved counterexample: what is
+    different in it, and the events of both runs.
+
+    Such a run has no clock by which to delay a message, so the model checker finds the order.
+    """
+    from emulators.explore.counterexample.shrink import prevention_of_saved
+
+    if walk.stepper.branch.actions:
+        raise UsageError("go to the end of the branch that `explore` has saved first")
+    found = prevention_of_saved(walk.config, tuple(sorted(broken)))
+    if found is None:
+        raise UsageError(_UNAVOIDABLE)
+    with without_output(), contextlib.closing(in_steps(found.config)[1]) as other:
+        other.go_to(walk.stepper.position + _MARGIN)
+        return found.change, [_rows_of(walk.config, run) for run in (walk.stepper, other)]
+
+
+def _broken(walk: Walk) -> set[str]:
+    """Return the properties that are violated so far; a deadlock is one."""
+    stuck = walk.stepper.ended and is_stuck(walk.result())
+    return {*violated(walk.stepper.emulator), *(["deadlock"] if stuck else [])}

@@ -1,0 +1,201 @@
+"""Thread in which the run works: takes requests of the window, and reports results.
+
+A run belongs to the thread that made it, so everything that touches it is a request. Nothing that
+student code does can hold the window; the watchdog ends what never touches the medium.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import threading
+import time
+from collections import deque
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from PyQt6.QtCore import QObject
+
+from emulators.base.errors import (
+    SourceLocation,
+    Unresponsive,
+    UsageError,
+    describe,
+    is_library_file,
+    location_of_frame,
+)
+from emulators.runs.run import RunConfig
+from emulators.simulation.watchdog import frame_of_thread
+from emulators.window.model.comparison import avoid, compare
+from emulators.window.model.walk import SLICE, Walk
+from emulators.window.widgets.basic import signal
+
+Request = tuple[str, tuple[Any, ...]]
+_STEPS = ("step", "back", "change", "next_round")
+_MOST_STEPS = 2
+_AT_ONCE = frozenset(
+    {
+        *("pause", "go_to", "run", "finish", "restart", "travel", "open"),
+        *("inspect", "use_filter", "add_breakpoint", "remove_breakpoint"),
+    }
+)
+"""Requests that do not depend on where the run just goes to."""
+_COMPARISONS: dict[str, Callable[..., None]] = {"compare": compare, "avoid": avoid}
+SLOW = 4.0
+"""Steps per second up to which somebody sees what each of them changes."""
+
+
+class RunThread(QObject):
+    """Thread that walks through a run, in small parts so that it remains responsive.
+
+    A request is a method of `Walk`, or a comparison. `reported` brings what happened, in order: the
+    name of a signal or handler of the session, and a value.
+    """
+
+    reported = signal(str, object)
+
+    def __init__(self, config: RunConfig, path: Path | None = None) -> None:
+        super().__init__()
+        self._walk, self._path = Walk(config, self._report), path
+        self._requests: deque[Request] = deque()
+        self._change = threading.Condition()
+        self._asked = 0
+        self._shown = True
+        self._running = False
+        self._due = 0.0
+        self._thread = threading.Thread(target=self._main, name="run", daemon=True)
+
+    # -- for the window's thread
+
+    def start(self) -> None:
+        """Load the run."""
+        self._thread.start()
+
+    def request(self, name: str, *arguments: Any) -> int:
+        """Queue a request for the run's thread and return its number; skip superfluous requests.
+
+        ``idle`` comes with the number of the last request that was done.
+        """
+        with self._change:
+            waiting = self._requests
+            if name == "go_to" and waiting and waiting[-1][0] == "go_to":
+                waiting.pop()
+            elif name in _STEPS and sum(other == name for other, _ in waiting) >= _MOST_STEPS:
+                return self._asked
+            elif name == "pause" and self._walk.is_searching:  # steps that wait would search again
+                others = (request for request in waiting if request[0] not in _STEPS)
+                waiting = self._requests = deque([(name, arguments), *others])
+            self._asked += 1
+            waiting.append((name, arguments))
+            self._change.notify()
+            return self._asked
+
+    def acknowledge(self) -> None:
+        """Confirm that the last snapshot is displayed, so that the next one may be made."""
+        with self._change:
+            self._shown = True
+            self._change.notify()
+
+    def interrupt(self) -> None:
+        """Interrupt the present request."""
+        if self._walk.is_loaded:
+            self._walk.stepper.interrupt()
+
+    def stop(self, patience: float) -> bool:
+        """End the run and the thread; return False if that takes too long."""
+        with self._change:
+            self._walk.is_stopping = True
+            self._requests.clear()
+            self._change.notify()
+        until = time.monotonic() + patience
+        while self._thread.is_alive() and time.monotonic() < until:
+            self.interrupt()
+            self._thread.join(0.02)
+        return not self._thread.is_alive()
+
+    def current_line(self) -> tuple[int | None, SourceLocation] | None:
+        """Return the device that is running now, and its line of code."""
+        place = location_of_frame(frame_of_thread(self._thread.ident or 0))
+        if place is None or is_library_file(place.file):
+            return None
+        task = self._walk.stepper.emulator.scheduler.current if self._walk.is_loaded else None
+        return getattr(getattr(task, "owner", None), "index", None), place
+
+    # -- in the thread of the run
+
+    def _main(self) -> None:
+        request: Request | None = ("open", (self._path,))
+        try:
+            while request is not None:
+                is_possible = self._walk.is_loaded or request[0] == "open"
+                name, arguments = request if is_possible else ("open", (self._path,))
+                self._attempt(partial(self._do, name, arguments))
+                self._report_progress(name in ("advance", "open") and not self._walk.is_searching)
+                request = self._next()
+        finally:
+            with self._walk.output.capture():
+                self._attempt(self._walk.maker.lookahead.close)
+                if self._walk.is_loaded:
+                    self._attempt(self._walk.stepper.close)
+            self._report("idle", self._asked)
+
+    def _do(self, name: str, arguments: tuple[Any, ...]) -> None:
+        if name in _COMPARISONS:
+            _COMPARISONS[name](self._walk, *arguments)
+        else:
+            getattr(self._walk, name)(*arguments)
+        if name == "run":
+            self._due = 0.0
+
+    def _next(self) -> Request | None:
+        """Wait for a request, or until the run is due to go on; return None to end the thread."""
+        goal = self._walk.goal
+        with self._change:
+            while not self._walk.is_stopping:
+                free = goal is None or not goal.is_near
+                if self._requests and (free or self._requests[0][0] in _AT_ONCE):
+                    return self._requests.popleft()
+                if goal is None or not self._shown:
+                    self._change.wait()
+                elif goal.search is None and (left := self._due - time.monotonic()) > 0:
+                    self._change.wait(left)
+                else:
+                    self._due = time.monotonic() + (max(1 / goal.speed, SLICE) if goal.speed else 0)
+                    return "advance", ()
+        return None
+
+    def _report_progress(self, moved: bool) -> None:
+        """Send the window a new snapshot, and tell it whether the run is running or idle."""
+        if self._walk.is_loaded and (moved or not (self._walk.goal or self._requests)):
+            self._attempt(self._show)
+        runs = self._walk.goal is not None and not self._walk.goal.is_near
+        if runs != self._running:
+            self._running = runs
+            self._report("going", runs)
+        with self._change:
+            if self._walk.goal is None and not self._requests:
+                self._report("idle", self._asked)
+
+    def _show(self) -> None:
+        if self._walk.stepper.emulator.closed:  # it could not begin anew, which was reported
+            return
+        slow = self._walk.goal is None or 0 < self._walk.goal.speed <= SLOW
+        with self._walk.output.capture():
+            text = self._walk.output.text
+            made = self._walk.maker.snapshot(self._walk.config, self._walk.stepper, text, slow)
+        self._shown = False
+        self._report("snapshot", made)
+
+    def _attempt(self, action: Callable[[], Any]) -> None:
+        """Call a function; if it fails, stop the run and tell the window why."""
+        try:
+            action()
+        except (Exception, Unresponsive) as error:
+            self._walk.goal = None
+            unexpected = f"this could not be done: {describe(error)}"
+            self._report("failed", str(error) if isinstance(error, UsageError) else unexpected)
+
+    def _report(self, what: str, value: object = None) -> None:
+        with contextlib.suppress(RuntimeError):  # the window is gone already
+            self.reported.emit(what, value)

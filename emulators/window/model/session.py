@@ -1,0 +1,391 @@
+"""Session: the run that all views of a window show, and what is selected in it.
+
+Signals tell what has happened. No view knows the worker or the run itself, and every method can be
+called without a window.
+"""
+
+from __future__ import annotations
+
+import gc
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import cache
+from pathlib import Path
+
+from PyQt6.QtCore import QObject, QTimer, pyqtSlot
+
+from emulators.base.errors import SourceLocation, UsageError
+from emulators.picture.description import DeviceView, EventRow
+from emulators.picture.history import EventIndex
+from emulators.picture.sentences import Names, names_of
+from emulators.picture.step_filter import StepFilter
+from emulators.picture.story import Story
+from emulators.runs.run import RunConfig
+from emulators.window.model.run_thread import SLOW, RunThread
+from emulators.window.model.snapshot import MessageInTransit, Snapshot
+from emulators.window.model.story_player import StoryPlayer
+from emulators.window.presenter_remote import DuplicateKeys, PresenterRemote
+from emulators.window.widgets import theme as themes
+from emulators.window.widgets.basic import signal
+from emulators.window.widgets.theme import Theme
+
+NONE = -1
+"""The row or device that is selected while none is."""
+
+FAST = 15.0
+"""Steps per second while fast-forwarding, so that one can still stop where one wants."""
+_SELECT_FIRST = "Select a device first: click it, or choose it in the list of devices"
+
+
+class Session(QObject):
+    """The run that a window shows: passes requests to its thread, and results to the views.
+
+    `history` is the index of the events of the present branch up to where it stands; `snapshot` is
+    None until the run is loaded. A `story` is played without a program, and has no `config`.
+    """
+
+    moved = signal(object)
+    busy = signal(bool)
+    running = signal(bool)
+    failed = signal(str)
+    noted = signal(str)
+    selected = signal(int)
+    device_selected = signal(int)
+    message_selected = signal(int)
+    opened = signal(object)
+    program_missing = signal(str)
+    filter_changed = signal(object)
+    compared = signal(object)
+    breakpoints_changed = signal(object)
+    theme_changed = signal(object)
+    remote_changed = signal(bool)
+    _stepped = signal()
+    _stepped_back = signal()
+
+    def __init__(
+        self, run: RunConfig | Story, path: Path | None = None, theme: str = "light"
+    ) -> None:
+        super().__init__()
+        self.story = run if isinstance(run, Story) else None
+        self.config = None if isinstance(run, Story) else run
+        self.snapshot: Snapshot | None = None
+        self.history = EventIndex()
+        self.names: Names = {}
+        self.selected_row = NONE
+        self.selected_device = NONE
+        self.selected_message = 0
+        self.step_filter = StepFilter()
+        self.miniatures: dict[int, Snapshot] = {}
+        self.theme: Theme = themes.theme(theme)
+        self.is_running = False
+        self.is_busy = False
+        self._wants_to_run = False
+        self._closed = False
+        self._asked = 0
+        self.speed = self._pace = 4.0
+        self._remote = PresenterRemote(self._stepped.emit, self._stepped_back.emit)
+        self._doubles = DuplicateKeys()
+        self._stepped.connect(lambda: self._press("remote", "step"))
+        self._stepped_back.connect(lambda: self._press("remote", "back"))
+        self._worker = StoryPlayer(run) if isinstance(run, Story) else RunThread(run, path)
+        self._worker.reported.connect(self._on_report)
+
+    def start(self) -> None:
+        """Load the run in its thread; the signal `moved` reports that it is ready."""
+        self._set_busy(True)
+        garbage_collector().hold()
+        self._worker.start()
+
+    @property
+    def events(self) -> list[EventRow]:
+        """The events of the present branch up to where it stands."""
+        return self.history.rows
+
+    # -- moving
+
+    def step(self) -> None:
+        """Go to the next step that the filter lets pass; in a story, to the next caption."""
+        self._press("window", "step")
+
+    def back(self) -> None:
+        """Go back as far as `step` goes on."""
+        self._press("window", "back")
+
+    def run(self, speed: float | None = None) -> None:
+        """Run with a number of steps per second; 0 means as fast as possible."""
+        self.speed = self.speed if speed is None else speed
+        self._wants_to_run = True
+        self._run_at(self.speed)
+
+    def _run_at(self, pace: float) -> None:
+        self._pace = pace
+        self.request("run", pace)
+
+    def set_speed(self, speed: float) -> None:
+        """Set the number of steps per second."""
+        self.speed = speed
+        if self._wants_to_run:
+            self._run_at(speed)
+
+    @property
+    def is_hurried(self) -> bool:
+        """Return whether the run is too fast to animate messages."""
+        return self.is_running and not 0 < self._pace <= SLOW
+
+    def pause(self) -> None:
+        """Stop running, and interrupt what takes long."""
+        self._wants_to_run = False
+        self.request("pause")
+        self._worker.interrupt()
+
+    def toggle_running(self) -> None:
+        """Start or stop running."""
+        if self._wants_to_run or self.is_running:
+            self.pause()
+        else:
+            self.run()
+
+    def fast_forward(self, on: bool) -> None:
+        """Start or stop running fast."""
+        if on:
+            self._run_at(FAST)
+        else:
+            self.pause()
+
+    def go_to_event(self, row: int) -> None:
+        """Move to where an event has just happened."""
+        self.request("go_to", self.history.position(row))
+
+    def next_of_device(self) -> None:
+        """Run to the next event of the selected device."""
+        if self.selected_device == NONE:
+            self.noted.emit(_SELECT_FIRST)
+        else:
+            self.request("next_of_device", self.selected_device)
+
+    def set_filter(self, stops: StepFilter) -> None:
+        """Choose the steps that are told."""
+        if stops != self.step_filter:
+            self.step_filter = stops
+            self.request("use_filter", stops)
+            self.filter_changed.emit(stops)
+
+    def join_broadcasts(self, on: bool) -> None:
+        """Tell a broadcast as one step, or message by message."""
+        self.set_filter(self.step_filter._replace(broadcasts=on))
+
+    def follow_device(self) -> None:
+        """Tell only the steps of the selected device, or those of all again."""
+        stops = self.step_filter
+        if self.selected_device == stops.device == NONE:
+            self.noted.emit(_SELECT_FIRST)
+        else:
+            device = NONE if self.selected_device == stops.device else self.selected_device
+            self.set_filter(stops._replace(device=device))
+
+    # -- what there is
+
+    @property
+    def waiting(self) -> Sequence[MessageInTransit]:
+        """The messages in transit."""
+        return () if self.snapshot is None else self.snapshot.waiting
+
+    @property
+    def last_message(self) -> EventRow | None:
+        """The event of the message of the present step; None at the beginning and the end."""
+        step = self.snapshot and self.snapshot.step
+        return self.events[step.event] if step and 0 <= step.event < len(self.events) else None
+
+    def device(self, index: int) -> DeviceView | None:
+        """Return the present state of a device."""
+        devices = () if self.snapshot is None else self.snapshot.devices
+        return devices[index] if 0 <= index < len(devices) else None
+
+    # -- selecting
+
+    def select(self, row: int) -> None:
+        """Select an event with its device and message, or nothing."""
+        if row == self.selected_row:
+            return
+        self.selected_row = row if 0 <= row < len(self.events) else NONE
+        self.selected.emit(self.selected_row)
+        if self.selected_row != NONE:
+            event = self.events[row]
+            self.select_message(event.message)
+            if event.device is not None:
+                self.select_device(event.device)
+
+    def select_device(self, index: int) -> None:
+        """Select a device, or nothing."""
+        if index == self.selected_device:
+            return
+        self.selected_device = index
+        self.request("inspect", index)
+        self.device_selected.emit(index)
+
+    def select_message(self, serial: int) -> None:
+        """Select a message by its number; 0 selects nothing."""
+        if serial != self.selected_message:
+            self.selected_message = serial
+            self.message_selected.emit(serial)
+
+    # -- looks
+
+    def set_theme(self, name: str) -> None:
+        """Change the color theme."""
+        self._use_theme(themes.theme(name).scaled(self.theme.font_scale))
+
+    def set_presentation(self, on: bool) -> None:
+        """Switch large type on or off."""
+        self._use_theme(self.theme.scaled(themes.PRESENTATION if on else 1.0))
+
+    def _use_theme(self, theme: Theme) -> None:
+        if theme != self.theme:
+            self.theme = theme
+            self.theme_changed.emit(theme)
+
+    # -- the presenter's keys
+
+    def set_remote(self, on: bool) -> None:
+        """Switch a presenter remote on or off."""
+        if on:
+            try:
+                self._remote.start()
+            except UsageError as error:
+                self.failed.emit(str(error))
+        else:
+            self._remote.stop()
+        self.remote_changed.emit(self._remote.listening)
+
+    def _press(self, listener: str, meaning: str) -> None:
+        """Carry out the action of a key, unless the presenter remote has reported it too."""
+        if not self._remote.listening or self._doubles.is_new(listener, meaning):
+            self.request(meaning)
+
+    # -- ending
+
+    def close(self, patience: float = 15.0) -> bool:
+        """End the run and its thread; return False if that takes too long."""
+        if self._closed:
+            return True
+        self._remote.stop()
+        ended = self._worker.stop(patience)
+        if ended:
+            self._closed = True
+            garbage_collector().release()
+        return ended
+
+    def current_line(self) -> tuple[int | None, SourceLocation] | None:
+        """Return the device that is running now, and its line of code."""
+        return self._worker.current_line() if self.is_busy else None
+
+    # -- the worker
+
+    def request(self, name: str, *arguments: object) -> None:
+        """Let the run do something: any method of `Walk` or `StoryPlayer`, by its name."""
+        if not self._closed:
+            if name not in ("pause", "inspect"):
+                self._set_busy(True)
+            self._asked = self._worker.request(name, *arguments)
+
+    def _set_busy(self, on: bool) -> None:
+        if on != self.is_busy:
+            self.is_busy = on
+            self.busy.emit(on)
+
+    @pyqtSlot(str, object)
+    def _on_report(self, what: str, value: object) -> None:
+        """Handle a report of the run's thread, or pass it on as a signal."""
+        if self._closed:
+            return
+        own = getattr(self, f"_on_{what}", None) or getattr(self, what).emit
+        own(value)
+
+    def _on_snapshot(self, snapshot: Snapshot) -> None:
+        history, was_ended = self.history, self.snapshot is not None and self.snapshot.ended
+        history.truncate(snapshot.kept)
+        if len(history.lanes) > len(snapshot.devices):  # another run
+            self.history = EventIndex()
+            self.history.extend(history.rows)
+        self.history.lane(max(0, len(snapshot.devices) - 1))
+        self.history.extend(snapshot.events)
+        self.snapshot, self.names = snapshot, names_of(snapshot.devices)
+        picture = replace(snapshot, events=(), branches=(), output="")
+        self.miniatures[snapshot.branch] = picture
+        if self.selected_row >= len(self.events):
+            self.select(NONE)
+        if all(one.serial != self.selected_message for one in snapshot.waiting):
+            self.select_message(0)
+        if snapshot.ended and not was_ended:  # so that the results are seen
+            self.select_device(NONE)
+        self.moved.emit(snapshot)
+        self._worker.acknowledge()
+
+    def _on_config(self, config: RunConfig) -> None:
+        self.config = config
+        self.set_filter(StepFilter(self.step_filter.broadcasts))
+        self.miniatures.clear()
+        self.select(NONE)
+        self.select_device(NONE)
+        self.opened.emit(config)
+
+    def _on_going(self, on: bool) -> None:
+        self.is_running = on
+        self._wants_to_run = self._wants_to_run and on
+        self.running.emit(on)
+
+    def _on_idle(self, done: int) -> None:
+        if done == self._asked:
+            self._set_busy(False)
+
+
+INTERVAL = 100
+"""Milliseconds between two looks: so long garbage can wait, some megabytes at most."""
+_OLDER = 10
+"""Every so many times the next older generation is collected too, as Python itself has it."""
+
+
+class GarbageCollector(QObject):
+    """Collects garbage in the window's thread only, because Qt objects need that.
+
+    Invariant: Python's own collecting is off exactly while somebody does, if it was on before.
+    """
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._holders = 0
+        self._was_on = False
+        self._collected = 0
+        self._timer = QTimer(self)
+        self._timer.setInterval(INTERVAL)
+        self._timer.timeout.connect(self.look)
+
+    def hold(self) -> None:
+        """Switch off Python's own garbage collection."""
+        self._holders += 1
+        if self._holders == 1:
+            self._was_on = gc.isenabled()
+            gc.disable()
+            self._timer.start()
+
+    def release(self) -> None:
+        """Switch Python's own garbage collection on again, after the last `hold` is released."""
+        self._holders -= 1
+        if self._holders == 0:
+            self._timer.stop()
+            if self._was_on:
+                gc.enable()
+
+    def look(self) -> None:
+        """Collect garbage if enough new objects were created."""
+        if gc.get_count()[0] <= gc.get_threshold()[0]:
+            return
+        self._collected += 1
+        generations = (2, 1, 0)
+        gc.collect(next(one for one in generations if self._collected % _OLDER**one == 0))
+
+
+@cache
+def garbage_collector() -> GarbageCollector:
+    """Return the garbage collector of this process; create it at the first call."""
+    return GarbageCollector()

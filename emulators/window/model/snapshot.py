@@ -1,0 +1,90 @@
+"""Snapshots of a run: immutable values that the window displays."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+from emulators.picture.description import DeviceView, EventRow, Light, Step
+from emulators.picture.sentences import named
+from emulators.picture.story import Caption
+
+
+@dataclass(frozen=True, slots=True)
+class MessageInTransit:
+    """A message in transit, as the lists show it. `ready`: its device could receive it now."""
+
+    serial: int
+    source: int
+    destination: int
+    text: str
+    ready: bool
+    names: Mapping[int, str] = field(default_factory=dict, compare=False, repr=False)
+
+    @property
+    def about(self) -> str:
+        """The message in a line."""
+        ready = "can be received now" if self.ready else "on its way"
+        source, to = (named(end, self.names).text for end in (self.source, self.destination))
+        return f"{self.text}, from {source} to {to}, {ready}"
+
+
+@dataclass(frozen=True, slots=True)
+class BranchView:
+    """A branch of the run, as the tree of branches shows it."""
+
+    number: int
+    parent: int
+    at: int
+    steps: int
+    title: str
+
+
+@dataclass(frozen=True, slots=True)
+class Snapshot:
+    """A run at one position: the description of its `step`, and what a person can act on.
+
+    `events` are those after the first `kept` ones: after going back, `kept` is smaller than what
+    the window has, which then forgets the rest. `files` has the path of each file of a place.
+    `failure_step` is where the branch is known to fail, or -1. A story may have a `caption` here,
+    whose question `is_answered` or not yet. `end` is the position of the branch's end, or -1.
+    """
+
+    step: Step
+    round: int
+    synchronous: bool
+    kept: int
+    events: tuple[EventRow, ...]
+    waiting: tuple[MessageInTransit, ...]
+    failures: tuple[str, ...]
+    branches: tuple[BranchView, ...]
+    branch: int
+    output: str
+    seed: int
+    files: Mapping[str, str]
+    title: str = ""
+    about: str = ""
+    failure_step: int = -1
+    caption: Caption | None = None
+    is_answered: bool = False
+    end: int = -1
+
+    @property
+    def position(self) -> int:
+        """The number of the step."""
+        return self.step.number
+
+    @property
+    def ended(self) -> bool:
+        """Whether the run is over."""
+        return self.step.is_end
+
+    @property
+    def devices(self) -> tuple[DeviceView, ...]:
+        """The devices at the step."""
+        return self.step.devices
+
+    @property
+    def lights(self) -> tuple[Light, ...]:
+        """The verdicts of the properties at the step."""
+        return self.step.lights

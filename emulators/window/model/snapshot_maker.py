@@ -1,0 +1,111 @@
+"""Takes snapshots: the description of the present step, with the branches and messages of a run."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from itertools import takewhile
+
+from msgspec.structs import replace
+
+from emulators.picture.description import EventRow
+from emulators.picture.lookahead import Lookahead
+from emulators.picture.sentences import names_of
+from emulators.runs.config import OWN_CLOCKS
+from emulators.runs.run import RunConfig
+from emulators.runs.stepper import Stepper
+from emulators.window.model.snapshot import BranchView, MessageInTransit, Snapshot
+
+
+class SnapshotMaker:
+    """Creates snapshots, each with the events that the one before has not had.
+
+    `ends` has the position of the end of each branch that has reached one.
+    """
+
+    def __init__(self) -> None:
+        self.lookahead = Lookahead()
+        self.ends: dict[int, int] = {}
+        self._rows: Sequence[EventRow] = ()
+        self._count = 0
+        self._texts: dict[int, str] = {}
+        self._transit: dict[int, MessageInTransit] = {}
+
+    def snapshot(self, config: RunConfig, stepper: Stepper, output: str, slow: bool) -> Snapshot:
+        """Return the snapshot of a run at its present position; a `slow` one may go back soon."""
+        emulator = stepper.emulator
+        step = self.lookahead.step(config, stepper, stepper.position, hurried=not slow)
+        kept, events = self._new_events(self.lookahead.rows, step.rows)
+        failure = self.lookahead.findings.failure
+        if stepper.ended:
+            self.ends[stepper.branch.number] = stepper.position
+        return Snapshot(
+            step=step,
+            round=emulator.number_of_rounds,
+            synchronous=emulator.synchronous,
+            kept=kept,
+            events=events,
+            waiting=self._in_transit(stepper, names_of(step.devices)),
+            failures=tuple(failure.text for failure in emulator.failures),
+            branches=_branches(stepper),
+            branch=stepper.branch.number,
+            output=output,
+            seed=stepper.branch.seed,
+            files=dict(self.lookahead.files),
+            title=config.algorithm,
+            about=_about(config, stepper),
+            failure_step=-1 if failure is None else failure.step,
+            end=self.ends.get(stepper.branch.number, -1),
+        )
+
+    def _new_events(self, rows: Sequence[EventRow], count: int) -> tuple[int, tuple[EventRow, ...]]:
+        """Return how many of the events that were told stay, and the others up to `count`."""
+        kept = min(self._count, count)
+        if rows is not self._rows:
+            pairs = zip(self._rows[:kept], rows, strict=False)
+            kept = sum(1 for _ in takewhile(lambda pair: _is_same(*pair), pairs))
+            self._transit.clear()
+        self._rows, self._count = rows, count
+        events = tuple(rows[kept:count])
+        self._texts.update({event.message: event.text for event in events})
+        return kept, events
+
+    def _in_transit(
+        self, stepper: Stepper, names: Mapping[int, str]
+    ) -> tuple[MessageInTransit, ...]:
+        known, self._transit = self._transit, {}
+        for pending in stepper.waiting():
+            serial, envelope = pending.serial, pending.envelope
+            before = known.get(serial)
+            if before is None or before.ready != pending.ready:
+                ends, text = (
+                    (envelope.sender, int(envelope.destination)),
+                    self._texts.get(serial, ""),
+                )
+                before = MessageInTransit(serial, *ends, text, pending.ready, names)
+            self._transit[serial] = before
+        return tuple(self._transit.values())
+
+
+def _about(config: RunConfig, stepper: Stepper) -> str:
+    kind = "sync" if stepper.emulator.synchronous else "async"
+    kind = OWN_CLOCKS if config.has_own_clocks else kind
+    devices = len(stepper.emulator.ports)
+    return f"{devices} devices, {kind}, seed {stepper.branch.seed} · {config.declaration.title}"
+
+
+def _is_same(event: EventRow, other: EventRow) -> bool:
+    """Return whether two events are equal, but for lines of code, which only some know."""
+    return event == other or replace(event, line=other.line) == other
+
+
+def _branches(stepper: Stepper) -> tuple[BranchView, ...]:
+    return tuple(
+        BranchView(
+            branch.number,
+            0 if branch.parent is None else branch.parent.number,
+            branch.at,
+            branch.steps,
+            branch.title,
+        )
+        for branch in stepper.branches()
+    )

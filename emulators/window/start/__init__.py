@@ -1,0 +1,1 @@
+"""The start window: choose an algorithm, start runs, and read their results."""

@@ -1,0 +1,1 @@
+"""The views of the main window: each shows one aspect of the present step."""

@@ -1,0 +1,254 @@
+"""State of a device as a tree, and the lines of code around the one at which it stands."""
+
+from __future__ import annotations
+
+import linecache
+import re
+from collections.abc import Iterator, Sequence
+from html import escape
+
+from PyQt6.QtCore import QMimeData, QPoint, QRectF, Qt, QUrl
+from PyQt6.QtGui import QFont, QFontDatabase, QPainter, QPaintEvent, QResizeEvent, QTextOption
+from PyQt6.QtWidgets import QTextBrowser
+
+from emulators.picture.description import DeviceView, StateLine
+from emulators.window.widgets.basic import describe_widget
+from emulators.window.widgets.theme import Theme
+
+Branch = tuple[str, ...]
+"""The names that lead to a line of a state."""
+_LEAST_AROUND = 3
+_NUMBERED = 46
+"""Letters in a line from which on there is room for its number."""
+_MOST_NEEDED = 12
+"""Lines up to which the view of the code grows for a lit line that is very long."""
+_LONGEST_BEFORE = 60
+_UNBROKEN = 20
+"""Letters up to which a former value stays in one line."""
+_MAY_BREAK = "\u200b"
+_JOINTS = re.compile(r"(?<=[(\[{=])(?=\w)|(?<=[^\d\s.])(?=\.\w)")
+"""Places within a long expression at which a line may end."""
+
+
+class Lines(QTextBrowser):
+    """Text that wraps, with a paragraph for each line, of which some are kept in view.
+
+    The top line says to what the paragraph below it belongs, if that has one of the `headings`.
+    """
+
+    def __init__(self, name: str, description: str) -> None:
+        super().__init__()
+        describe_widget(self, name, description)
+        self.setFrameShape(QTextBrowser.Shape.NoFrame)
+        self.setOpenLinks(False)
+        self.setWordWrapMode(QTextOption.WrapMode.WrapAtWordBoundaryOrAnywhere)
+        self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+        self._html = ""
+        self.marked: Sequence[int] = ()
+        self.headings: Sequence[str] = ()
+
+    def show_html(
+        self, html: str, marked: Sequence[int] = (), headings: Sequence[str] = ()
+    ) -> None:
+        """Show a text with its `marked` paragraphs in view; else stay where it was scrolled to."""
+        bar = self.verticalScrollBar()
+        assert bar is not None
+        if html != self._html:
+            before, self._html = bar.value(), html
+            self.setHtml(html)
+            self.area_of(-1)  # lays it out, so that the bar has its range
+            bar.setValue(before)
+        self.marked, self.headings = marked, headings
+        self._bring_into_view()
+
+    def area_of(self, number: int) -> QRectF:
+        """Return where a paragraph is in the whole text; -1 is the last."""
+        document = self.document()
+        assert document is not None
+        layout = document.documentLayout()
+        assert layout is not None
+        return layout.blockBoundingRect(document.findBlockByNumber(number % document.blockCount()))
+
+    def _bring_into_view(self) -> None:
+        """Scroll to the beginning of a paragraph, with the marked ones in the middle."""
+        bar, port = self.verticalScrollBar(), self.viewport()
+        if not self.marked or bar is None or port is None:
+            return
+        covered = self.fontMetrics().lineSpacing() * any(self.headings)
+        first, height = self.marked[0], port.height() - covered
+        top = self.area_of(first).top()
+        bottoms = [self.area_of(number).bottom() for number in self.marked]
+        bottom = max((end for end in bottoms if end - top <= height), default=bottoms[0])
+        if self._is_seen(top - bar.value() - covered, bottom - bar.value() - covered, height):
+            return
+        while first and top - self.area_of(first - 1).top() <= (height - bottom + top) / 2:
+            first -= 1
+        bar.setValue(round(self.area_of(first).top()) - covered if first else 0)
+
+    def _is_seen(self, top: float, bottom: float, height: int) -> bool:
+        return top >= 0 and bottom <= height
+
+    def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
+        """Keep the marked paragraphs in view."""
+        super().resizeEvent(event)
+        self._bring_into_view()
+
+    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
+        """Paint only whole lines, and the heading of the first ones."""
+        super().paintEvent(event)
+        port = self.viewport()
+        assert port is not None
+        with QPainter(port) as painter:
+            for edge in (0, port.height() - 1):
+                line = self.cursorRect(self.cursorForPosition(QPoint(port.width() // 2, edge)))
+                if line.top() < -2 or line.bottom() > port.height() + 1:
+                    painter.fillRect(
+                        0, line.y(), port.width(), line.height(), self.palette().base()
+                    )
+            self._paint_heading(painter, port.width())
+
+    def _paint_heading(self, painter: QPainter, width: int) -> None:
+        metrics, bar = self.fontMetrics(), self.verticalScrollBar()
+        below = self.cursorForPosition(QPoint(width // 2, metrics.lineSpacing() * 3 // 2))
+        number, bottom = below.blockNumber(), self.cursorRect(below).top()
+        if (
+            bar is not None
+            and bar.value()
+            and number < len(self.headings)
+            and self.headings[number]
+        ):
+            painter.fillRect(0, 0, width, bottom, self.palette().alternateBase())
+            painter.setPen(self.palette().placeholderText().color())
+            text = metrics.elidedText(self.headings[number], Qt.TextElideMode.ElideLeft, width - 4)
+            painter.drawText(4, 0, width, bottom, Qt.AlignmentFlag.AlignVCenter, text)
+
+    def scrollContentsBy(self, dx: int, dy: int) -> None:  # noqa: N802
+        """Paint all anew, since the edges do not move with the text."""
+        super().scrollContentsBy(dx, dy)
+        port = self.viewport()
+        if port is not None:
+            port.update()
+
+    def createMimeDataFromSelection(self) -> QMimeData:  # noqa: N802
+        """Return the selected text without the signs that only serve to wrap it."""
+        data, text = QMimeData(), self.textCursor().selection().toPlainText()
+        data.setText(text.replace(_MAY_BREAK, ""))
+        return data
+
+
+def _breakable(text: str) -> str:
+    """Return a text as HTML that may wrap at its joints; their tiny sign moves no baseline."""
+    joint = f"<span style='font-size:1px'>{_MAY_BREAK}</span>"
+    return joint.join(map(escape, _JOINTS.split(text)))
+
+
+class StateView(Lines):
+    """State of a device as a tree. A click folds a branch, but for what has changed in it."""
+
+    def __init__(self) -> None:
+        super().__init__("State", "Attributes and local variables; marked is what has changed")
+        self._folded: set[Branch] = set()
+        self._shown: tuple[DeviceView, Theme] | None = None
+        self.anchorClicked.connect(self._fold)
+
+    def show_state(self, device: DeviceView, theme: Theme) -> None:
+        """Show the state of a device, with its changes in view."""
+        self._shown = device, theme
+        lines, branches = device.state, [*_branches(device.state)]
+        before = {change.line: change.before for change in device.changed}
+        wanted = {
+            branches[line][: depth + 1] for line in before for depth in range(lines[line].depth + 1)
+        }
+        em = self.fontInfo().pixelSize()
+        rows: list[str] = []
+        marked, headings = [], []
+        for number, (line, branch) in enumerate(zip(lines, branches, strict=True)):
+            is_hidden = any(branch[:depth] in self._folded for depth in range(1, len(branch)))
+            if is_hidden and branch not in wanted:
+                continue
+            name = f"<b>{escape(line.name)}</b>" if line.is_function else escape(line.name)
+            style = f"color:{theme.muted}; text-decoration:none"
+            if number + 1 < len(lines) and lines[number + 1].depth > line.depth:
+                sign = "▸" if branch in self._folded else "▾"
+                name = f"<a href='{number}' style='{style}'>{sign} {name}</a>"
+            if number in before:
+                marked.append(len(rows))
+            headings.append(" ▸ ".join(branch[:-1]))
+            value = _value(line.text, before.get(number), theme)
+            rows.append(_row(f"<span style='{style}'>{name}</span>  {value}", line.depth * em, em))
+        self.show_html("".join(rows) or "Nothing to show", marked, headings)
+
+    def _fold(self, link: QUrl) -> None:
+        if self._shown is not None:
+            self._folded ^= {[*_branches(self._shown[0].state)][int(link.toString())]}
+            self.show_state(*self._shown)
+
+
+def _branches(lines: Sequence[StateLine]) -> Iterator[Branch]:
+    branch: Branch = ()
+    for line in lines:
+        branch = (*branch[: line.depth], line.name)
+        yield branch
+
+
+def _value(text: str, before: str | None, theme: Theme) -> str:
+    if before is None:
+        return _breakable(text)
+    before = before if len(before) <= _LONGEST_BEFORE else f"{before[: _LONGEST_BEFORE - 1]}…"
+    was = escape(f"was {before}") if before else "new"
+    was = was.replace(" ", "&nbsp;", -1 if len(before) <= _UNBROKEN else 1)
+    return (
+        f"<span style='background:{theme.lit}'>&nbsp;<b><u>{_breakable(text)}</u></b>&nbsp;</span>"
+        f"  <span style='color:{theme.muted}'>{was}</span>"
+    )
+
+
+def _row(html: str, left: float, hanging: float, style: str = "") -> str:
+    """Return a paragraph that begins at `left`, and whose further lines begin further in."""
+    margins = f"margin:0 0 0 {left + hanging:.0f}px; text-indent:-{hanging:.0f}px"
+    return f"<p style='white-space:pre-wrap; {margins}; {style}'>{html}</p>"
+
+
+class CodeView(Lines):
+    """The line at which a device stands, whole and lit, with as many around it as have room."""
+
+    def __init__(self) -> None:
+        super().__init__("Code", "The line at which the device stands, in context")
+        self.setVerticalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+
+    def show_code(self, path: str, here: int, theme: Theme) -> None:
+        """Show a line of a file. Indentation is halved, to leave room for the words."""
+        metrics = self.fontMetrics()
+        letter, high = metrics.horizontalAdvance("0"), metrics.lineSpacing()
+        around = max(_LEAST_AROUND, self.height() // high // 2 + 1)
+        first = max(1, here - around)
+        lines = [
+            line.expandtabs(4).rstrip()
+            for line in linecache.getlines(path)[first - 1 : here + around]
+        ]
+        indents = [len(line) - len(line.lstrip()) for line in lines]
+        least = min(
+            (indent for indent, line in zip(indents, lines, strict=True) if line), default=0
+        )
+        digits = len(str(here + around)) if self.width() >= _NUMBERED * letter else 0
+        rows, even = [], f"line-height:{high}px; -qt-line-height-type:fixed"
+        for number, (line, indent) in enumerate(zip(lines, indents, strict=True), start=first):
+            sign, lit = ("▸", f"background:{theme.lit}") if number == here else (" ", "")
+            gutter = f"{number:{digits}}{sign}" if digits else sign
+            gutter = (gutter + " " * (max(0, indent - least) // 2)).replace(" ", "\u00a0")
+            html = f"<span style='color:{theme.muted}'>{gutter}</span>{_breakable(line.lstrip())}"
+            rows.append(_row(html, 0, (len(gutter) + 2) * letter, f"{even}; {lit}"))
+        marked = [here - first] if here - first < len(rows) else []
+        self.show_html("".join(rows), marked)
+        needed = max((self.area_of(number).height() for number in marked), default=0)
+        self.setMinimumHeight(round(min(needed, _MOST_NEEDED * high)) + high // 2)
+
+    def _is_seen(self, top: float, bottom: float, height: int) -> bool:
+        return False  # the lit line is always in the middle
+
+
+def monospaced(font: QFont) -> QFont:
+    """Return the type for code, in the size of a font."""
+    made = QFontDatabase.systemFont(QFontDatabase.SystemFont.FixedFont)
+    made.setPointSizeF(font.pointSizeF())
+    return made

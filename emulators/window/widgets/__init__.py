@@ -1,0 +1,1 @@
+"""Small widgets, colors and painting, which all views share."""

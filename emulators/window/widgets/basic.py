@@ -1,0 +1,442 @@
+"""Small widgets that several panels use."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from functools import partial
+from html import escape
+
+from PyQt6.QtCore import (
+    QAbstractItemModel,
+    QEvent,
+    QItemSelection,
+    QModelIndex,
+    QRect,
+    QRectF,
+    QSize,
+    Qt,
+    QTimer,
+    pyqtSignal,
+)
+from PyQt6.QtGui import (
+    QColor,
+    QContextMenuEvent,
+    QFont,
+    QGuiApplication,
+    QKeyEvent,
+    QPainter,
+    QPaintEvent,
+    QPalette,
+)
+from PyQt6.QtWidgets import (
+    QAbstractItemView,
+    QFrame,
+    QGridLayout,
+    QHBoxLayout,
+    QHeaderView,
+    QLabel,
+    QLineEdit,
+    QMenu,
+    QPlainTextEdit,
+    QPushButton,
+    QScrollArea,
+    QSizePolicy,
+    QStyledItemDelegate,
+    QStyleOptionViewItem,
+    QTabBar,
+    QTableView,
+    QTabWidget,
+    QToolButton,
+    QWidget,
+)
+
+from emulators.window.actions import open_menu
+from emulators.window.widgets.theme import MARGIN, Theme, as_tooltip, blend, pen
+
+
+def describe_widget(widget: QWidget, name: str, description: str) -> None:
+    """Tell screen readers what a widget is."""
+    widget.setAccessibleName(name)
+    widget.setAccessibleDescription(description)
+
+
+def changes_room(event: QEvent | None) -> bool:
+    """Return whether a widget has to lay out its text anew after an event."""
+    kinds = (QEvent.Type.Resize, QEvent.Type.FontChange, QEvent.Type.Show)
+    return event is not None and event.type() in kinds
+
+
+def fit_to_screen(window: QWidget, width: int, height: int) -> None:
+    """Give a window a size, or as much of it as fits on its screen together with a frame."""
+    screen = window.screen()
+    if screen is not None and QGuiApplication.platformName() != "offscreen":
+        room = screen.availableGeometry().size() - _FRAME
+        width, height = min(width, room.width()), min(height, room.height())
+    window.resize(width, height)
+
+
+_FRAME = QSize(16, 48)
+"""Room for the border and the title of a window, whose size is known only once it is shown."""
+_ENTER = (Qt.Key.Key_Return, Qt.Key.Key_Enter)
+
+
+class LineEdit(QLineEdit):
+    """Text field that keeps the usual meaning of Tab and Return."""
+
+    def __init__(self, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.setClearButtonEnabled(True)
+
+    def event(self, event: QEvent | None) -> bool:
+        """Handle Tab and Return here, so that they trigger no action of the window."""
+        is_own = isinstance(event, QKeyEvent) and event.key() in (Qt.Key.Key_Tab, *_ENTER)
+        if event is not None and is_own and event.type() == QEvent.Type.ShortcutOverride:
+            event.accept()
+            return True
+        return super().event(event)
+
+    def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
+        """Leave the field with Escape."""
+        if event is not None and event.key() == Qt.Key.Key_Escape:
+            self.clearFocus()
+            return
+        super().keyPressEvent(event)
+        if event is not None and event.key() in _ENTER:
+            event.accept()  # it is not the window's, too
+
+
+class Button(QPushButton):
+    """Button that Return presses, too; with Shift where Return is a key of the window."""
+
+    def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
+        """Press the button with Return."""
+        if event is not None and event.key() in _ENTER:
+            self.click()
+        else:
+            super().keyPressEvent(event)
+
+
+class FlatButton(QPushButton):
+    """Button with round corners that never takes the keyboard.
+
+    The one that `is_strong` is dark, and one that `is_lit` shows that something is switched on.
+    """
+
+    def __init__(self, text: str, tip: str, parent: QWidget | None = None) -> None:
+        super().__init__(text, parent)
+        self.is_strong = self.is_lit = False
+        self.setToolTip(tip)
+        self.setFocusPolicy(Qt.FocusPolicy.NoFocus)
+
+    def sizeHint(self) -> QSize:  # noqa: N802
+        """Return the size of the text with some room around it."""
+        metrics = self.fontMetrics()
+        width = metrics.horizontalAdvance(self.text()) * (1.15 if self.is_strong else 1)
+        return QSize(
+            round(max(width, 1.2 * metrics.height()) + 1.3 * metrics.height()),
+            metrics.height() + 14,
+        )
+
+    def minimumSizeHint(self) -> QSize:  # noqa: N802
+        """Return the usual size, so that the text is never cut."""
+        return self.sizeHint()
+
+    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
+        """Paint the button in the colors of its palette."""
+        colors, font = self.palette(), QFont(self.font())
+        ground, ink = colors.button().color(), colors.buttonText().color()
+        edge = QColor(blend(ground.name(), ink.name(), 0.35))
+        if self.is_strong:
+            ground, ink, edge = ink, ground, ink
+        elif self.is_lit:
+            ground, ink = colors.highlight().color(), colors.highlightedText().color()
+        font.setBold(self.is_strong)
+        with QPainter(self) as painter:
+            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+            painter.setPen(pen(edge))
+            painter.setBrush(QColor(blend(ground.name(), ink.name(), 0.15 * self.isDown())))
+            painter.drawRoundedRect(QRectF(self.rect()).adjusted(0.5, 0.5, -0.5, -0.5), 6, 6)
+            painter.setPen(ink)
+            painter.setFont(font)
+            painter.drawText(self.rect(), Qt.AlignmentFlag.AlignCenter, self.text())
+
+
+class Card(QWidget):
+    """Sheet with round corners on which a view lies."""
+
+    def __init__(self, view: QWidget) -> None:
+        super().__init__()
+        layout = QHBoxLayout(self)
+        layout.setContentsMargins(4, 4, 4, 4)
+        layout.addWidget(view)
+
+    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
+        """Paint the sheet and its edge."""
+        with QPainter(self) as painter:
+            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+            painter.setPen(pen(self.palette().midlight().color()))
+            painter.setBrush(self.palette().base())
+            painter.drawRoundedRect(QRectF(self.rect()).adjusted(0.5, 0.5, -0.5, -0.5), 10, 10)
+
+
+class TextTabs(QTabWidget):
+    """Pages whose tabs are plain words; that of the shown page is underlined."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.setTabBar(_TextTabBar())
+        self.setDocumentMode(True)
+        self.setUsesScrollButtons(False)
+
+    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
+        """Paint no frame."""
+
+
+class _TextTabBar(QTabBar):
+    def tabSizeHint(self, index: int) -> QSize:  # noqa: N802
+        metrics = self.fontMetrics()
+        return QSize(metrics.horizontalAdvance(self.tabText(index)) + 20, metrics.height() + 5)
+
+    def minimumTabSizeHint(self, index: int) -> QSize:  # noqa: N802
+        return QSize(40, self.tabSizeHint(index).height())
+
+    def tabLayoutChange(self) -> None:  # noqa: N802
+        if self.expanding():
+            self.setExpanding(False)
+
+    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
+        colors = self.palette()
+        with QPainter(self) as painter:
+            for index in range(self.count()):
+                area = self.tabRect(index).adjusted(4, 0, 0, -2)
+                is_chosen = index == self.currentIndex() and self.count() > 1
+                painter.setPen((colors.text() if is_chosen else colors.placeholderText()).color())
+                text = self.fontMetrics().elidedText(
+                    self.tabText(index), Qt.TextElideMode.ElideLeft, area.width()
+                )
+                painter.drawText(area, Qt.AlignmentFlag.AlignVCenter, text)
+                if is_chosen:
+                    line = colors.highlight() if self.hasFocus() else colors.text()
+                    width = self.fontMetrics().horizontalAdvance(text)
+                    painter.fillRect(area.x(), area.bottom(), width, 2, line)
+
+
+class TallRows(QStyledItemDelegate):
+    """Makes the rows of a tree higher than their text."""
+
+    def sizeHint(self, option: QStyleOptionViewItem, index: QModelIndex) -> QSize:  # noqa: N802
+        """Return the size of a cell, a third higher than its text."""
+        size = super().sizeHint(option, index)
+        return QSize(size.width(), round(option.fontMetrics.height() * _ROW))
+
+
+_ROW = 1.35
+_LEAST_LAST = 3
+"""How wide the last column is at least, in lines."""
+_TAB = 4
+_MOST_LINES = 5
+"""Lines of a banner below its first one."""
+_ENDS = (Qt.Key.Key_Home, Qt.Key.Key_End)
+
+
+class TableView(QTableView):
+    """Table in which rows can be selected; Shift+Return does the same as a double click.
+
+    A table and no tree, because a tree looks at all its rows whenever one is added.
+    """
+
+    def __init__(self, name: str, description: str, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.menu_of: Callable[[int], QMenu] | None = None
+        self._widest: tuple[str, ...] = ()
+        self._call: Callable[[int], object] | None = None
+        describe_widget(self, name, description)
+        self.setShowGrid(False)
+        self.setWordWrap(False)
+        self.setTabKeyNavigation(False)
+        self.setSelectionBehavior(QAbstractItemView.SelectionBehavior.SelectRows)
+        self.setSelectionMode(QAbstractItemView.SelectionMode.SingleSelection)
+        self.setEditTriggers(QAbstractItemView.EditTrigger.NoEditTriggers)
+        self.setTextElideMode(Qt.TextElideMode.ElideRight)
+        self.setFrameShape(QFrame.Shape.NoFrame)
+        for header in (self.verticalHeader(), self.horizontalHeader()):
+            assert header is not None
+            header.setMinimumSectionSize(12)
+            header.setHighlightSections(False)
+
+    def show_model(self, model: QAbstractItemModel, widest: tuple[str, ...]) -> None:
+        """Show a table model, with columns as wide as their texts."""
+        self.setModel(model)
+        across, down = self.horizontalHeader(), self.verticalHeader()
+        assert across is not None
+        assert down is not None
+        across.setStretchLastSection(True)
+        across.setDefaultAlignment(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter)
+        down.setSectionResizeMode(QHeaderView.ResizeMode.Fixed)
+        down.hide()
+        self._widest = widest
+        self.fit()
+
+    def fit(self) -> None:
+        """Adapt rows and columns to the size of their texts."""
+        metrics = self.fontMetrics()
+        down = self.verticalHeader()
+        assert down is not None
+        down.setDefaultSectionSize(round(metrics.height() * _ROW))
+        for column, text in enumerate(self._widest):
+            self.setColumnWidth(column, metrics.horizontalAdvance(text) + metrics.height())
+        self.setColumnWidth(len(self._widest), _LEAST_LAST * metrics.height())
+
+    def changeEvent(self, event: QEvent | None) -> None:  # noqa: N802
+        """Adapt the columns when the font changes."""
+        super().changeEvent(event)
+        if event is not None and event.type() == QEvent.Type.FontChange and self._widest:
+            self.fit()
+
+    def keyboardSearch(self, search: str | None) -> None:  # noqa: N802
+        """Do nothing, because letters are keys of the window."""
+
+    def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
+        """Handle keys that move in the table, and leave all others to the window."""
+        model = self.model()
+        if event is not None and event.key() in _ENDS and model is not None and model.rowCount():
+            row = 0 if event.key() == Qt.Key.Key_Home else model.rowCount() - 1
+            self.setCurrentIndex(model.index(row, 0))
+        elif event is not None and event.text().isprintable() and event.text().strip():
+            event.ignore()
+        else:
+            super().keyPressEvent(event)
+
+    def on_select(self, call: Callable[[int], object]) -> None:
+        """Register a function to call when a row is selected."""
+        self._call = call
+
+    def selectionChanged(  # noqa: N802
+        self, selected: QItemSelection, deselected: QItemSelection
+    ) -> None:
+        """Call the registered function with the selected row."""
+        super().selectionChanged(selected, deselected)
+        rows = selected.indexes()
+        if rows and self._call is not None:
+            self._call(rows[0].row())
+
+    def contextMenuEvent(self, event: QContextMenuEvent | None) -> None:  # noqa: N802
+        """Open the menu of a row, if rows have one."""
+        if event is not None and self.menu_of and (row := self.rowAt(event.pos().y())) >= 0:
+            open_menu(self.menu_of(row), event.globalPos())
+
+    def on_enter(self, call: Callable[[QModelIndex], object]) -> None:
+        """Register a function to call for Shift+Return or a double click on a row."""
+        self.activated.connect(call)
+
+
+class OutputText(QPlainTextEdit):
+    """Text area for the output of a run."""
+
+    def __init__(self, description: str, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.setReadOnly(True)
+        self.setUndoRedoEnabled(False)
+        describe_widget(self, "Output", description)
+        self._fit()
+
+    def changeEvent(self, event: QEvent | None) -> None:  # noqa: N802
+        """Adapt the width of tabs when the font changes."""
+        super().changeEvent(event)
+        if event is not None and event.type() == QEvent.Type.FontChange:
+            self._fit()
+
+    def _fit(self) -> None:
+        self.setTabStopDistance(_TAB * self.fontMetrics().horizontalAdvance(" "))
+
+
+class Banner(QFrame):
+    """Line at the top of a window that shows an error or a remark."""
+
+    def __init__(self, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        describe_widget(self, "Message", "What went wrong, or a remark")
+        self.label = QLabel(self)
+        self.label.setWordWrap(True)
+        self.label.setTextFormat(Qt.TextFormat.RichText)
+        self.label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+        self.label.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Preferred)
+        button = QToolButton(self)
+        button.setText("✕")
+        button.setAutoRaise(True)
+        button.setAccessibleName("Put the message away")
+        button.setToolTip("Put this away (Esc)")
+        button.clicked.connect(self.hide)
+        layout = QHBoxLayout(self)
+        layout.setContentsMargins(MARGIN + 14, 4, MARGIN + 4, 8)
+        layout.addWidget(self.label, 1)
+        layout.addWidget(button, 0, Qt.AlignmentFlag.AlignTop)
+        self._bad, self._text = True, ""
+        self._timer = QTimer(self)
+        self._timer.setSingleShot(True)
+        self._timer.timeout.connect(self.hide)
+        self.hide()
+
+    @property
+    def text(self) -> str:
+        """The visible text, or an empty one."""
+        return "" if self.isHidden() else self._text
+
+    def say(self, text: str, theme: Theme, bad: bool = True) -> None:
+        """Show a text; a remark disappears after some time."""
+        self._bad, self._text = bad, text
+        first, *others = escape(text).split("\n")
+        if len(others) > _MOST_LINES:
+            others[_MOST_LINES - 1 :] = [
+                f"… point here for {len(others) - _MOST_LINES + 1} more lines"
+            ]
+        rest = "".join(f"\n{line}" for line in others)
+        self.label.setToolTip(as_tooltip(text))
+        self.label.setText(f"<p style='white-space:pre-wrap'><font size='+1'>{first}</font>{rest}")
+        self.dress(theme)
+        self.show()
+        if bad:
+            self._timer.stop()
+        else:
+            self._timer.start(20_000)
+
+    def dress(self, theme: Theme) -> None:
+        """Set the colors of a theme."""
+        color = theme.bad if self._bad else theme.inside
+        colors = QPalette()
+        colors.setColor(QPalette.ColorRole.Window, QColor(blend(theme.surface, color, 0.13)))
+        self.setPalette(colors)
+
+    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
+        """Paint the colored ground."""
+        with QPainter(self) as painter:
+            paint_strip(
+                painter,
+                self.rect().adjusted(MARGIN, 0, -MARGIN, -4),
+                self.palette().window().color(),
+            )
+
+
+def paint_strip(painter: QPainter, area: QRect, ground: QColor) -> None:
+    """Paint the ground of a remark, with round corners."""
+    painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+    painter.setPen(Qt.PenStyle.NoPen)
+    painter.setBrush(ground)
+    painter.drawRoundedRect(area, 7, 7)
+
+
+def table_of(content: Iterable[Iterable[str | QWidget]], title: str) -> QScrollArea:
+    """Return a table of texts and widgets, with a list for each row."""
+    inside, area = QWidget(), QScrollArea()
+    grid = QGridLayout(inside)
+    for row, elements in enumerate(content):
+        for column, one in enumerate(elements):
+            grid.addWidget(QLabel(one) if isinstance(one, str) else one, row, column)
+    area.setWindowTitle(title)
+    area.setWidgetResizable(True)
+    area.setWidget(inside)
+    return area
+
+
+signal = partial(pyqtSignal, arguments=())
+"""``pyqtSignal``; the types that PyQt 6.12 ships ask for names of arguments, which nobody reads."""

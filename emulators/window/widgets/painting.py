@@ -1,0 +1,70 @@
+"""Paints the shapes of a drawing with Qt."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from functools import lru_cache
+
+from PyQt6.QtCore import QPointF, QRectF, Qt
+from PyQt6.QtGui import QBrush, QFont, QPainter, QPainterPath, QPen, QPolygonF
+
+from emulators.picture.drawing import Shape
+from emulators.window.widgets.theme import Theme, color, pen, sized
+
+_DASHES = {"": Qt.PenStyle.SolidLine, "dashed": Qt.PenStyle.DashLine, "dotted": Qt.PenStyle.DotLine}
+_ANCHORS = {
+    "start": (0.0, Qt.AlignmentFlag.AlignLeft),
+    "middle": (0.5, Qt.AlignmentFlag.AlignHCenter),
+    "end": (1.0, Qt.AlignmentFlag.AlignRight),
+}
+_WIDE = 10_000.0
+
+
+def paint(painter: QPainter, shapes: Iterable[Shape], theme: Theme, font: QFont, em: float) -> None:
+    """Paint shapes, the last one in front; `em` is the size of their usual letters in pixels."""
+    painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+    for shape in shapes:
+        at = [em * number for number in shape.at]
+        if shape.kind == "text":
+            share, flag = _ANCHORS[shape.anchor]
+            painter.setFont(sized(font, em * shape.size, shape.bold))
+            painter.setPen(_pen(_color(shape.ink or "text", theme), shape.opacity, 1.0, ""))
+            area = QRectF(at[0] - share * _WIDE, at[1] - 2 * em, _WIDE, 4 * em)
+            painter.drawText(area, flag | Qt.AlignmentFlag.AlignVCenter, shape.text)
+            continue
+        painter.setPen(_pen(_color(shape.ink, theme), shape.opacity, em * shape.width, shape.dash))
+        painter.setBrush(_brush(_color(shape.fill, theme), shape.opacity))
+        _outline(painter, shape.kind, at)
+
+
+def _outline(painter: QPainter, kind: str, at: list[float]) -> None:
+    if kind == "box":
+        painter.drawRoundedRect(QRectF(at[0], at[1], at[2], at[3]), at[4], at[4])
+        return
+    points = [*map(QPointF, at[::2], at[1::2])]
+    if kind == "disc":
+        painter.drawEllipse(points[0], at[2], at[2])
+    elif kind == "curve":
+        path = QPainterPath(points[0])
+        path.quadTo(points[1], points[2])
+        painter.drawPath(path)
+    elif kind == "polygon":
+        painter.drawPolygon(QPolygonF(points))
+    else:
+        painter.drawPolyline(QPolygonF(points))
+
+
+def _color(name: str, theme: Theme) -> str:
+    if name.startswith("device "):
+        return theme.device(int(name.removeprefix("device ")))
+    return name if not name or name.startswith("#") else getattr(theme, name)
+
+
+@lru_cache(maxsize=512)
+def _pen(ink: str, opacity: float, width: float, dash: str) -> QPen:
+    return pen(color(ink, opacity), width, _DASHES[dash]) if ink else QPen(Qt.PenStyle.NoPen)
+
+
+@lru_cache(maxsize=512)
+def _brush(fill: str, opacity: float) -> QBrush:
+    return QBrush(color(fill, opacity)) if fill else QBrush()

@@ -1,0 +1,123 @@
+"""Block of text: words of several colors and sizes, wrapped to a width, of which none is cut."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+from itertools import accumulate
+from typing import NamedTuple
+
+from PyQt6.QtCore import QPointF, QRectF, Qt
+from PyQt6.QtGui import QFont, QFontMetricsF, QPainter, QTextCharFormat, QTextLayout, QTextOption
+
+from emulators.picture.description import NOBODY, Part
+from emulators.window.widgets.theme import LEAST_TYPE, Theme, color, sized
+
+_SPACING = 1.06
+_SMALLER = 0.92
+_PADDING = "\u00a0"
+
+
+class Span(NamedTuple):
+    """Words in one look: their `size` in pixels, their `ink`, and the `ground` they stand on."""
+
+    text: str
+    size: float
+    ink: str
+    bold: bool = False
+    ground: str = ""
+
+
+def spans_of(
+    sentence: Iterable[Part], theme: Theme, size: float, ink: str, bold: bool = False
+) -> list[Span]:
+    """Return a sentence in the colors of its devices; a message stands on that of its sender."""
+    return [
+        Span(
+            f"{_PADDING}{part.text}{_PADDING}",
+            size,
+            theme.on_color,
+            bold,
+            theme.device(part.device),
+        )
+        if part.is_message
+        else Span(
+            part.text, size, ink if part.device == NOBODY else theme.device(part.device), bold
+        )
+        for part in sentence
+    ]
+
+
+class TextBlock:
+    """Spans in lines of at most a width; they need a `height`. `size` is that of the largest."""
+
+    def __init__(self, spans: Sequence[Span], font: QFont, width: float) -> None:
+        self.spans, self._font = spans, font
+        self.size = max((span.size for span in spans), default=LEAST_TYPE)
+        self._starts = [0, *accumulate(_length(span.text) for span in spans)]
+        least = sized(font, min((span.size for span in spans), default=LEAST_TYPE))
+        layout = self._layout = QTextLayout("".join(span.text for span in spans), least)
+        option = QTextOption()
+        option.setWrapMode(QTextOption.WrapMode.WrapAtWordBoundaryOrAnywhere)
+        layout.setTextOption(option)
+        layout.setCacheEnabled(True)
+        layout.setFormats(map(self._format, spans, self._starts))
+        self.height = 0.0
+        layout.beginLayout()
+        while (line := layout.createLine()).isValid():
+            line.setLineWidth(width)
+            line.setPosition(QPointF(0, self.height))
+            self.height += _SPACING * line.height()
+        layout.endLayout()
+        self.lines = layout.lineCount()
+
+    def _format(self, span: Span, start: int) -> QTextLayout.FormatRange:
+        found, look = QTextLayout.FormatRange(), QTextCharFormat()
+        look.setFont(sized(self._font, span.size, span.bold))
+        look.setForeground(color(span.ink))
+        found.start, found.length, found.format = start, _length(span.text), look
+        return found
+
+    def paint(self, painter: QPainter, x: float, y: float) -> None:
+        """Paint the text with its top left corner at a point."""
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        painter.setPen(Qt.PenStyle.NoPen)
+        for span, start, end in zip(self.spans, self._starts, self._starts[1:], strict=False):
+            if span.ground:
+                painter.setBrush(color(span.ground))
+                for box in self._boxes(span, start, end):
+                    painter.drawRoundedRect(box.translated(x, y), span.size / 4, span.size / 4)
+        self._layout.draw(painter, QPointF(x, y))
+
+    def _boxes(self, span: Span, start: int, end: int) -> Iterable[QRectF]:
+        """Yield where a span stands, in each of its lines."""
+        metrics = QFontMetricsF(sized(self._font, span.size, span.bold))
+        for line in map(self._layout.lineAt, range(self.lines)):
+            ends = max(start, line.textStart()), min(end, line.textStart() + line.textLength())
+            if ends[0] < ends[1]:
+                left, right = (line.cursorToX(place)[0] for place in ends)
+                top = line.y() + line.ascent() - metrics.ascent()
+                yield QRectF(left, top, right - left, metrics.height())
+
+
+def fitted(
+    spans: Callable[[float], Sequence[Span]],
+    size: float,
+    font: QFont,
+    width: float,
+    height: float = 0,
+) -> TextBlock:
+    """Return a text in the largest type up to `size` with which it fits into a box or a line.
+
+    `spans` makes it for a size. If it does not fit in the least type, it is higher than the box.
+    """
+    while True:
+        size = max(size, LEAST_TYPE)
+        block = TextBlock(spans(size), font, width)
+        if block.lines <= 1 or block.height <= height or size == LEAST_TYPE:
+            return block
+        size *= _SMALLER
+
+
+def _length(text: str) -> int:
+    """Return the length of a text as Qt counts it."""
+    return len(text.encode("utf-16-le", "replace")) // 2
