@@ -43,6 +43,8 @@ FORMER = {
     "check.value_snapshot": "check.snapshots.value_snapshot",
     "check.words": "check.describe_violations",
     "cli.bank": "lectures.lecture13_bank.command",
+    "cli.case_crew": "grading.parallel_judging",
+    "cli.case_worker": "grading.case_worker",
     "cli.chosen_lectures": "cli.options.chosen_lectures",
     "cli.class_input": "cli.commands.class_input",
     "cli.class_output": "cli.commands.class_output",
@@ -75,7 +77,7 @@ FORMER = {
     "cli.run_replication_game": "lectures.lecture15_game.command",
     "cli.run_summary": "cli.commands.run_summary",
     "cli.setup": "cli.commands.setup",
-    "cli.signal_handlers": "cli.terminal.signal_handlers",
+    "cli.signal_handlers": "runs.signal_handlers",
     "cli.step": "cli.stepping.step",
     "cli.step_commands": "cli.stepping.step_commands",
     "cli.step_in_terminal": "cli.stepping.step_in_terminal",
@@ -90,7 +92,7 @@ FORMER = {
     "cli.sweep_options": "cli.options.sweep_options",
     "cli.sweep_plan": "cli.options.sweep_plan",
     "cli.terminal_output": "cli.terminal.display_check cli.terminal.folded_output "
-    "compat.original_widgets compat.progress_bar cli.terminal.signal_handlers "
+    "compat.original_widgets compat.progress_bar runs.signal_handlers "
     "cli.terminal.stuck_run",
     "cli.update_exercises": "cli.commands.update_exercises",
     "cli.value_lists": "cli.options.value_lists",
@@ -247,6 +249,7 @@ MOVED = {
 }
 """By the name of a module of today that has lost names: the other modules that have them."""
 RENAMED = {
+    "Crew": "ParallelJudging",
     "Luggage": "FileBundle",
     "Plan": "ScheduleOptions",
     "zmq_module": "import_zmq",

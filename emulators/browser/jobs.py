@@ -18,7 +18,7 @@ from emulators.browser.messages import Outcome, Tainted, Verdict
 from emulators.browser.requests import as_json, outcome_of
 from emulators.browser.wording import sentences
 from emulators.check.judgement import BAD
-from emulators.cli.terminal.signal_handlers import handling
+from emulators.runs.signal_handlers import handling
 from emulators.simulation.watchdog import strictly
 from emulators.stdlib import loader
 

@@ -5,11 +5,27 @@ from __future__ import annotations
 import contextlib
 import sys
 from collections.abc import Callable, Iterator
+from typing import TYPE_CHECKING, Protocol
 
 from emulators.base.errors import SourceLocation
 from emulators.simulation import watchdog
 
+if TYPE_CHECKING:
+    from emulators.runs.run import Result
+    from emulators.simulation.simulation import Simulation
+
 ENDLESS = "let the loop end, and do not catch every exception in it"
+
+
+class Made(Protocol):
+    """Interface of a run that may have to be ended: an ordinary or a stepped one."""
+
+    @property
+    def emulator(self) -> Simulation:
+        """The emulator of the run."""
+
+    def result(self, interrupted: bool = False, departure: str = "") -> Result:
+        """Return the result of the run so far."""
 
 
 def does_not_end(place: SourceLocation) -> str:

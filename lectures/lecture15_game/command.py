@@ -26,9 +26,9 @@ from emulators.cli.options.run_options import (
     add_options_of_run,
     check_options_of_many,
 )
-from emulators.cli.terminal.signal_handlers import interruptible
 from emulators.runs.config import RunConfig, load
 from emulators.runs.run import prepared
+from emulators.runs.signal_handlers import interruptible
 from emulators.start.progress import Progress
 from emulators.stdlib.loader import capture_output
 from lectures.lecture15_game.score import FULL_POINTS, GameResult, Score

@@ -16,7 +16,6 @@ from emulators.base.input_limits import LONGEST_TIME
 from emulators.base.usage_error import missing_folder, warn
 from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.cli.caller import TableRow, hand_over_table, hand_over_verdict, has_caller
-from emulators.cli.case_crew import Crew
 from emulators.cli.options.option_types import number_of_seeds, path, positive_number, whole_number
 from emulators.cli.options.parser import (
     Parser,
@@ -29,19 +28,19 @@ from emulators.cli.options.parser import (
     warn_of_ignored,
 )
 from emulators.cli.terminal.closed_pipe import outlive_reader
-from emulators.cli.terminal.signal_handlers import handling, suspend
 from emulators.course.catalog import LECTURES, current_course, default_exercises, using_course
 from emulators.course.earlier_templates import ORIGINAL, OURS, TEMPLATES
 from emulators.course.template_choice import has_original
 from emulators.grading.batch.isolated_process import Job, judge
 from emulators.grading.batch.sandbox import Limits
 from emulators.grading.grader import Judging, Report, prepare_data
+from emulators.grading.parallel_judging import ParallelJudging
 from emulators.grading.reports import text_and_json as terminal
 from emulators.grading.reports.course_platforms import FOR_OTHERS, FORMS, write
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, check_imports, known_suites, names_for, suite
 from emulators.grading.verdict import CouldNotRun, Outcome, Verdict
-from emulators.processes.child_process import cores
+from emulators.runs.signal_handlers import handling, suspend
 from emulators.runs.stuck_code import last_words, say
 from emulators.simulation.memory import install_psutil
 from emulators.start.course_folders import brings_lectures
@@ -179,9 +178,9 @@ def grade(options: argparse.Namespace) -> Report:
 
 def _test_and_print(options: argparse.Namespace, judging: Judging, cases: list[Case]) -> None:
     """Test cases. A terminal gets each line at once; a pipe or file in the order of the suite."""
-    crew, unprinted = Crew(judging, cases, _jobs(options)), [case.name for case in cases]
-    progress = Progress("Grading", len(cases), "cases", details=lambda: _testing(crew.at_work))
-    with progress, contextlib.closing(crew.verdicts()) as verdicts:
+    tests, unprinted = ParallelJudging(judging, cases, options.jobs), [case.name for case in cases]
+    progress = Progress("Grading", len(cases), "cases", details=lambda: _testing(tests.at_work))
+    with progress, contextlib.closing(tests.verdicts()) as verdicts:
         for verdict in verdicts:
             progress.update()
             if sys.stdout.isatty():
@@ -193,16 +192,6 @@ def _test_and_print(options: argparse.Namespace, judging: Judging, cases: list[C
 
 def _testing(names: Iterable[str]) -> str:
     return ", ".join(names).replace("_", " ")
-
-
-def _jobs(options: argparse.Namespace) -> int:
-    """Return how many cases of one submission may be tested at a time."""
-    lecture = current_course()[options.lecture]
-    assumed = [lecture.assumes, *(known.assumes for known in lecture.algorithms.values())]
-    if sys.platform == "emscripten" or any(part and part.shares_files for part in assumed):
-        return 1
-    is_debugged = sys.gettrace() is not None or not {"pdb", "debugpy"}.isdisjoint(sys.modules)
-    return min(options.jobs or (1 if is_debugged else cores()), cores())
 
 
 def _say_template(options: argparse.Namespace, template: str) -> None:

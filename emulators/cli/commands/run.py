@@ -21,7 +21,6 @@ from emulators.cli.commands.run_summary import announce, print_all, print_json, 
 from emulators.cli.options.options_to_config import config_from, prepare_data
 from emulators.cli.options.parser import warn_of_ignored
 from emulators.cli.terminal.folded_output import FoldedOutput
-from emulators.cli.terminal.signal_handlers import interruptible
 from emulators.cli.terminal.stuck_run import speaking
 from emulators.kernel.decisions import ReplayDiverged, draw_seed
 from emulators.kernel.time_units import seconds
@@ -30,6 +29,7 @@ from emulators.runs.default_checks import with_promises
 from emulators.runs.recording_header import with_finding
 from emulators.runs.recording_reader import check_damage, read_recording
 from emulators.runs.run import Result, Run, RunConfig, check, prepared
+from emulators.runs.signal_handlers import interruptible
 from emulators.runs.stuck_code import last_words, say
 from emulators.start.progress import Progress
 from emulators.stdlib.loader import capture_output

@@ -10,11 +10,11 @@ from dataclasses import replace
 
 from emulators.base.usage_error import UsageError
 from emulators.cli.commands.run_summary import announce, print_all, print_json, status
-from emulators.cli.terminal.signal_handlers import ENDINGS, handling
 from emulators.processes.rendezvous import Hosts
 from emulators.runs.config import NO_CHECKS, UNASKED, RunConfig
 from emulators.runs.run import Result
 from emulators.runs.run_in_processes import LocalDevice, RealRun, prepared
+from emulators.runs.signal_handlers import ENDINGS, handling
 from emulators.start.file_locations import command
 from emulators.start.progress import Progress
 

@@ -25,13 +25,13 @@ from emulators.cli.options.stress_options import (
 )
 from emulators.cli.options.suggestions import used_up
 from emulators.cli.terminal.last_line import print_last
-from emulators.cli.terminal.signal_handlers import ENDINGS, handling, suspend
 from emulators.cli.terminal.stuck_run import OutputOfOneThread
 from emulators.course.declaration import FAULTS
 from emulators.explore.answer import commands
 from emulators.processes.child_process import cores
 from emulators.runs.config import RunConfig
 from emulators.runs.recording_reader import following, read_recording
+from emulators.runs.signal_handlers import ENDINGS, handling, suspend
 from emulators.runs.stuck_code import last_words
 from emulators.start.file_locations import command
 from emulators.start.progress import Progress

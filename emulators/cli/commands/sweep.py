@@ -16,13 +16,13 @@ from emulators.cli.options.parser import write_json
 from emulators.cli.options.sweep_options import parser
 from emulators.cli.options.sweep_plan import Axes, plan_from
 from emulators.cli.terminal.closed_pipe import outlive_reader
-from emulators.cli.terminal.signal_handlers import ENDINGS, handling
 from emulators.experiments import report
 from emulators.experiments.conduct import Means, conduct
 from emulators.experiments.experiment import Experiment, provide_figures
 from emulators.experiments.findings import needs_fit
 from emulators.experiments.plan import Plan, distinct
 from emulators.experiments.results import Results
+from emulators.runs.signal_handlers import ENDINGS, handling
 from emulators.start.bootstrap import install
 from emulators.start.file_locations import IN_BROWSER
 from emulators.start.required_packages import SetupError

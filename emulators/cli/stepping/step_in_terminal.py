@@ -17,7 +17,6 @@ from emulators.cli.commands import run_summary
 from emulators.cli.stepping.keyboard import Keys, terminal_stream
 from emulators.cli.stepping.step_commands import Walk, say
 from emulators.cli.stepping.step_input import PAUSE, ByKeys, by_lines
-from emulators.cli.terminal.signal_handlers import interruptible
 from emulators.cli.terminal.stuck_run import speaking
 from emulators.picture.lookahead import result_so_far
 from emulators.runs.prepared_run import open_for_writing, report_unrecorded
@@ -29,6 +28,7 @@ from emulators.runs.run import (
     open_recording,
     save_recording,
 )
+from emulators.runs.signal_handlers import interruptible
 from emulators.runs.stepper import Stepper
 from emulators.runs.verdict import verdict_of
 from emulators.simulation.simulation import Simulation

@@ -11,26 +11,14 @@ import sys
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from threading import get_ident
-from typing import TYPE_CHECKING, Protocol, TextIO
+from typing import TYPE_CHECKING, TextIO
 
 from emulators.base.errors import Failure, SourceLocation, Unresponsive
 from emulators.cli.terminal.folded_output import FoldedOutput
-from emulators.runs.stuck_code import ENDLESS, last_words
+from emulators.runs.stuck_code import ENDLESS, Made, last_words
 
 if TYPE_CHECKING:
     from emulators.runs.run import Result
-    from emulators.simulation.simulation import Simulation
-
-
-class Made(Protocol):
-    """Interface of a run that may have to be ended: an ordinary or a stepped one."""
-
-    @property
-    def emulator(self) -> Simulation:
-        """The emulator of the run."""
-
-    def result(self, interrupted: bool = False, departure: str = "") -> Result:
-        """Return the result of the run so far."""
 
 
 class OutputOfOneThread(io.TextIOBase):

@@ -20,11 +20,10 @@ each_start = pytest.mark.parametrize(
 )
 MAIN = """
 import sys
-from emulators.cli import case_crew
-from emulators.cli.commands import grade
+from emulators.grading import parallel_judging as case_crew
 from emulators.cli import main
 from emulators.simulation import watchdog
-case_crew.FORKS, case_crew.ALONE, grade.cores = {forks}, 0, lambda: 2
+case_crew.FORKS, case_crew.ALONE, case_crew.cores = {forks}, 0, lambda: 2
 case_crew._COST_OF_FORK = case_crew._COST_OF_START = 1e-9
 {more}
 sys.exit(main.main())

@@ -12,15 +12,16 @@ from collections.abc import Generator, Sequence
 from typing import IO, Any
 
 from emulators.base.errors import SourceLocation
-from emulators.cli import case_worker
-from emulators.cli.case_worker import Channel
-from emulators.cli.terminal.signal_handlers import handling
+from emulators.course.catalog import current_course
+from emulators.grading import case_worker
 from emulators.grading.case_order import next_case
+from emulators.grading.case_worker import Channel
 from emulators.grading.grader import Judging
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Outcome, Verdict
-from emulators.processes.child_process import how_it_ended, start, without_ctrl_c
+from emulators.processes.child_process import cores, how_it_ended, start, without_ctrl_c
 from emulators.processes.fork import Fork
+from emulators.runs.signal_handlers import handling
 from emulators.runs.stuck_code import ENDLESS, does_not_end
 
 FORKS = sys.platform == "linux"
@@ -34,14 +35,18 @@ _TIDYING = 0.5
 """Seconds that workers have to remove their temporary files in the end."""
 
 
-class Crew:
+class ParallelJudging:
     """Tests the `asked` cases in up to `jobs` processes; with one, in this process.
 
     From the first case that a worker gives back, this process does all that is left.
     """
 
-    def __init__(self, judging: Judging, asked: Sequence[Case], jobs: int) -> None:
-        self._judging, self._asked, self._jobs = judging, asked, jobs
+    def __init__(self, judging: Judging, asked: Sequence[Case], jobs: int | None = None) -> None:
+        self._judging, self._asked, self._jobs = (
+            judging,
+            asked,
+            _jobs(judging.submission.lecture, jobs),
+        )
         self._workers: list[_Worker] = []
         self._answers: _Answers = queue.SimpleQueue()
         self._own: Case | None = None
@@ -124,6 +129,16 @@ class Crew:
         finally:
             while self._workers:
                 self._workers.pop().close()
+
+
+def _jobs(number: int, wanted: int | None) -> int:
+    """Return how many cases of a lecture may be tested at a time."""
+    lecture = current_course()[number]
+    assumed = [lecture.assumes, *(known.assumes for known in lecture.algorithms.values())]
+    if any(part and part.shares_files for part in assumed):
+        return 1
+    is_debugged = sys.gettrace() is not None or not {"pdb", "debugpy"}.isdisjoint(sys.modules)
+    return min(wanted or (1 if is_debugged else cores()), cores())
 
 
 def _verdict(case: Case, answer: Verdict | SourceLocation | str) -> Verdict:

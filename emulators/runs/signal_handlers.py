@@ -8,7 +8,7 @@ import signal
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
-from emulators.cli.terminal.stuck_run import Made
+from emulators.runs.stuck_code import Made
 from emulators.simulation import watchdog
 
 ENDINGS = ("SIGINT", "SIGTERM", "SIGHUP")

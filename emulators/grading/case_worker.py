@@ -23,7 +23,6 @@ from types import FrameType
 from typing import IO, Any, NoReturn
 
 from emulators.base.errors import is_engine_file, is_library_file
-from emulators.cli.terminal.signal_handlers import handling, suspend
 from emulators.grading.grader import Judging
 from emulators.grading.suites import Case, suite
 from emulators.grading.verdict import Outcome
@@ -32,6 +31,7 @@ from emulators.processes.child_process import (
     take_standard_input,
     take_standard_output,
 )
+from emulators.runs.signal_handlers import handling, suspend
 from emulators.runs.stuck_code import last_words
 from emulators.start.required_packages import PACKAGES, is_installed
 from emulators.stdlib.loader import capture_output
