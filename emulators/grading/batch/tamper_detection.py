@@ -25,7 +25,7 @@ _JUDGED_WITH = frozenset(
 )
 _OWN = ("emulators.", "lectures.", "tests.lectures.")
 _JUDGES = (
-    *(f"emulators.{name}." for name in ("check", "course", "explore", "grading")),
+    *(f"emulators.{name}." for name in ("api", "check", "course", "explore", "grading")),
     *("emulators.start.course_folders", "lectures.", "tests.lectures."),
 )
 """Modules of which the data counts, too."""

@@ -42,7 +42,10 @@ from emulators.simulation import watchdog
 from emulators.start.course_folders import declaration_folders
 from emulators.stdlib.given_programs import give_stand_ins
 
-_JUDGING_PACKAGES = ("emulators.check", "emulators.course", "emulators.explore", "emulators.stress")
+_JUDGING_PACKAGES = (
+    *("emulators.api", "emulators.check", "emulators.course", "emulators.explore"),
+    "emulators.stress",
+)
 _JUDGING_MODULES = (
     *("emulators.grading.evidence", "emulators.runs.release_rules", "emulators.runs.replay"),
     *("emulators.trace.recording", "emulators.simulation.faults.attack_injector"),
