@@ -231,6 +231,7 @@ MOVED = {
     "grading.batch.isolated_process": "grading.batch.supervision",
     "grading.batch.submitted_files": "grading.downloads.paths",
     "grading.grader": "grading.error_verdicts",
+    "grading.parallel_judging": "",
     "grading.runs": "grading.schedules",
     "monitor.zeromq_sockets": "",
     "page.export_formats": "page.html_page page.notebook_cell page.repeated_run page.text_formats",
