@@ -1,4 +1,4 @@
-"""The checklist of a task: its cases are tested as `grade` does, and each is told of at once."""
+"""The checklist of a task: its cases are tested as `grade` does, and each is reported at once."""
 
 from __future__ import annotations
 
@@ -25,13 +25,13 @@ from emulators.grading.suites import Case, suite
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active
 from emulators.runs.config import RunConfig, UnknownAlgorithm, load
-from emulators.stdlib.loader import capture_output
+from emulators.stdlib.output_capture import capture_output
 
 _NOT_THEIRS = "Not checked: this is about given code that you have not changed, or have removed."
 
 
 def check(request: Check, tell: Tell) -> Outcome:
-    """Test some cases and those that they need; `tell` when each is begun, and its result."""
+    """Test some cases and those that they need; report the start and result of each."""
     folder = default_exercises()
     try:
         checklist = _checklist(request.lecture, folder, _digest(folder))
@@ -83,7 +83,7 @@ class _Checklist:
         self._failed: dict[str, CaseResult] = {}
 
     def check(self, asked: Sequence[Case], tell: Tell) -> Outcome:
-        """Tell of some cases and of those that they need, and return the verdict on them all."""
+        """Report some cases and those that they need, and return the verdict on them all."""
         results: dict[str, CaseResult] = {}
         with TemporaryDirectory() as recordings:
             self._judging.submission = replace(
@@ -99,14 +99,14 @@ class _Checklist:
         return self._outcome(asked, results)
 
     def _try_ahead(self, case: Case, tell: Tell) -> None:
-        """Test a case that would have to wait for others, and tell at once if it does not pass."""
+        """Test a case that would have to wait for others, and report a failure at once."""
         judging = self._judging
         if judging.is_tested(case) or self._load_error or not self._has_to_wait(case):
             return
         tell(CaseNews(case.name))
         verdict = judging.ahead(case)
         if verdict.outcome in (graded.Outcome.FAILED, graded.Outcome.NOT_YET_IMPLEMENTED):
-            self._tell_of(verdict, tell)
+            self._report(verdict, tell)
 
     def _has_to_wait(self, case: Case) -> bool:
         """Return whether cases that it needs are untested, and none is known to block it."""
@@ -120,7 +120,7 @@ class _Checklist:
         )
 
     def _settle(self, case: Case, results: dict[str, CaseResult], tell: Tell) -> None:
-        """Add the final result of a case, after those of the cases that it needs, and tell them."""
+        """Add the final result of a case, after those of the cases that it needs; report them."""
         if case.name in results:
             return
         for name in case.needs:
@@ -129,10 +129,10 @@ class _Checklist:
                 break
         if not self._judging.is_tested(case) and not self._is_blocked(case):
             tell(CaseNews(case.name))
-        results[case.name] = self._tell_of(self._judging.verdict(case), tell)
+        results[case.name] = self._report(self._judging.verdict(case), tell)
 
-    def _tell_of(self, verdict: graded.Verdict, tell: Tell) -> CaseResult:
-        """Tell the result of a verdict, and return it. A failure does not wait for its page."""
+    def _report(self, verdict: graded.Verdict, tell: Tell) -> CaseResult:
+        """Report the result of a verdict, and return it. A failure does not wait for its page."""
         name, result = verdict.case.name, result_of(verdict, self._judging)
         if self._load_error and not verdict.earns:
             result = CaseResult("could not run", happened="The program does not load.")

@@ -1,4 +1,4 @@
-"""Limits of Python in a browser: what it lacks is refused in words, or made up for."""
+"""Limits of Python in a browser: what it lacks is rejected with a message, or emulated."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ _DEEPEST = 50_000
 
 
 def adapt_library() -> None:
-    """Change the standard library of this Python, for good."""
+    """Change the standard library of this Python permanently."""
     for problem, hint, functions in _LACKING:
         for owner, name in functions:
             setattr(owner, name, _refusal(problem, hint))

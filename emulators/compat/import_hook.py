@@ -65,9 +65,10 @@ class _Search:
             return [known for names in self._namespaces() for known in names if known[0] != "_"]
         is_of_python = name[:2] == "__" or PathFinder.find_spec(name, self._folders) is not None
         for wanted in () if is_of_python else (name, RENAMED.get(name, name)):
+            owner, _, member = wanted.partition(".")
             for names in self._namespaces():
-                if wanted in names:
-                    return names[wanted]
+                if owner in names:
+                    return getattr(names[owner], member) if member else names[owner]
         raise AttributeError(f"module {self._names['__name__']!r} has no attribute {name!r}")
 
     def _namespaces(self) -> "Iterator[dict[str, object]]":

@@ -17,7 +17,8 @@ from emulators.experiments.measures import Gauge
 from emulators.runs.config import NO_CHECKS, RunConfig, exercise_file
 from emulators.runs.prepared_run import Result, prepared
 from emulators.runs.verdict import verdict_of
-from emulators.stdlib.loader import Program, capture_output
+from emulators.stdlib.loader import Program
+from emulators.stdlib.output_capture import capture_output
 
 
 class Sample(msgspec.Struct, omit_defaults=True):

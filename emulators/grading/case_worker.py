@@ -34,7 +34,7 @@ from emulators.processes.child_process import (
 from emulators.runs.signal_handlers import handling, suspend
 from emulators.runs.stuck_code import last_words
 from emulators.start.required_packages import PACKAGES, is_installed
-from emulators.stdlib.loader import capture_output
+from emulators.stdlib.output_capture import capture_output
 
 _WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
 _OUTWARD = frozenset(

@@ -21,7 +21,8 @@ from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active
 from emulators.runs.config import RunConfig, network_of
 from emulators.simulation.watchdog import Watchdog
-from emulators.stdlib.loader import Loader, capture_output
+from emulators.stdlib.loader import Loader
+from emulators.stdlib.output_capture import capture_output
 
 if TYPE_CHECKING:
     from emulators.grading.schedules import Schedules

@@ -36,7 +36,7 @@ from emulators.simulation.memory import MOST_GROWTH
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.watchdog import strictly
 from emulators.start.file_locations import LENIENCY
-from emulators.stdlib.loader import TextCapture, capture_output
+from emulators.stdlib.output_capture import TextCapture, capture_output
 from emulators.trace.events import Event, Observer, RawEvent, Trace
 from emulators.trace.statistics import Statistics
 

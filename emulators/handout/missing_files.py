@@ -23,7 +23,7 @@ from emulators.grading.suites import cases_in, files_beside_suites, load_suite
 from emulators.processes.worker_process import WorkerProcess, serve, write
 from emulators.start.course_folders import DECLARATIONS, SETTINGS
 from emulators.start.progress import counted
-from emulators.stdlib.loader import capture_output
+from emulators.stdlib.output_capture import capture_output
 
 
 class _Trial(NamedTuple):

@@ -45,7 +45,8 @@ from emulators.simulation.timing.untimed import (
     UntimedScheduler,
     scheduled_emulator,
 )
-from emulators.stdlib.loader import PROJECT, Loader, Program, capture_output
+from emulators.stdlib.loader import PROJECT, Loader, Program
+from emulators.stdlib.output_capture import capture_output
 from emulators.SyncEmulator import SyncEmulator
 
 if TYPE_CHECKING:

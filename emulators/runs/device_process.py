@@ -44,7 +44,7 @@ from emulators.processes.rendezvous import Rendezvous
 from emulators.processes.separate_memory import IsolatedDevices, LoadedExercise, draw_topology
 from emulators.runs.config import RunConfig, load
 from emulators.simulation import watchdog
-from emulators.stdlib.loader import TextCapture
+from emulators.stdlib.output_capture import TextCapture
 from emulators.trace.console_and_log_files import Console
 from emulators.trace.events import Observer, RawEvent
 

@@ -26,7 +26,8 @@ from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.prepared_run import prepared
 from emulators.start.file_locations import ORIGINALS
 from emulators.start.version import __version__
-from emulators.stdlib.loader import Program, capture_output
+from emulators.stdlib.loader import Program
+from emulators.stdlib.output_capture import capture_output
 
 _MOST_NAMES = 1000
 """Of each folder: a program may lie in a home folder."""

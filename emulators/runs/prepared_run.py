@@ -21,7 +21,8 @@ from emulators.runs.config import REAL, RunConfig, check
 from emulators.runs.loaded_run import LoadedRun, with_seed
 from emulators.runs.recording_header import config_of, header_of
 from emulators.simulation.simulation import Simulation
-from emulators.stdlib.loader import Program, capture_output
+from emulators.stdlib.loader import Program
+from emulators.stdlib.output_capture import capture_output
 from emulators.trace.console_and_log_files import Console, LogFiles
 from emulators.trace.events import Trace
 from emulators.trace.statistics import Statistics

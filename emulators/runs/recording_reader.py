@@ -16,7 +16,7 @@ from emulators.kernel.time_units import seconds
 from emulators.runs.config import RunConfig, digest
 from emulators.runs.prepared_run import prepared, replay_silently
 from emulators.runs.recording_header import check_origin, config_of, find_program
-from emulators.stdlib.loader import capture_output
+from emulators.stdlib.output_capture import capture_output
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.trace.recording import Recorded

@@ -6,7 +6,7 @@ import contextlib
 from itertools import groupby
 
 from emulators.simulation.simulation import Simulation
-from emulators.stdlib.loader import TextCapture
+from emulators.stdlib.output_capture import TextCapture
 from emulators.trace.console_and_log_files import LIAR
 
 

@@ -15,7 +15,8 @@ from emulators.runs.prepared_run import prepared
 from emulators.runs.recording_header import config_of, with_finding
 from emulators.runs.recording_reader import check_damage, following, read_recording
 from emulators.simulation.stepping_emulator import Action, SteppingEmulator
-from emulators.stdlib.loader import Program, capture_output
+from emulators.stdlib.loader import Program
+from emulators.stdlib.output_capture import capture_output
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.runs.stepper import Stepper

@@ -27,7 +27,8 @@ from emulators.simulation.stepping_emulator import (
     PendingMessage,
     SteppingEmulator,
 )
-from emulators.stdlib.loader import Program, capture_output
+from emulators.stdlib.loader import Program
+from emulators.stdlib.output_capture import capture_output
 from emulators.trace.events import Event, Trace
 
 Maker = Callable[[int, list[Action], list[object], Program], SteppingEmulator]

@@ -43,8 +43,11 @@ MOST_INTERRUPTS = 4
 """Interrupts that a loop may catch before it counts as one that cannot be interrupted."""
 _MOST_IDLE = 4
 """Looks without a run after which the thread ends."""
-_ASKING = ("emulators.stdlib.loader", "pdb", "bdb", "cmd", "code", "pydevd", "_pydevd", "debugpy")
-"""Modules, by the beginning of their names, that wait for a person."""
+_ASKING = (
+    *("emulators.stdlib.built_ins", "emulators.stdlib.loader"),
+    *("pdb", "bdb", "cmd", "code", "pydevd", "_pydevd", "debugpy"),
+)
+"""Modules, by the beginning of their names, that wait for a person or for an import."""
 
 on_unresponsive: Callable[[SourceLocation], object] | None = None
 """Called, beside the run, before the process ends with status 1 because code at a place cannot be

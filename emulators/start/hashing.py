@@ -3,7 +3,7 @@
 Python draws the hashes anew in each process; a program that walks over a set of names would then
 do something else each time. A run restarts Python once, before anything is imported, with hashes
 that are fixed, and with UTF-8 as the encoding of text files. Not here: `hash()` as exercise files
-call it, which is in stdlib/loader.py.
+call it, which is in stdlib/built_ins.py.
 """
 
 import os

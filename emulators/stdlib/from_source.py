@@ -25,14 +25,15 @@ from emulators.stdlib import module_with, threads
 from emulators.stdlib.catch_all import compile_program
 from emulators.stdlib.time_and_random_numbers import time_stamp_names
 
-_PACKAGES = ("queue", "sched", "concurrent", "logging")
+FROM_SOURCE = ("queue", "sched", "concurrent", "logging")
+"""Modules and packages whose own source works when it is executed with the stand-ins."""
 _PROCESSORS = 28
 """With so many, a pool of threads has its largest default size, 32, and that on every computer."""
 
 
 def is_from_source(name: str) -> bool:
     """Return whether a module is executed for each run."""
-    return name.partition(".")[0] in _PACKAGES and not name.startswith("concurrent.interpreters")
+    return name.partition(".")[0] in FROM_SOURCE and not name.startswith("concurrent.interpreters")
 
 
 @cache

@@ -8,11 +8,10 @@ from __future__ import annotations
 
 import builtins
 import importlib
-import io
 import os
 import sys
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, redirect_stderr, redirect_stdout, suppress
+from collections.abc import Callable, Sequence
+from contextlib import suppress
 from functools import cache, lru_cache, partial
 from importlib.util import (
     find_spec,
@@ -22,18 +21,17 @@ from importlib.util import (
 )
 from pathlib import Path
 from types import CodeType, ModuleType
-from typing import Any, TextIO
+from typing import Any
 
 from emulators.base.errors import is_library_file
-from emulators.EmulatorStub import active_emulator
 from emulators.start import file_locations as place
 from emulators.start.course_folders import homes
 from emulators.stdlib import UNAVAILABLE, StandInModules, catch_all, from_source, module_with
+from emulators.stdlib.built_ins import BuiltIns
 from emulators.stdlib.generated_code import generated_code_kept
 from emulators.stdlib.given_programs import give_stand_ins
 from emulators.stdlib.namesakes import joined_module
 from emulators.stdlib.text_files import default_to_utf8
-from emulators.stdlib.wide_hash import wide_hash
 
 PROJECT = Path(place.PROJECT).resolve()
 """The folder that contains ``exercises``."""
@@ -68,9 +66,9 @@ class Loader:
         self._builtins = {**vars(builtins), **catch_all.BUILT_IN}
         self._builtins["__import__"] = self._import
         self._builtins["__lazy_import__"] = self._import_lazily
-        self._builtins["hash"] = _BuiltIn.hash
-        self._builtins["input"] = _BuiltIn.input
-        self._builtins["breakpoint"] = _BuiltIn.breakpoint
+        self._builtins["hash"] = BuiltIns.hash
+        self._builtins["input"] = BuiltIns.input
+        self._builtins["breakpoint"] = BuiltIns.breakpoint
         self._packages: dict[str, ModuleType] = {}
         self._joined: dict[Path, ModuleType] = {}
         self._libraries: dict[str, str] = {}
@@ -240,7 +238,7 @@ class Loader:
             return self._stand_ins[name]
         if name == "pdb" and place.IN_BROWSER:
             debugger = ModuleType(name)
-            vars(debugger).update(set_trace=_BuiltIn.breakpoint)
+            vars(debugger).update(set_trace=BuiltIns.breakpoint)
             return debugger
         return self._from_source(name) if from_source.is_from_source(name) else None
 
@@ -387,122 +385,3 @@ def _compiled(
     path: Path, changed: int, size: int, compiler: Callable[[bytes, str], CodeType]
 ) -> CodeType:
     return compiler(path.read_bytes(), str(path))
-
-
-# -- built-in functions that exercise files get
-
-
-def _device() -> Any:
-    """Return the index of the device at work, or None while a file is loaded."""
-    emulator = active_emulator()
-    scheduler = None if emulator is None else emulator.scheduler
-    return None if scheduler is None else getattr(scheduler.owner(), "index", None)
-
-
-_HASH_OF_NONE = 0xFCA86420
-"""That of Python since 3.12; before, it was an address."""
-
-
-class _BuiltIn:
-    """Replacements for built-in functions. Like those, they get no `self` if a class keeps them."""
-
-    @classmethod
-    def breakpoint(cls, *arguments: Any, **options: Any) -> None:
-        """Replacement for ``breakpoint``: its prompt names the device, and ``q`` ends the run.
-
-        Where nobody can answer, as in a search, it does nothing. An editor's debugger is kept.
-        """
-        if isinstance(sys.stdin, io.StringIO):
-            return
-        if sys.breakpointhook is not sys.__breakpointhook__ or os.environ.get("PYTHONBREAKPOINT"):
-            builtins.breakpoint(*arguments, **options)  # noqa: T100
-            return
-        import pdb  # noqa: T100
-
-        class Debugger(pdb.Pdb):
-            def interaction(self, *arguments: Any) -> None:
-                device = _device()
-                self.prompt = f"({'file' if device is None else f'device {device}'}) "
-                super().interaction(*arguments)
-                if self.quitting:
-                    sys.settrace(None)
-                    raise KeyboardInterrupt
-
-        Debugger(skip=["emulators.*", "greenlet"]).set_trace(sys._getframe(1))
-
-    @classmethod
-    def input(cls, prompt: object = "", /) -> str:
-        """Replacement for ``input`` that explains the EOFError in a device without a terminal.
-
-        Outside a device, as while a file is loaded, it returns an empty text instead of that error.
-        """
-        try:
-            return builtins.input(prompt)
-        except (EOFError, ValueError):  # nobody, or a closed stream
-            if _device() is None:
-                return ""
-            raise EOFError(
-                "input() does not work inside a device: write the value into the file"
-            ) from None
-
-    @classmethod
-    def hash(cls, value: Any, /) -> int:
-        """Replacement for ``hash``: text, bytes and None have the same hash in every process."""
-        if value is None:
-            return _HASH_OF_NONE
-        if type(value) is str:
-            value = value.encode("utf-8", "surrogatepass")
-        if type(value) is bytes:
-            from hashlib import blake2b
-
-            digest = blake2b(value, digest_size=8).digest()
-            return wide_hash(int.from_bytes(digest, "big", signed=True))
-        if type(value) in (tuple, frozenset):
-            return wide_hash(type(value)(map(cls.hash, value)))
-        return wide_hash(value)
-
-
-@cache
-def _nowhere() -> TextIO:
-    return open(os.open(os.devnull, os.O_WRONLY), "w", encoding="utf-8", closefd=False)
-
-
-class TextCapture(io.StringIO):
-    """Keeps what is printed as text, and takes the calls that a terminal's stream takes."""
-
-    encoding = "utf-8"
-    errors = "backslashreplace"
-
-    def fileno(self) -> int:
-        """Return the number of a file that keeps nothing, for modules that need one."""
-        return _nowhere().fileno()
-
-    def reconfigure(self, **options: Any) -> None:
-        """Do nothing: text has no encoding."""
-
-    @property
-    def buffer(self) -> Any:
-        """Return a stream for bytes, whose text is kept."""
-        return _Bytes(self)
-
-
-class _Bytes(io.BytesIO):
-    def __init__(self, text: TextCapture) -> None:
-        super().__init__()
-        self._text = text
-
-    def write(self, data: Any) -> int:
-        self._text.write(bytes(data).decode("utf-8", "backslashreplace"))
-        return len(data)
-
-
-@contextmanager
-def capture_output(output: TextCapture | None = None) -> Iterator[TextCapture]:
-    """Keep all that is printed until the block ends, and let nobody answer ``input``."""
-    output = output or TextCapture()
-    before, sys.stdin = sys.stdin, TextCapture()
-    try:
-        with redirect_stdout(output), redirect_stderr(output):
-            yield output
-    finally:
-        sys.stdin = before

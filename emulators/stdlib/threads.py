@@ -1,7 +1,6 @@
 """Stand-in for ``threading``: a thread that a device starts is one more task of the scheduler.
 
-Locks, semaphores and threads are written here; every wait goes through `block`. Conditions, events,
-barriers and timers are Python's own classes, which use these locks and threads.
+Locks and the other means of synchronization are in `synchronization`.
 """
 
 from __future__ import annotations
@@ -9,225 +8,23 @@ from __future__ import annotations
 import threading as real_threading
 from collections import deque
 from collections.abc import Callable, Iterable, Mapping
-from types import CellType, FunctionType
 from typing import Any
 
-from emulators.base.errors import StudentError
 from emulators.kernel.scheduler import Scheduler, Task, active_scheduler
-from emulators.kernel.time_units import seconds, ticks
-
-
-class _Waiter:
-    """A task that waits for a lock or the like, with whether it was released."""
-
-    __slots__ = ("released", "task")
-
-    def __init__(self, task: Task) -> None:
-        self.task = task
-        self.released = False
-
-
-Waiters = deque[_Waiter]
-_NO_TIMEOUT = "can't specify a timeout for a non-blocking call"
-
-
-def _scheduler() -> Scheduler:
-    scheduler = active_scheduler()
-    if scheduler is None:
-        raise StudentError(
-            "a lock or thread of an exercise would block outside a run",
-            "use it within run() of a device, or in a thread that a device starts",
-        )
-    return scheduler
-
-
-def block(waiters: Waiters, timeout: float | None, what: str) -> bool:
-    """Suspend the running task until `release` wakes it; return False after `timeout` seconds.
-
-    `what` names what it waits for, in the report of a deadlock.
-    """
-    scheduler = _scheduler()
-    task = scheduler.task()
-    if task is None:
-        raise StudentError(
-            f"waiting for {what} outside run() would last for ever",
-            "wait within run() of a device, or in a thread that a device starts",
-        )
-    waiter = _Waiter(task)
-    waiters.append(waiter)
-    timer = None
-    if timeout is not None:
-        end = scheduler.time_after(ticks(max(0.0, timeout)))
-        timer = scheduler.call_at(end, lambda: _expire(scheduler, waiters, waiter))
-    scheduler.park(what)
-    if timer is not None:
-        timer.cancel()
-    return waiter.released
-
-
-def _expire(scheduler: Scheduler, waiters: Waiters, waiter: _Waiter) -> None:
-    if waiter in waiters:
-        waiters.remove(waiter)
-        scheduler.wake(waiter.task)
-
-
-def release(waiters: Waiters) -> bool:
-    """Wake the task that has waited longest; return False if none waits."""
-    while waiters:
-        waiter = waiters.popleft()
-        if waiter.task.alive:
-            waiter.released = True
-            _scheduler().wake(waiter.task)
-            return True
-    return False
-
-
-def _current_task() -> object:
-    scheduler = active_scheduler()
-    return (scheduler and scheduler.task()) or "outside"
-
-
-class Lock:
-    """Mutual exclusion lock; `release` hands it to the task that has waited longest."""
-
-    _waits_for = "a lock"
-
-    def __init__(self) -> None:
-        self._locked = False
-        self._waiters: Waiters = deque()
-
-    def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
-        """Acquire the lock, waiting if necessary; return whether it was acquired."""
-        if timeout != -1 and (timeout < 0 or not blocking):
-            raise ValueError(_NO_TIMEOUT if timeout >= 0 else "timeout value must be positive")
-        if not self._locked:
-            self._locked = True
-            return True
-        if not blocking:
-            return False
-        return block(self._waiters, None if timeout < 0 else timeout, self._waits_for)
-
-    def release(self) -> None:
-        """Release the lock, and give it to the next waiting task."""
-        if not self._locked:
-            raise RuntimeError("release unlocked lock")
-        self._locked = release(self._waiters)
-
-    def locked(self) -> bool:
-        """Return whether a task holds the lock."""
-        return self._locked
-
-    acquire_lock, release_lock, locked_lock = acquire, release, locked  # as Python's have them
-
-    def _at_fork_reinit(self) -> None:
-        self._locked = False
-
-    def __enter__(self) -> bool:
-        return self.acquire()
-
-    def __exit__(self, *raised: object) -> None:
-        self.release()
-
-
-class RLock:
-    """Reentrant lock: the task that holds it can take it again."""
-
-    def __init__(self) -> None:
-        self._lock = Lock()
-        self._owner: object = None
-        self._depth = 0
-
-    def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
-        """Acquire the lock, also if this task holds it already; return whether it was acquired."""
-        if self._owner is not None and self._owner is _current_task():
-            self._depth += 1
-            return True
-        taken = self._lock.acquire(blocking, timeout)
-        if taken:
-            self._owner, self._depth = _current_task(), 1
-        return taken
-
-    def release(self) -> None:
-        """Undo one `acquire`; after the last one the lock is free."""
-        if self._owner is not _current_task():
-            raise RuntimeError("cannot release un-acquired lock")
-        self._depth -= 1
-        if not self._depth:
-            self._owner = None
-            self._lock.release()
-
-    def locked(self) -> bool:
-        """Return whether a task holds the lock."""
-        return self._lock.locked()
-
-    def _is_owned(self) -> bool:
-        return self._owner is _current_task()
-
-    def _release_save(self) -> int:
-        """Release the lock completely while a condition waits; return how often it was taken."""
-        depth, self._depth = self._depth, 1
-        self.release()
-        return depth
-
-    def _acquire_restore(self, depth: int) -> None:
-        self.acquire()
-        self._depth = depth
-
-    def __enter__(self) -> bool:
-        return self.acquire()
-
-    def __exit__(self, *raised: object) -> None:
-        self.release()
-
-
-class Semaphore:
-    """Semaphore: a counter of free places; `release` gives a place to the longest waiting task.
-
-    Python's own class lets a newcomer take that place first, which would change recorded runs.
-    """
-
-    def __init__(self, value: int = 1) -> None:
-        if value < 0:
-            raise ValueError("semaphore initial value must be >= 0")
-        self._value = value
-        self._waiters: Waiters = deque()
-
-    def acquire(self, blocking: bool = True, timeout: float | None = None) -> bool:
-        """Take a place, if necessary after waiting for it; return whether it was taken."""
-        if not blocking and timeout is not None:
-            raise ValueError(_NO_TIMEOUT)
-        if self._value > 0:
-            self._value -= 1
-            return True
-        return blocking and block(self._waiters, timeout, "a semaphore")
-
-    def release(self, n: int = 1) -> None:
-        """Give `n` places to the next tasks that wait, or make them free."""
-        if n < 1:
-            raise ValueError("n must be one or more")
-        for _ in range(n):
-            if not release(self._waiters):
-                self._value += 1
-
-    def __enter__(self) -> bool:
-        return self.acquire()
-
-    def __exit__(self, *raised: object) -> None:
-        self.release()
-
-
-class BoundedSemaphore(Semaphore):
-    """Semaphore that never has more free places than in the beginning."""
-
-    def __init__(self, value: int = 1) -> None:
-        super().__init__(value)
-        self._initial_value = value
-
-    def release(self, n: int = 1) -> None:
-        """Give `n` places back; raises ValueError if that is more than were taken."""
-        if self._value + n > self._initial_value:
-            raise ValueError("Semaphore released too many times")
-        super().release(n)
+from emulators.stdlib.synchronization import (
+    Barrier,
+    BoundedSemaphore,
+    Condition,
+    Event,
+    Lock,
+    RLock,
+    Semaphore,
+    Waiters,
+    block,
+    copy_class,
+    current_task,
+    release,
+)
 
 
 class Numbered:
@@ -276,7 +73,7 @@ class Thread(Numbered):
         number = scheduler.next_serial() if scheduler is not None else 0
         self._name = str(name) if name is not None else f"Thread-{number}"
         if daemon is None:
-            daemon = getattr(_by_task.get(_current_task()), "_daemonic", False)
+            daemon = getattr(_by_task.get(current_task()), "_daemonic", False)
         self._daemonic = daemon
         self._target = target
         self._args = tuple(args)
@@ -319,7 +116,7 @@ class Thread(Numbered):
             return self.__real.join(timeout)
         if self.__task is None:
             raise RuntimeError("cannot join thread before it is started")
-        if self.__task is _current_task():
+        if self.__task is current_task():
             raise RuntimeError("cannot join current thread")
         if self.__task.alive:
             waiters: Waiters = deque()
@@ -442,7 +239,7 @@ def current_name() -> str:
     """Return the name of `current_thread`, and take no serial number of the run as that may."""
     if active_scheduler() is None:
         return real_threading.current_thread().name
-    task = _current_task()
+    task = current_task()
     return getattr(_by_task.get(task, task), "name", _MAIN)
 
 
@@ -518,71 +315,7 @@ def _values_of(holder: local) -> dict[str, Any]:
     return own
 
 
-# -- Python's own classes on top of these locks and threads
-
-
-def _copy_class(original: type, **names: Any) -> Any:
-    """Return a copy of a class of ``threading`` that uses the locks and the clock of the run.
-
-    That are the locks and threads of this file, the virtual clock, and `names`.
-    """
-    own = {"Lock": Lock, "RLock": RLock, "Thread": Thread, "_time": _virtual_seconds}
-    module = {**vars(real_threading), **own, **names}
-    cell = CellType()  # of `super()`
-
-    def copy(value: Any) -> Any:
-        if isinstance(value, property):
-            return property(copy(value.fget))
-        if not isinstance(value, FunctionType):
-            return value
-        closure = (cell,) if value.__closure__ else None
-        return FunctionType(value.__code__, module, value.__name__, value.__defaults__, closure)
-
-    bases = tuple(module.get(base.__name__, base) for base in original.__bases__)
-    hidden = ("__dict__", "__weakref__")
-    body = {name: copy(value) for name, value in vars(original).items() if name not in hidden}
-    cell.cell_contents = made = type(original.__name__, bases, body)
-    return made
-
-
-def _virtual_seconds() -> float:
-    return seconds(_scheduler().local_time())
-
-
-def _wait_for(self: Any, predicate: Callable[[], Any], timeout: float | None = None) -> Any:
-    """Wait until `predicate` returns true; return its last value.
-
-    Python's own method computes the time that is left, which as a float may be less than a tick.
-    """
-    end = None if timeout is None else _scheduler().local_time_after(ticks(timeout))
-    while not (result := predicate()):
-        left = None if end is None else seconds(end - _scheduler().local_time())
-        if left is not None and (left <= 0 or not self.wait(left)):
-            return predicate()
-        if left is None:
-            self.wait()
-    return result
-
-
-def _condition(waits_for: str) -> Any:
-    """Return a class `Condition` for threads of a run; `waits_for` names it in error reports."""
-
-    class Notification(Lock):
-        _waits_for = waits_for
-
-        def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
-            """Wait for the notification; without `blocking`, let other tasks run once."""
-            return super().acquire(True, timeout if blocking else 0)
-
-    made = _copy_class(real_threading.Condition, _allocate_lock=Notification)
-    made.wait_for = _wait_for
-    return made
-
-
-Condition = _condition("a notification")
-Event = _copy_class(real_threading.Event, Condition=_condition("an event"))
-Barrier = _copy_class(real_threading.Barrier, Condition=_condition("a barrier"))
-Timer = _copy_class(real_threading.Timer, Event=Event)
+Timer = copy_class(real_threading.Timer, Event=Event, Thread=Thread)
 
 
 def threading_names() -> dict[str, Any]:

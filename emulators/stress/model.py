@@ -13,7 +13,8 @@ from emulators.course.roles import devices_with_roles
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active
 from emulators.runs.config import NO_CHECKS, RunConfig, check, constant_of, load, usual_devices
-from emulators.stdlib.loader import Program, capture_output
+from emulators.stdlib.loader import Program
+from emulators.stdlib.output_capture import capture_output
 
 _MOST_SIZES = 6
 """Numbers of devices that are tried, the smallest ones: few mistakes need more devices."""

@@ -17,7 +17,8 @@ from emulators.network.attack import Attack
 from emulators.picture.marks import marks_of
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
-from emulators.stdlib.loader import Program, capture_output
+from emulators.stdlib.loader import Program
+from emulators.stdlib.output_capture import capture_output
 from emulators.stress.moves import MOMENT
 from emulators.stress.trial import MOST_SECONDS, Trial
 from emulators.trace.console_and_log_files import marked

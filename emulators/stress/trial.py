@@ -18,7 +18,8 @@ from emulators.runs.config import RunConfig
 from emulators.runs.loaded_run import LoadedRun
 from emulators.simulation.timing.own_clocks import StepTiming
 from emulators.start.file_locations import LENIENCY
-from emulators.stdlib.loader import Program, TextCapture, capture_output
+from emulators.stdlib.loader import Program
+from emulators.stdlib.output_capture import TextCapture, capture_output
 from emulators.stress.size import Measure, Size
 from emulators.trace.events import QUIET
 

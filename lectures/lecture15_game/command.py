@@ -30,7 +30,7 @@ from emulators.runs.config import RunConfig, load
 from emulators.runs.run import prepared
 from emulators.runs.signal_handlers import interruptible
 from emulators.start.progress import Progress
-from emulators.stdlib.loader import capture_output
+from emulators.stdlib.output_capture import capture_output
 from lectures.lecture15_game.score import FULL_POINTS, GameResult, Score
 
 LECTURE = 15

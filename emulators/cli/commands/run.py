@@ -32,7 +32,7 @@ from emulators.runs.run import Result, Run, RunConfig, check, prepared
 from emulators.runs.signal_handlers import interruptible
 from emulators.runs.stuck_code import last_words, say
 from emulators.start.progress import Progress
-from emulators.stdlib.loader import capture_output
+from emulators.stdlib.output_capture import capture_output
 from emulators.trace.console_and_log_files import Console, LogFiles, colored, colored_device
 from emulators.trace.events import Observer, RawEvent
 

@@ -23,7 +23,7 @@ from emulators.runs.run import Result, RunConfig
 from emulators.runs.verdict import Verdict, is_stuck, untouched_parts, verdict_of
 from emulators.simulation.deadlock import explain_standstill
 from emulators.simulation.simulation import Simulation
-from emulators.stdlib.loader import TextCapture
+from emulators.stdlib.output_capture import TextCapture
 from emulators.trace.console_and_log_files import colored
 
 if TYPE_CHECKING:

@@ -42,7 +42,7 @@ from emulators.runs.config import (
 )
 from emulators.start.file_locations import command
 from emulators.start.progress import Progress
-from emulators.stdlib.loader import capture_output
+from emulators.stdlib.output_capture import capture_output
 
 Axes = Sequence[Sequence[Choice]]
 """The values of each option."""
