@@ -30,18 +30,22 @@ from emulators.start.version import __version__ as __version__
 
 TYPE_CHECKING = False  # `typing` takes a while to import
 if TYPE_CHECKING:
+    from emulators.EmulatorStub import EmulatorStub
+
+
+def _record_for_notebook(run: "EmulatorStub") -> None:
+    from emulators.page.notebook_cell import record_for_notebook
     from emulators.simulation.simulation import Simulation
 
-
-def _record_for_notebook(run: "Simulation") -> None:
-    from emulators.page.notebook_cell import record_for_notebook
-
+    assert isinstance(run, Simulation)
     record_for_notebook(run)
 
 
-def _notebook_html(run: "Simulation") -> str:
+def _notebook_html(run: "EmulatorStub") -> str:
     from emulators.page.notebook_cell import notebook_html
+    from emulators.simulation.simulation import Simulation
 
+    assert isinstance(run, Simulation)
     return notebook_html(run)
 
 

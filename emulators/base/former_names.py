@@ -246,6 +246,7 @@ MOVED = {
     "stdlib.time_and_random_numbers": "",
     "todo": "course.unfinished course.class_source course.fingerprints",
     "trace.events": "trace.copies",
+    "window.actions": "window.widgets.basic",
     "window.model.run_thread": "window.model.walk",
     "window.model.snapshot": "picture.description picture.telling.scene",
     "window.presenter_remote": "window.key_listener",

@@ -93,7 +93,7 @@ class ReplayedTiming(ProcessTiming):
             if killed is not None:
                 scheduler.call_at(killed, partial(self._crash, port))
             if number:
-                simulation.lifecycle.returning += 1
+                simulation.lifecycle.expect_restart()
                 scheduler.call_at(began, partial(self._restart, port, *rest))
         scheduler.deadline = self._end
         scheduler.call_at(self._end + 1, lambda: None)  # tasks that wait for ever wait until then
@@ -115,7 +115,7 @@ class ReplayedTiming(ProcessTiming):
         self.simulation.lifecycle.stop_when_all_ended()
 
     def _restart(self, port: Port, items: int, kept: str = "") -> None:
-        self.simulation.lifecycle.returning -= 1
+        self.simulation.lifecycle.stop_expecting_restart()
         if self._departed:
             return
         self._remaining[port.index] = items

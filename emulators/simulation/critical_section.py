@@ -3,16 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from emulators.base.blame import OF_THE_RELEASE
 from emulators.base.errors import MutualExclusionViolated, listed
 from emulators.base.errors import devices as named
 from emulators.simulation.observers import Observers
+from emulators.simulation.port import Port, Transmit
 from emulators.trace.events import Envelope, Observer, RawEnvelope, RawEvent
-
-if TYPE_CHECKING:
-    from emulators.simulation.port import Port, Transmit
 
 
 class CriticalSection:

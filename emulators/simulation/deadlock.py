@@ -14,7 +14,7 @@ from types import (
     MemberDescriptorType,
     ModuleType,
 )
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from emulators.base.errors import DEADLOCK, Failure, SourceLocation, is_framework_file, wait
 from emulators.base.errors import devices as named
@@ -24,9 +24,7 @@ from emulators.kernel.scheduler import Scheduler, Task
 from emulators.kernel.time_units import NEVER, ticks
 from emulators.Medium import Medium
 from emulators.simulation.hints.suspicious_lines import hidden_errors
-
-if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+from emulators.simulation.reporting import Reporting
 
 QUIET = ticks(5.0)
 """Ticks without a message, 50 rounds, before somebody looks whether the devices wait for ever."""
@@ -46,7 +44,7 @@ class DeadlockDetector:
     reported: a replay follows its recording.
     """
 
-    def __init__(self, run: Simulation) -> None:
+    def __init__(self, run: Reporting) -> None:
         self._run = run
         self.must_end = False
         self.may_stop: Callable[[], bool] = lambda: True
@@ -197,7 +195,7 @@ class _StateWriter(pickle.Pickler):
         return id(value) if isinstance(value, self._fixed) else None
 
 
-def explain_standstill(run: Simulation) -> tuple[str, list[str], str]:
+def explain_standstill(run: Reporting) -> tuple[str, list[str], str]:
     """Return in words that all devices wait, where each of them waits, and what to try."""
     places: dict[tuple[str, SourceLocation | None], list[int]] = {}
     tasks = {port.index: port.main for port in run.unfinished()}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from heapq import heapify
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base.blame import calls_program
 from emulators.base.errors import (
@@ -17,13 +17,32 @@ from emulators.base.errors import (
     warning,
 )
 from emulators.Device import Device
-from emulators.kernel.scheduler import Task, Timer
+from emulators.kernel.scheduler import Scheduler, Task, Timer
 from emulators.requests import LAST_REQUEST
-from emulators.simulation.port import Port, StoppedDeviceStub
+from emulators.simulation.critical_section import CriticalSection
+from emulators.simulation.findings import Findings
+from emulators.simulation.observers import Observers
+from emulators.simulation.port import Port
+from emulators.simulation.timing.interface import Timing
 from emulators.trace.copies import deep_copy
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+
+    class _DeviceHost(Protocol):
+        """What the life cycle of devices needs of their run."""
+
+        scheduler: Scheduler
+        observers: Observers
+        findings: Findings
+        timing: Timing
+        critical_section: CriticalSection
+        ports: dict[Any, Port]
+        device_list: list[Device]
+        closed: bool
+
+        def check_thread(self) -> None: ...
+        def leave_round(self, port: Port) -> None: ...
+        def stepped(self, receiver: Port | None) -> None: ...
 
 
 _MADE_WITH = (
@@ -38,15 +57,21 @@ class DeviceLifecycle:
 
     A device that crashes does nothing more: its tasks are ended, and what they do on their way out
     reaches nobody. What its class declares as `stable` is kept for the next life.
+
+    `places` has the devices that are of a class of their own. `before_restart` is called with the
+    port of a device that comes back, `on_others_left` when one has gone and the run is not over.
     """
 
     def __init__(
-        self, simulation: Simulation, kind: Callable[..., Any], number_of_devices: int
+        self, simulation: _DeviceHost, kind: Callable[..., Any], number_of_devices: int
     ) -> None:
         self._simulation = simulation
         self._kind = kind
         self.crashes = [0] * number_of_devices
-        self.returning = 0  # restarts that are still to come
+        self.places: dict[int, type] = {}
+        self.before_restart: Callable[[Port], object] = lambda port: None
+        self.on_others_left: Callable[[], object] = lambda: None
+        self._returning = 0
         self.is_cut_short = False  # whether a device is crashing in the middle of a step
         self._stable: dict[int, dict[str, Any]] = {}
         self._running: Port | None = None
@@ -57,8 +82,7 @@ class DeviceLifecycle:
     @calls_program
     def construct(self, port: Port) -> None:
         """Create one device; if its constructor fails, report that and mark it as ended."""
-        simulation, injector = self._simulation, self._simulation.fault_injector
-        kind = self._kind if injector is None else injector.places.get(port.index, self._kind)
+        simulation, kind = self._simulation, self.places.get(port.index, self._kind)
         simulation.scheduler.callback_owner = port
         device = None
         try:
@@ -162,19 +186,32 @@ class DeviceLifecycle:
             simulation.timing.device_ended(port)
             self.stop_when_all_ended()
 
+    @property
+    def returning(self) -> int:
+        """The number of restarts that are expected. The run does not end before they are over."""
+        return self._returning
+
+    def expect_restart(self) -> None:
+        """Keep the run going for a restart that is to come, even if all devices end before."""
+        self._returning += 1
+
+    def stop_expecting_restart(self) -> None:
+        """Undo one `expect_restart`, because the restart is due or will not happen."""
+        self._returning -= 1
+
     def stop_when_all_ended(self) -> None:
         """Stop the run if all devices have ended."""
         if self.all_ended():
             self._simulation.timing.all_ended()
         else:
-            self._simulation.servers.watch()
+            self.on_others_left()
 
     def all_ended(self) -> bool:
         """Whether `run` of every device has returned or failed.
 
         One device that still runs is remembered, so that most calls look at no other.
         """
-        if self.returning:
+        if self._returning:
             return False
         if self._running is None or self._running.ended:
             left = (port for port in reversed(self._simulation.ports.values()) if not port.ended)
@@ -186,7 +223,7 @@ class DeviceLifecycle:
         simulation = self._simulation
         simulation.leave_round(port)
         self._keep_stable(port)
-        port.connect_medium_to(StoppedDeviceStub(simulation))
+        port.disconnect_medium()
         port.ended, port.main = True, None  # so that the end of its task is not its own end
         port.waiters = []
         for task in [task for task in simulation.scheduler.tasks if task.owner is port]:
@@ -215,8 +252,7 @@ class DeviceLifecycle:
     def restart(self, port: Port, stable: bool = True) -> None:
         """Create a crashed device again, and start its `run` from the beginning."""
         simulation = self._simulation
-        if simulation.fault_injector is not None:
-            simulation.fault_injector.came_up(port)
+        self.before_restart(port)
         port.connect_medium()
         port.ended = False
         self.construct(port)

@@ -3,19 +3,28 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar
 
 from emulators.simulation.observers import Observers
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+
+    class _Ended(Protocol):
+        """What `Judges` needs of a run that is over."""
+
+        @property
+        def stopped_by(self) -> str: ...
+
+
+Run = TypeVar("Run", bound="_Ended", contravariant=True)  # noqa: PLC0105
+"""The class of run that a property or an adversary is written for."""
 
 _UNJUDGED = ("interrupted", "departed", "fault")
 """Ends of a run that say nothing about its program: Ctrl-C, a departure from its recording, a fault
 of ours."""
 
 
-class Judge(Protocol):
+class Judge(Protocol[Run]):
     """Interface of a property: an observer that is also called at the start and end of a run."""
 
     name: str
@@ -24,34 +33,34 @@ class Judge(Protocol):
     def violation(self) -> Any:
         """The first violation of the property, or None."""
 
-    def attach_to(self, run: Simulation) -> Judge:
+    def attach_to(self, run: Run) -> Judge[Run]:
         """Return what is to be told of a run in the place of this property."""
 
     def begin(self, number_of_devices: int) -> None:
         """Prepare for a run with this number of devices."""
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: Run) -> None:
         """Check what can only be decided when the run is over."""
 
 
-def traitors(judges: Iterable[Judge]) -> set[int]:
+def traitors(judges: Iterable[object]) -> set[int]:
     """Return the devices that some properties take for `faulty` before their run begins."""
     known = (getattr(getattr(judge, "judge", judge), "faulty", None) for judge in judges)
     return {index for faulty in known if isinstance(faulty, set) for index in faulty}
 
 
-class Judges:
+class Judges(Generic[Run]):
     """The properties of one run, which become its observers."""
 
     def __init__(
-        self, judges: Iterable[Judge], observers: Observers, number_of_devices: int
+        self, judges: Iterable[Judge[Run]], observers: Observers, number_of_devices: int
     ) -> None:
         self._waiting = list(judges)
         for judge in self._waiting:
             judge.begin(number_of_devices)
             observers.add(judge)
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: Run) -> None:
         """Let all check, once, what can only be decided when the run is over."""
         if run.stopped_by not in _UNJUDGED:
             judges, self._waiting = self._waiting, []

@@ -7,9 +7,9 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from emulators.simulation.simulation import Simulation
+    from emulators.EmulatorStub import EmulatorStub
 
-record: "Callable[[Simulation], None]"
+record: "Callable[[EmulatorStub], None]"
 """Records the run of a simulation, which is about to begin."""
-html: "Callable[[Simulation], str]"
+html: "Callable[[EmulatorStub], str]"
 """Returns the run of a simulation as HTML for a cell."""

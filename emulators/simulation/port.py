@@ -17,15 +17,40 @@ from emulators.base.errors import StudentError, kind_of
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
 from emulators.kernel.coroutines import Killed
-from emulators.kernel.scheduler import Task
+from emulators.kernel.scheduler import Scheduler, Task
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
+from emulators.network.byzantine import Liar
+from emulators.simulation.observers import Observers
 from emulators.trace.copies import IMMUTABLE, copy_fields, copy_message_fields
 from emulators.trace.events import RawEnvelope, new, open_envelope
 
-if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
-    from emulators.simulation.timing.interface import Timing
+if TYPE_CHECKING:  # interfaces of what a port uses, which cost a run nothing
+
+    class _PortTiming(Protocol):
+        """What a port needs of a timing model; `Timing` describes the methods."""
+
+        latency: Callable[[], int]
+
+        def before_send(self, port: Port) -> None: ...
+        def take(self, port: Port) -> RawEnvelope | None: ...
+        def take_from(self, port: Port, sources: Collection[int]) -> RawEnvelope | None: ...
+        def found_nothing(self, port: Port) -> None: ...
+        def wait(self, port: Port, task: Task) -> None: ...
+
+    class _DeviceFaults(Protocol):
+        """What a port needs of a `FaultInjector`: the lies and the pauses of its device."""
+
+        liars: dict[int, Liar]
+
+        def pauses(self, index: int) -> bool: ...
+        def wait_out_pause(self, port: Port) -> None: ...
+        def wait_slowly(self, port: Port) -> None: ...
+
+    class _SenderCheck(Protocol):
+        """What a port needs of `WrongAddresses`."""
+
+        def check_sender(self, kind: type, fields: dict[str, Any]) -> None: ...
 
 
 Transmit = Callable[["Port", RawEnvelope], None]
@@ -64,6 +89,45 @@ def check_message(message: object) -> None:
         raise StudentError(f"{name} must extend MessageStub", f"class {name}(MessageStub):")
 
 
+class PortHost(EmulatorStub):
+    """Interface of a run as its ports use it. `sent` counts the messages of all of them."""
+
+    scheduler: Scheduler
+    observers: Observers
+    ports: dict[Any, Port]
+    known_types: set[type]
+    sent: int
+    most_messages: int
+    wrong_addresses: _SenderCheck
+    fault_injector: _DeviceFaults | None
+    in_steps = False
+    picked = 0
+    """Number of the message that a person wants to be received next; 0 for none."""
+
+    def check_thread(self) -> None:
+        """Raise an error if a thread outside the simulation uses a medium."""
+        raise NotImplementedError
+
+    def checked_copy(self, index: int, message: MessageStub) -> dict[str, Any]:
+        """Check a message whose class is not among `known_types`; return a copy of its fields."""
+        raise NotImplementedError
+
+    def report_undeliverable(self, raw: RawEnvelope) -> None:
+        """Report a message to a device that does not exist."""
+        raise NotImplementedError
+
+    def stop_at_message_limit(self) -> None:
+        """Stop the run because its devices have sent `most_messages`."""
+        raise NotImplementedError
+
+    def stepped(self, receiver: Port | None) -> None:
+        """Count a message that was sent, or that `receiver` has received, in a run in steps."""
+
+    def holds_back(self, port: Port) -> bool:
+        """Return whether a device has to wait until another one has the picked message."""
+        return False
+
+
 class Port:
     """Connection of one device to the network: it copies, numbers and reports messages."""
 
@@ -93,7 +157,7 @@ class Port:
         "waiters",
     )
 
-    def __init__(self, index: int, medium: Medium, simulation: Simulation) -> None:
+    def __init__(self, index: int, medium: Medium, simulation: PortHost) -> None:
         self.index = index
         self.medium = medium
         self.simulation = simulation
@@ -115,7 +179,7 @@ class Port:
         self.last: RawEnvelope | None = None
         self.connect_medium()
 
-    def connect(self, timing: Timing, transmit: Transmit) -> None:
+    def connect(self, timing: _PortTiming, transmit: Transmit) -> None:
         """Set the timing model, and the function that takes a message to another port."""
         self.timing = timing
         self.latency = timing.latency
@@ -224,6 +288,10 @@ class Port:
         for name in ("send", "receive", "wait_for_next_round"):
             vars(self.medium).pop(name, None)
 
+    def disconnect_medium(self) -> None:
+        """Let every further call of the device's medium end the task that makes it."""
+        self.connect_medium_to(StoppedDeviceStub(self.simulation))
+
     def own_task(self) -> Task:
         """Return the running task, which must belong to this device."""
         task, is_at_home = self.main, self.is_at_home
@@ -245,7 +313,7 @@ class ControlledPort(Port):
 
     __slots__ = ("liar", "pauses")
 
-    def __init__(self, index: int, medium: Medium, simulation: Simulation) -> None:
+    def __init__(self, index: int, medium: Medium, simulation: PortHost) -> None:
         super().__init__(index, medium, simulation)
         injector = simulation.fault_injector
         self.liar = None if injector is None else injector.liars.get(index)
@@ -303,7 +371,7 @@ class StoppedDeviceStub(EmulatorStub):
     A bare ``except:`` may swallow the exit again and again; after a few calls the task is parked.
     """
 
-    def __init__(self, simulation: Simulation) -> None:
+    def __init__(self, simulation: PortHost) -> None:
         self._simulation = simulation
         self._calls = 0
 

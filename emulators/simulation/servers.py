@@ -2,14 +2,10 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from emulators.Device import lingers, serves
 from emulators.kernel.time_units import ROUND, ticks
+from emulators.simulation.transport import Transport
 from emulators.trace.events import Envelope, Observer, RawEvent
-
-if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
 
 _WITHOUT_HEARTBEATS = 10
 """The factor on the time to linger for servers that only react to messages."""
@@ -26,7 +22,7 @@ class Servers(Observer):
     `cut_off` is the number of messages that were in transit when it was over.
     """
 
-    def __init__(self, run: Simulation) -> None:
+    def __init__(self, run: Transport) -> None:
         self._run = run
         self.indices = frozenset(port.index for port in run.ports.values() if serves(port.device))
         self._linger = ticks(max((lingers(run.device_at(at)) for at in self.indices), default=0))
@@ -36,6 +32,7 @@ class Servers(Observer):
         self._last_heartbeat = 0
         self._slowest = ROUND
         self.cut_off = 0
+        run.lifecycle.on_others_left = self.watch
 
     @property
     def are_alone(self) -> bool:

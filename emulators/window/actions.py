@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from PyQt6.QtCore import QObject, QPoint, Qt
+from PyQt6.QtCore import QObject, Qt
 from PyQt6.QtGui import QAction, QKeySequence
 from PyQt6.QtWidgets import QMenu, QWidget
 
@@ -304,12 +304,3 @@ def _fill(menu: QMenu, session: Session, serial: int) -> None:
     menu.addAction("Deliver now", lambda: session.request("deliver", serial))
     for kind, text in _ON_MESSAGES:
         menu.addAction(text, lambda kind=kind: session.request("act", kind, serial))
-
-
-def open_menu(menu: QMenu, place: QPoint) -> None:
-    """Show a menu at a point of the screen, unless it has nothing to offer."""
-    menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-    if menu.isEmpty():
-        menu.deleteLater()
-    else:
-        menu.popup(place)

@@ -124,7 +124,7 @@ class AttackInjector:
     def stay_open(self) -> None:
         """Let the run go on until it is cut off, even if all devices end or wait for ever."""
         self._attack = self._attack._replace(stays_open=True)
-        self._simulation.lifecycle.returning += 1
+        self._simulation.lifecycle.expect_restart()
 
     def begin(self) -> None:
         """Let the faults happen that come before any device begins."""

@@ -10,14 +10,23 @@ from collections.abc import Callable
 from inspect import getattr_static
 from math import isfinite
 from types import FunctionType
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base.blame import calls_program
 from emulators.Device import Device
+from emulators.kernel.scheduler import Scheduler
 from emulators.network.attack import Cue
+from emulators.simulation.port import Port
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+
+    class _CuedRun(Protocol):
+        """What a cue needs of a run."""
+
+        scheduler: Scheduler
+        ports: dict[Any, Port]
+
+        def log(self, index: int, text: str) -> None: ...
 
 
 def cued_method(device: object, name: str) -> FunctionType | None:
@@ -42,7 +51,7 @@ def in_words(method: str, arguments: tuple[object, ...]) -> str:
     return f"is asked to {method}({', '.join(map(repr, arguments))})"
 
 
-def give(run: Simulation, cue: Cue, on_return: Callable[[Any], object]) -> None:
+def give(run: _CuedRun, cue: Cue, on_return: Callable[[Any], object]) -> None:
     """Let a device carry out a cue now, unless it is down or has no such method."""
     port = run.ports[cue.device]
     device, method = port.device, cued_method(port.device, cue.method)

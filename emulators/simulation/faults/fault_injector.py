@@ -9,20 +9,44 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 from heapq import heapify, heappop, heappush
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Protocol
 
-from emulators.kernel.time_units import NEVER, ROUND
+from emulators.kernel.scheduler import Scheduler
+from emulators.kernel.time_units import NEVER, ROUND, Limits
 from emulators.network.byzantine import Byzantine, Liar
 from emulators.network.checked_fields import DeviceChoice, Time, in_ticks, is_in_rounds
 from emulators.network.faults import Corruption, Crash, Partition, Pause
 from emulators.network.latency import Latency, Sampler
 from emulators.network.scenario import Network
 from emulators.network.topology import Graph
+from emulators.simulation.device_lifecycle import DeviceLifecycle
+from emulators.simulation.observers import Observers
 from emulators.simulation.port import Port
+from emulators.simulation.timing.interface import Timing
 from emulators.trace.events import RawEnvelope
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+
+    class _FaultyRun(Protocol):
+        """What those who cause faults need of a run."""
+
+        scheduler: Scheduler
+        observers: Observers
+        timing: Timing
+        lifecycle: DeviceLifecycle
+        limits: Limits
+        ports: dict[Any, Port]
+        due_rounds: dict[int, int]
+        number_of_rounds: int
+
+        @property
+        def in_rounds(self) -> bool: ...
+        @property
+        def liars(self) -> set[int]: ...
+        def keeps_order(self, source: int, destination: int) -> bool: ...
+        def lose(self, device: Any, envelope: RawEnvelope, reason: str = "") -> None: ...
+        def duplicate(self, device: Any, envelope: RawEnvelope) -> RawEnvelope: ...
+        def log(self, index: int, text: str) -> None: ...
 
 
 Action = Callable[[], Any]
@@ -135,7 +159,7 @@ class FaultInjector:
     `detained` are the messages that an adversary holds back, by their numbers.
     """
 
-    def __init__(self, simulation: Simulation, network: Network, number_of_devices: int) -> None:
+    def __init__(self, simulation: _FaultyRun, network: Network, number_of_devices: int) -> None:
         network.check(number_of_devices)
         self.simulation = simulation
         self.network = network
@@ -157,7 +181,8 @@ class FaultInjector:
         self._behaviors: dict[Any, ChannelBehavior] = {}
         self._channels: dict[tuple[int, int], Channel | None] = {}
         self.liars: dict[int, Liar] = {}
-        self.places: dict[int, type] = {}
+        self.places = simulation.lifecycle.places
+        simulation.lifecycle.before_restart = self.came_up
         for byzantine in network.byzantine:
             self._place(byzantine)
         self._pauses = [(self.which(one.device), one) for one in network.pauses]
@@ -368,7 +393,8 @@ class FaultInjector:
     def crash(self, port: Port, back: Callable[[], int] | None, keeps_inbox: bool = False) -> None:
         """Crash a device. `back` returns the time at which somebody will call `recover`."""
         simulation = self.simulation
-        simulation.lifecycle.returning += back is not None
+        if back is not None:
+            simulation.lifecycle.expect_restart()
         simulation.lifecycle.crash(port)
         until = NEVER if back is None else back()
         if not keeps_inbox:
@@ -389,7 +415,7 @@ class FaultInjector:
 
     def recover(self, port: Port, stable: bool = True) -> None:
         """Restart a device that was expected back."""
-        self.simulation.lifecycle.returning -= 1
+        self.simulation.lifecycle.stop_expecting_restart()
         if port.ended:  # unless a person was faster
             self.simulation.lifecycle.restart(port, stable=stable)
         self.simulation.lifecycle.stop_when_all_ended()

@@ -31,8 +31,11 @@ POLL = (ticks(0.001), ticks(0.01))
 class EventTiming(Timing):
     """Timing of an asynchronous network. `latency`: lowest and highest, in virtual seconds."""
 
+    simulation: Simulation
+
     def __init__(self, simulation: Simulation, latency: tuple[float, float] = LATENCY) -> None:
         super().__init__(simulation)
+        self.deadlock_detector = simulation.deadlock_detector
         between = self.scheduler.choices.between
         self.latency = between(*map(ticks, latency))
         injector = simulation.fault_injector

@@ -9,16 +9,22 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from heapq import heapify
 from operator import itemgetter
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Protocol
 
-from emulators.kernel.scheduler import Task
+from emulators.kernel.scheduler import Scheduler, Task
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
+from emulators.simulation.port import Port
 from emulators.trace.events import RawEnvelope
 
 if TYPE_CHECKING:
-    from emulators.simulation.port import Port
-    from emulators.simulation.simulation import Simulation
+
+    class _TimedRun(Protocol):
+        """What every timing model needs of its run."""
+
+        scheduler: Scheduler
+        first_release: bool
+        in_steps: bool
 
 
 class Timing:
@@ -36,10 +42,9 @@ class Timing:
     """Whether each device has a clock of its own, and steps say what happens next."""
     latency: Callable[[], int]
 
-    def __init__(self, simulation: Simulation) -> None:
+    def __init__(self, simulation: _TimedRun) -> None:
         self.simulation = simulation
         self.scheduler = simulation.scheduler
-        self.deadlock_detector = simulation.deadlock_detector
         self.short_timeouts = simulation.first_release and simulation.in_steps
         """Whether a timeout is rounded down, and the inbox not looked into when it is over."""
 

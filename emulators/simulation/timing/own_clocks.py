@@ -113,7 +113,7 @@ class StepTiming(EventTiming):
     def begin(self) -> None:
         """Let the steps decide whenever all tasks wait."""
         self.scheduler.stop_all()
-        self.simulation.lifecycle.returning += 1  # a step may restart the last device
+        self.simulation.lifecycle.expect_restart()  # a step may restart the last device
         self.scheduler.on_idle = self._play().__next__
 
     def person_acted(self, step: int) -> None:
@@ -121,7 +121,7 @@ class StepTiming(EventTiming):
         if self.has_own_clocks:
             self.has_own_clocks, self.scheduler.on_idle = False, None
             self.scheduler.join(self.simulation.ports.values())
-            self.simulation.lifecycle.returning -= 1
+            self.simulation.lifecycle.stop_expecting_restart()
             for port in self.simulation.ports.values():
                 for envelope in self.withdraw(port):
                     self.put(port, (self.scheduler.now + 1, *envelope[1:]))

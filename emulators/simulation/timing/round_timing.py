@@ -40,9 +40,11 @@ class RoundTiming(Timing):
     """Timing of a synchronous network, whose rounds last 0.1 virtual seconds."""
 
     in_rounds = True
+    simulation: Simulation
 
     def __init__(self, simulation: Simulation) -> None:
         super().__init__(simulation)
+        self.deadlock_detector = simulation.deadlock_detector
         self.round_started: Callable[[], object] = lambda: None
         self.ports_with_mail: list[Port] = []
         self.waiting_tasks: list[Task] = []

@@ -32,10 +32,10 @@ from emulators.picture.network.links import ends_of, pill_of
 from emulators.picture.network.sheet import Piece
 from emulators.picture.shapes import Point
 from emulators.simulation.stepping_emulator import LINK
-from emulators.window.actions import device_menu, message_menu, open_menu
+from emulators.window.actions import device_menu, message_menu
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import MessageInTransit, Snapshot
-from emulators.window.widgets.basic import describe_widget
+from emulators.window.widgets.basic import describe_widget, open_menu
 from emulators.window.widgets.painting import paint
 from emulators.window.widgets.theme import (
     LEAST_TYPE,

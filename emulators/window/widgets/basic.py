@@ -11,6 +11,7 @@ from PyQt6.QtCore import (
     QEvent,
     QItemSelection,
     QModelIndex,
+    QPoint,
     QRect,
     QRectF,
     QSize,
@@ -50,7 +51,6 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
-from emulators.window.actions import open_menu
 from emulators.window.widgets.theme import MARGIN, Theme, as_tooltip, blend, pen
 
 
@@ -440,3 +440,12 @@ def table_of(content: Iterable[Iterable[str | QWidget]], title: str) -> QScrollA
 
 signal = partial(pyqtSignal, arguments=())
 """``pyqtSignal``; the types that PyQt 6.12 ships ask for names of arguments, which nobody reads."""
+
+
+def open_menu(menu: QMenu, place: QPoint) -> None:
+    """Show a menu at a point of the screen, unless it has nothing to offer."""
+    menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+    if menu.isEmpty():
+        menu.deleteLater()
+    else:
+        menu.popup(place)

@@ -1,0 +1,189 @@
+"""Building: makes the parts of a simulation from its options, and constructs the devices."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Iterable
+from contextlib import AbstractContextManager, nullcontext
+from typing import TYPE_CHECKING, Any, Protocol
+
+from emulators.base.errors import (
+    IsGiven,
+    nothing_given,
+)
+from emulators.inspection.legacy_syntax import factory_uses_calls
+from emulators.kernel.coroutines import CoroutineBackend
+from emulators.kernel.decisions import Seeded, draw_seed
+from emulators.kernel.scheduler import Scheduler
+from emulators.kernel.time_units import Limits
+from emulators.Medium import CallMedium, Medium
+from emulators.network.clocks import draw_clocks
+from emulators.network.scenario import Network, fifo_channels
+from emulators.simulation import watchdog
+from emulators.simulation.critical_section import CriticalSection
+from emulators.simulation.deadlock import DeadlockDetector
+from emulators.simulation.device_code import DeviceCode
+from emulators.simulation.device_lifecycle import DeviceLifecycle
+from emulators.simulation.faults.fault_injector import FaultInjector
+from emulators.simulation.findings import Findings
+from emulators.simulation.hints.wrong_addresses import WrongAddresses
+from emulators.simulation.judges import Judge, Judges, Run, traitors
+from emulators.simulation.medium_calls import MediumCalls
+from emulators.simulation.observers import Observers
+from emulators.simulation.port import (
+    ControlledPort,
+    Port,
+)
+from emulators.simulation.reporting import Reporting
+from emulators.simulation.servers import Servers
+from emulators.simulation.timing.interface import Timing
+from emulators.simulation.watchdog import rare_garbage_collection
+from emulators.trace.console_and_log_files import Console
+from emulators.trace.statistics import Statistics
+
+if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
+    from typing_extensions import Self
+
+    from emulators.network.attack import Attack
+    from emulators.simulation.faults.attack_injector import AttackInjector
+
+    class _Attacker(Protocol[Run]):
+        """Interface of an adversary."""
+
+        def attach_to(self, run: Run, injector: AttackInjector) -> None:
+            """Connect the adversary to a run, before the devices are constructed."""
+
+        def begin(self) -> None:
+            """Prepare for the run, whose devices are constructed and have not begun."""
+
+
+class Building(MediumCalls, Reporting):
+    """The part of a simulation that puts the others together, and attaches those who watch it.
+
+    `kind(index, number_of_devices, medium)` makes a device. `seed` (drawn when None) decides the
+    run unless `scheduler` comes with choices of its own. `observers` are told of every event.
+    `quiet` prints no single messages; `reports` prints failures in full when they happen;
+    `console` prints instead of what they ask for. `statistics` False counts nothing. `properties`
+    judge the run. `network` is what happens to messages and devices; None and an empty one cost
+    nothing. Code of devices runs `within` a context. `timing` makes the timing model. Reports name
+    the student's own lines rather than those of code that `is_given`. An `adversary` causes faults
+    as it sees fit; an `attack` repeats those of an earlier run.
+    """
+
+    def __init__(
+        self,
+        number_of_devices: int,
+        kind: Callable[[int, int, Medium], Any],
+        *,
+        timing: Callable[[Any], Timing],
+        seed: int | None = None,
+        fifo: bool = False,
+        quiet: bool = False,
+        reports: bool = True,
+        limits: Limits | None = None,
+        observers: Iterable[object] = (),
+        scheduler: Scheduler | None = None,
+        carrier: CoroutineBackend | None = None,
+        statistics: bool = True,
+        properties: Iterable[Judge[Self]] = (),
+        network: Network | None = None,
+        console: Console | None = None,
+        within: Callable[[], AbstractContextManager[None]] = nullcontext,
+        first_release: bool = False,
+        second_release: bool = False,
+        third_release: bool = False,
+        is_given: IsGiven = nothing_given,
+        adversary: _Attacker[Self] | None = None,
+        attack: Attack | None = None,
+    ) -> None:
+        self.seed = draw_seed() if seed is None else seed
+        self.scheduler = scheduler or Scheduler(Seeded(self.seed))
+        self.limits = limits or Limits()
+        self.fifo = fifo_channels(fifo, network)
+        self.first_release, self.second_release = first_release, second_release
+        self.third_release = third_release or first_release or second_release
+        self.closed = False
+        self.before_close: list[Callable[[], None]] = []
+        self._ids = list(range(number_of_devices))
+        self.ports = {}
+        self.number_of_rounds = 0
+        self.due_rounds = {}
+        self.sent = 0
+        self.most_messages = self.limits.messages or sys.maxsize
+        self.known_types = set()
+        self.clocks = draw_clocks(network.clocks if network else (), number_of_devices, self.seed)
+
+        self.observers = Observers(self.scheduler, self.when)
+        self.findings = Findings(self.scheduler, self.observers, self.when, is_given)
+        self.wrong_addresses = WrongAddresses(self.findings, self.ports, self.neighbors)
+        self.critical_section = CriticalSection(self.observers)
+        self.watchdog = watchdog.Watchdog(self)
+        self.deadlock_detector = DeadlockDetector(self)
+        self.statistics = Statistics(number_of_devices)
+        self.properties: list[Any] = list(properties)
+        for observer in (*observers, *([self.statistics] if statistics else [])):
+            self.observe(observer)
+        attached = [judge.attach_to(self) for judge in self.properties]
+        self._traitors = traitors(self.properties)
+        self._judges: Judges[Self] = Judges(attached, self.observers, number_of_devices)
+        console = console or Console(messages=not quiet, reports=reports)
+        self.observe(console)
+
+        self.scheduler.attach(carrier)
+        self.lifecycle = DeviceLifecycle(self, kind, number_of_devices)
+        self.fault_injector = FaultInjector(self, network, number_of_devices) if network else None
+        self.attack_injector = None
+        self._adversary: _Attacker[Self] | None = adversary
+        if adversary is not None or attack is not None:
+            self._let_attack(attack)
+        console.liars = self.liars
+        self.graph = self.fault_injector.graph if self.fault_injector else None
+        self.serializer = None
+        self.timing = timing(self)
+        self._code = DeviceCode(kind, within, self.in_steps)
+        with self.active_run(), rare_garbage_collection():
+            self._build(CallMedium if factory_uses_calls(kind) else Medium)
+
+    def observe(self, observer: object) -> None:
+        """Add an observer, which hears of every event from now on."""
+        self.observers.add(observer)
+
+    def judge(self: Self) -> None:
+        """Let all properties check, once, what can only be decided when the run is over."""
+        self._judges.end(self)
+
+    def _let_attack(self: Self, attack: Attack | None) -> None:
+        from emulators.simulation.faults.attack_injector import AttackInjector
+
+        network = self.fault_injector or FaultInjector(self, Network(), len(self._ids))
+        self.fault_injector, self.attack_injector = network, AttackInjector(network, attack)
+        self.observe(self.attack_injector)
+        if self._adversary is not None:
+            self._adversary.attach_to(self, self.attack_injector)
+            self.observe(self._adversary)
+
+    def _build(self, style: type[Medium]) -> None:
+        ports, injector = self.ports, self.fault_injector
+        for index in self._ids:
+            faulty = injector is not None and (index in injector.liars or injector.pauses(index))
+            is_controlled = faulty or self.in_steps or self.timing.controls_devices
+            kind = ControlledPort if is_controlled else Port
+            ports[index] = kind(index, style(index, self), self)
+            ports[index].ended = not self.timing.is_local(index)
+        for index, clock in self.clocks.items():
+            self.scheduler.clocks[ports[index]] = ports[index].medium._clock = clock
+        if self.graph is not None:
+            for index, port in ports.items():
+                port.reachable = {near: ports[near] for near in (index, *self.neighbors(index))}
+        self.connect_ports()
+        with self.watchdog:
+            for port in self.unfinished():
+                self.lifecycle.construct(port)
+        self.device_list = [port.device for port in ports.values() if port.device is not None]
+        self._code.add_classes_of(self.device_list)
+        self.servers = Servers(self)
+        if self.servers.indices:
+            self.observe(self.servers)
+        for port in self.ports.values():
+            if not port.ended:
+                port.main = self.scheduler.spawn(port.work, f"device {port.index}", port)

@@ -1,0 +1,123 @@
+"""Reporting: what a simulation tells of its run, to a script, a terminal or a notebook."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from emulators.base.errors import (
+    Failure,
+    IsGiven,
+    SourceLocation,
+    location_of_frames,
+    nothing_given,
+)
+from emulators.Device import Device, serves
+from emulators.kernel.drifting_clock import DriftingClock
+from emulators.simulation import notebook_hook, watchdog
+from emulators.simulation.device_code import DeviceCode, print_result
+from emulators.simulation.port import (
+    Port,
+)
+from emulators.simulation.servers import Servers
+from emulators.simulation.transport import Transport
+from emulators.stdlib.patch_imported_files import ActiveRun
+
+
+class Reporting(Transport):
+    """The part of a simulation that says how its run stands, and prints the results."""
+
+    looks_for_deadlock = False
+    """Whether devices that poll for ever are found; not where a schedule or a real clock rules."""
+    servers: Servers
+    watchdog: watchdog.Watchdog
+    clocks: dict[int, DriftingClock]
+    _code: DeviceCode
+    _standing: dict[int, SourceLocation | None]
+
+    def active_run(self) -> ActiveRun:
+        """Return the context manager in which student code can run."""
+        return self._code.running_in(self, self.scheduler)
+
+    # -- how the run stands
+
+    def when(self) -> str:
+        """Return the present time of the run in words."""
+        return self.timing.when()
+
+    def clock_of(self, index: int) -> DriftingClock:
+        """Return the clock of device `index`, which is the same in all its lives."""
+        return self.clocks.get(index, DriftingClock())
+
+    def progress(self) -> int:
+        """Return a number that grows whenever a device uses its medium or the clock."""
+        messages = min(self.sent, self.most_messages) + self.statistics.received
+        return self.scheduler.progress() + messages
+
+    def place(self, port: Port, is_given: IsGiven = nothing_given) -> SourceLocation | None:
+        """Return the line of the student's code at which a suspended device waits."""
+        task = port.main
+        frames = task.coroutine.frames() if task and task.coroutine else ()
+        return location_of_frames(frames, is_given)
+
+    @property
+    def standing(self) -> dict[int, SourceLocation | None]:
+        """The line of code where each device waits, or waited at the end, that has yet to end."""
+        if self.closed:
+            return self._standing
+        waiting = (port for port in self.unfinished() if not serves(port.device))
+        return {port.index: self.place(port) for port in waiting}
+
+    @property
+    def all_terminated(self) -> bool:
+        """Whether `run` of every device but the servers has returned, and none has failed."""
+        have_ended = self.lifecycle.all_ended() or self.servers.are_alone
+        return have_ended and not any(failure.fatal for failure in self.failures)
+
+    @property
+    def stopped_by(self) -> str:
+        """Name of the limit that stopped the run, such as ``rounds``; an empty text if none did."""
+        reason = self.scheduler.stopped
+        return "" if reason == "ended" else reason
+
+    @property
+    def is_settled(self) -> bool:
+        """Whether a quiet network means anything: not while an adversary may disturb it."""
+        attacked = None if self.servers.is_over else self.attack_injector
+        return not self.timing.has_own_clocks and (attacked is None or attacked.is_settled)
+
+    @property
+    def failures(self) -> list[Failure]:
+        """The failures of the run, each as a report."""
+        return self.findings.failures
+
+    @property
+    def warnings(self) -> list[Failure]:
+        """What looks like a mistake, and has not made the run fail."""
+        return self.findings.warnings
+
+    @property
+    def todos(self) -> list[str]:
+        """The parts of the exercise that are not implemented yet."""
+        return self.findings.todos
+
+    # -- printing
+
+    def print_result(self, devices: Iterable[Device] | None = None) -> None:
+        """Call `print_result` of all devices, or of some, in index order.
+
+        One that fails stops no other.
+        """
+        with self.active_run(), self.watchdog:
+            for device in self.devices if devices is None else devices:
+                port = self.ports.get(device._id)
+                with self.scheduler.on_behalf_of(port):
+                    print_result(device, port, self.findings)
+
+    def print_statistics(self) -> None:
+        """Print totals and averages of the run."""
+        for line in self.statistics.lines():
+            print(f"\t{line}")
+
+    def _repr_html_(self) -> str:
+        """Return the run as a page that plays it, which a notebook shows."""
+        return notebook_hook.html(self)

@@ -1,0 +1,194 @@
+"""Transport of a run: its ports, the channels between them, and the messages in transit."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from emulators.base.errors import (
+    StudentError,
+)
+from emulators.Device import Device
+from emulators.kernel.time_units import Limits
+from emulators.MessageStub import MessageStub
+from emulators.network.topology import Graph
+from emulators.simulation.critical_section import CriticalSection, failing_after_entry
+from emulators.simulation.device_lifecycle import DeviceLifecycle
+from emulators.simulation.faults.fault_injector import FaultInjector
+from emulators.simulation.findings import Findings
+from emulators.simulation.hints.wrong_addresses import WrongAddresses
+from emulators.simulation.port import (
+    Port,
+    PortHost,
+    Serializer,
+    Transmit,
+    check_message,
+)
+from emulators.simulation.timing.interface import Timing
+from emulators.trace.console_and_log_files import log_line
+from emulators.trace.copies import copy_message_fields, has_slots
+from emulators.trace.events import Envelope, RawEnvelope, copied_envelope, lost_envelope
+from emulators.trace.statistics import Statistics
+
+if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
+    from emulators.simulation.faults.attack_injector import AttackInjector
+
+
+class Transport(PortHost):
+    """The part of a simulation that connects the ports, and accounts for every message.
+
+    `due_rounds` has the round in which each late message arrives, by its number.
+    """
+
+    limits: Limits
+    fifo: bool | str
+    timing: Timing
+    findings: Findings
+    wrong_addresses: WrongAddresses
+    lifecycle: DeviceLifecycle
+    critical_section: CriticalSection
+    statistics: Statistics
+    device_list: list[Device]
+    due_rounds: dict[int, int]
+    number_of_rounds: int
+    closed: bool
+    graph: Graph | None
+    serializer: Serializer | None
+    fault_injector: FaultInjector | None
+    attack_injector: AttackInjector | None
+    _ids: list[int]
+    _traitors: set[int]
+
+    # -- devices
+
+    @property
+    def devices(self) -> list[Device]:
+        """The devices that were constructed without an error, in index order."""
+        return self.device_list
+
+    @property
+    def ids(self) -> list[int]:
+        """The indices of all devices."""
+        return list(self._ids)
+
+    @property
+    def liars(self) -> set[int]:
+        """The devices that a scenario or a constant of the exercise makes byzantine."""
+        injector = self.fault_injector
+        if injector is None:
+            return set(self._traitors)
+        lying = (index for index, liar in injector.liars.items() if not liar.is_truthful)
+        return {*lying, *injector.places, *self._traitors}
+
+    def device_at(self, index: int) -> Device | None:
+        """Return the device with an index, or None if there is none yet."""
+        port = self.ports.get(index)
+        return None if port is None else port.device
+
+    def unfinished(self) -> list[Port]:
+        """Return the ports of the devices that have not ended."""
+        return [port for port in self.ports.values() if not port.ended]
+
+    # -- channels
+
+    def connect_ports(self) -> None:
+        """Lay the path of messages: the serializer and the channels, if any, then the timing."""
+        injector = self.attack_injector or self.fault_injector
+        self.transmit = self.timing.put if injector is None else injector.transmit
+        first: Transmit = self.transmit if self.serializer is None else self.serializer.transmit
+        if self.second_release:
+            first = failing_after_entry(self.critical_section, first)
+        for port in self.ports.values():
+            port.connect(self.timing, first)
+
+    def neighbors(self, index: int) -> list[int]:
+        """Return the devices to which device `index` has a channel."""
+        graph = self.graph
+        if graph is not None:
+            return list(graph.neighbors[index])
+        return [other for other in self._ids if other != index]
+
+    def keeps_order(self, source: int, destination: int) -> bool:
+        """Return whether a channel is FIFO."""
+        if self.fifo is True or self.fault_injector is None:
+            return bool(self.fifo)
+        return self.fault_injector.behavior(source, destination).fifo
+
+    @property
+    def in_rounds(self) -> bool:
+        """Whether the run is synchronous now."""
+        return self.timing.in_rounds
+
+    def leave_round(self, port: Port) -> None:
+        """Let the others go on without a device that crashes."""
+        self.timing.leave_round(port)
+
+    # -- messages
+
+    def in_transit(self) -> list[RawEnvelope]:
+        """Return the messages that were sent and are neither received nor lost."""
+        ports = self.ports.values()
+        held = [] if self.fault_injector is None else self.fault_injector.held()
+        return [envelope for port in ports for envelope in (*port.inbox, *port.arriving)] + held
+
+    def check_thread(self) -> None:
+        """Raise an error if a thread outside the simulation uses a medium."""
+        if not self.scheduler.is_at_home():
+            raise StudentError(
+                "a medium was used from a real thread outside the run",
+                "start threads with the module threading inside the exercise file: "
+                "there they are part of the run",
+            )
+
+    def checked_copy(self, index: int, message: MessageStub) -> dict[str, Any]:
+        """Check a message whose class is not among `known_types`; return a copy of its fields."""
+        check_message(message)
+        if self.serializer is not None:
+            return self.serializer.pack(index, message)
+        if not has_slots(type(message)):
+            self.known_types.add(type(message))
+        self.wrong_addresses.check_order(index, message)
+        return copy_message_fields(message)
+
+    def stop_at_message_limit(self) -> None:
+        """Stop the run because its devices have sent as many messages as allowed."""
+        self.scheduler.stop("messages")
+        task = self.scheduler.task()
+        if task is not None:
+            self.findings.last_sender = (task.owner.index, self.findings.present_line())
+            self.scheduler.suspend()
+        elif self.sent > self.most_messages:
+            raise StudentError(
+                f"more than {self.most_messages} messages were sent outside run()",
+                "let the loop end that sends them",
+            )
+
+    def lose(self, device: Any, envelope: RawEnvelope, reason: str = "") -> None:
+        """Report that a message to a device never arrives, whoever has decided that."""
+        self.due_rounds.pop(Envelope(*envelope).serial, None)
+        self.observers.emit("lose", device, lost_envelope(envelope, reason) if reason else envelope)
+
+    def duplicate(self, device: Any, envelope: RawEnvelope) -> RawEnvelope:
+        """Report that a message to a device is duplicated; return the copy, which is to be sent."""
+        self.sent += 1
+        copy = copied_envelope(envelope, self.sent)
+        self.observers.emit("duplicate", device, copy)
+        return copy
+
+    def report_undeliverable(self, raw: RawEnvelope) -> None:
+        """Count a message to a device that does not exist; report it once per address."""
+        envelope = Envelope(*raw)
+        self.observers.emit("undeliverable", envelope.sender, raw)
+        life = None if self.serializer is None else self.lifecycle.crashes[envelope.sender]
+        self.wrong_addresses.report(envelope, life)
+        if self.sent >= self.most_messages:
+            self.stop_at_message_limit()
+
+    def log(self, index: int, text: str, name: str = "") -> None:
+        """Write a line into the trace of the run, and into the log file with this name."""
+        self.check_thread()
+        if name and not name.replace("-", "").replace("_", "").isalnum():
+            raise StudentError(
+                f"the name of a log file is {name!r}",
+                "use letters, digits, - and _: the file is called after it",
+            )
+        self.observers.emit("log", index, log_line(text, name))
