@@ -145,6 +145,7 @@ FORMER = {
     "grading.batch.cluster": "processes.cluster",
     "grading.batch.gradebook": "grading.gradebook.class_results grading.gradebook.rows "
     "grading.gradebook.table",
+    "grading.director": "grading.story_runner",
     "grading.plugin": "grading.pytest_plugin",
     "gui.app": "window.app",
     "handout.imported_files": "course.imported_files",
@@ -223,6 +224,7 @@ FORMER = {
 }
 """By former name: the modules that have its contents now."""
 MOVED = {
+    "browser.continuation": "",
     "check.property": "check.method_calls",
     "cli.commands": "cli.commands.table",
     "cli.commands.grade": "cli.commands.grade_class cli.commands.grade_mutants",
@@ -233,6 +235,7 @@ MOVED = {
     "grading.grader": "grading.error_verdicts",
     "grading.parallel_judging": "",
     "grading.runs": "grading.schedules",
+    "grading.story_runner": "",
     "monitor.zeromq_sockets": "",
     "page.export_formats": "page.html_page page.notebook_cell page.repeated_run page.text_formats",
     "page.run_data": "picture.sentences check.describe_violations page.event_table runs.verdict",
@@ -256,6 +259,7 @@ MOVED = {
 """By the name of a module of today that has lost names: the other modules that have them."""
 RENAMED = {
     "Crew": "ParallelJudging",
+    "Director": "StoryRunner",
     "Luggage": "FileBundle",
     "Plan": "ScheduleOptions",
     "asctime": "_Time.asctime",
@@ -271,6 +275,7 @@ RENAMED = {
     "strftime": "_Time.strftime",
     "time": "_Time.time",
     "time_ns": "_Time.time_ns",
+    "Sequel": "Continuation",
     "zmq_module": "import_zmq",
 }
 """By former name of a function, class or constant: its name today, for the modules above."""

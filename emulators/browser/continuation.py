@@ -1,4 +1,4 @@
-"""The sequel of a run: what comes after a student's action, and has to come to an end.
+"""Continuation of a run: what comes after a student's action, and has to come to an end.
 
 Devices that wait for ever are found as in any run. Whatever else goes on and on is cut off.
 """
@@ -20,7 +20,7 @@ _QUIET_MOVES = 100
 """Moves without a message, in a run without a clock, after which its state is noted."""
 
 
-class Sequel:
+class Continuation:
     """Watches a run from the moment in which somebody acts in it, and ends it in time."""
 
     def __init__(self, run: SteppingEmulator) -> None:

@@ -10,7 +10,7 @@ import msgspec
 from emulators.base.errors import DEADLOCK
 from emulators.base.usage_error import UsageError
 from emulators.browser.assumptions import broken_assumptions, is_unforeseen
-from emulators.browser.continuation import Sequel
+from emulators.browser.continuation import Continuation
 from emulators.browser.guilty_line import guilty_line
 from emulators.browser.handles import MOST_SHOWN, Deed, Handle
 from emulators.browser.messages import Act, Outcome, Run
@@ -57,7 +57,7 @@ class _Turn:
         handle.deeds = [*(deed for deed in handle.deeds if deed.shown <= self._step), self._deed]
         self._recorder = RunRecorder(most=MOST_SHOWN, explains=True)
         self._first_row = 0
-        self._sequel: Sequel | None = None
+        self._continuation: Continuation | None = None
 
     def _action(self) -> Action:
         kind, subjects = self._asked.kind, self._asked.subjects
@@ -79,10 +79,10 @@ class _Turn:
             emulator.before_planned = lambda action: self._before(action, emulator)
             self._recorder.watch(emulator, config.declaration.picture)
             result = run.go()
-            if self._sequel is None or not self._recorder.rows[self._first_row :]:
+            if self._continuation is None or not self._recorder.rows[self._first_row :]:
                 raise UsageError(_OVER)
             about = about_run(self._handle.original(), result.seed)
-            verdict = self._sequel.verdict(result)
+            verdict = self._continuation.verdict(result)
             story = self._recorder.story(result, verdict, about)
             with listener.listening():
                 print_all(result, argparse.Namespace(json_file=None, replay=None), verdict)
@@ -105,7 +105,7 @@ class _Turn:
             first, second = self._asked.subjects
             if first not in emulator.ports or second not in emulator.neighbors(first):
                 raise UsageError(f"there is no link between devices {first} and {second}")
-        self._first_row, self._sequel = len(self._recorder.rows), Sequel(emulator)
+        self._first_row, self._continuation = len(self._recorder.rows), Continuation(emulator)
 
     def _effect(self, rows: Sequence[EventRow]) -> tuple[str, int]:
         """Return in words what was done, and the step that shows it; `rows` begin with it."""

@@ -21,8 +21,8 @@ from emulators.base.errors import Failure, Unresponsive
 from emulators.check.mistakes import mistakes_of
 from emulators.check.property import CannotTell, Missing, Property, Violation
 from emulators.Device import Device
-from emulators.grading.director import STORY, Director
 from emulators.grading.long_runs import work_of
+from emulators.grading.story_runner import STORY, StoryRunner
 from emulators.grading.verdict import NotPassed
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import seconds
@@ -369,7 +369,7 @@ def graded_run(
         for judge in result.properties:
             _note(run, judge.name, "" if judge.violation else judge.not_judged())
             run.exempted |= judge.exempt()
-        if isinstance(adversary, Director):
+        if isinstance(adversary, StoryRunner):
             _add_story(run, adversary)
             asked = asked if adversary.is_complete else []
         for judgement in asked:
@@ -383,16 +383,16 @@ def graded_run(
     return run
 
 
-def _add_story(run: GradedRun, director: Director) -> None:
+def _add_story(run: GradedRun, runner: StoryRunner) -> None:
     """Add what its story has found to a run, which has ended with it and so before its own end."""
-    director.conclude()
+    runner.conclude()
     for early in [violation for violation in run.violations if violation.at_end]:
         run.violations.remove(early)
         run.judged[:] = [name for name in run.judged if name != early.property]
         _note(run, early.property, "the story ends before the run does")
-    _note(run, STORY, director.idle)
-    found = [*run.violations, *filter(None, [director.violation])]
-    run.violations, run.story = [*map(director.illustrated, found)], director.lines()
+    _note(run, STORY, runner.idle)
+    found = [*run.violations, *filter(None, [runner.violation])]
+    run.violations, run.story = [*map(runner.illustrated, found)], runner.lines()
     run.config = replace(run.config, max_time=int(seconds(run.statistics.time)) + 2)
 
 

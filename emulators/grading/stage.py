@@ -10,7 +10,7 @@ from typing import Any, NoReturn, TypeVar
 from emulators.base.errors import listed
 from emulators.check.violation import Violation
 from emulators.Device import Device
-from emulators.grading.director import STORY, Director
+from emulators.grading.story_runner import STORY, StoryRunner
 from emulators.kernel.time_units import seconds as in_seconds
 from emulators.simulation.faults.adversary import duration_in_ticks
 from emulators.simulation.faults.cues import in_words
@@ -35,8 +35,8 @@ class Stage:
     the run decides its draws.
     """
 
-    def __init__(self, director: Director) -> None:
-        self._director = director
+    def __init__(self, director: StoryRunner) -> None:
+        self._runner = director
         self._names: dict[int, str] = {}
         self._rules: list[Rule] = []
         self.random = Random(director.run.seed)
@@ -46,21 +46,21 @@ class Stage:
     @property
     def devices(self) -> Devices:
         """The devices that are not down; to look at only."""
-        return self._director.devices
+        return self._runner.devices
 
     def device(self, index: int) -> Any:
         """Return the device with an index. One that is down is as its crash has left it."""
-        return self._director.run.ports[index].device
+        return self._runner.run.ports[index].device
 
     @property
     def now(self) -> float:
         """The time of the run."""
-        return in_seconds(self._director.run.scheduler.now)
+        return in_seconds(self._runner.run.scheduler.now)
 
     def sent(self, which: Which | None = None, since: float = 0) -> list[Event]:
         """Return the events in which messages were sent from a time on, lost ones too."""
         first = duration_in_ticks(since)
-        recent = (event for event in self._director.sent if event.time >= first)
+        recent = (event for event in self._runner.sent if event.time >= first)
         return [event for event in recent if which is None or which(event.message)]
 
     # -- waiting and expecting
@@ -72,16 +72,16 @@ class Stage:
 
         All that is true counts as found, and so does the index 0.
         """
-        director = self._director
-        end = director.run.scheduler.now + duration_in_ticks(seconds)
+        runner = self._runner
+        end = runner.run.scheduler.now + duration_in_ticks(seconds)
         if until is None:
-            director.block(end)
+            runner.block(end)
             self.tell(f"{seconds:g} s {'has' if seconds == 1 else 'have'} passed")
             return None
         while not _is_found(found := until(self.devices)):
-            if director.run.scheduler.now >= end:
+            if runner.run.scheduler.now >= end:
                 return None
-            director.block(end, lambda: _is_found(until(self.devices)))
+            runner.block(end, lambda: _is_found(until(self.devices)))
         return found
 
     def until(
@@ -130,68 +130,68 @@ class Stage:
     def fail(self, reason: str, expected: str, hint: str = "") -> NoReturn:
         """End the story: the case has failed."""
         expected = _clause(expected)
-        self._director.is_silent = False
+        self._runner.is_silent = False
         self.tell(f"but {_clause(reason).splitlines()[0]}")
         sentence = f"{expected[0].upper()}{expected[1:]}."
-        self._director.stop(Violation(STORY, sentence, reason, hint=hint))
+        self._runner.stop(Violation(STORY, sentence, reason, hint=hint))
 
     def nothing_to_judge(self, reason: str) -> NoReturn:
         """End the story: this run has not got into the situation that it is about."""
-        self._director.stop(idle=_clause(reason))
+        self._runner.stop(idle=_clause(reason))
 
     # -- devices and partitions
 
     def cue(self, device: Who, method: str, *arguments: object) -> Any:
         """Let a device call a method of its own; return the result, or None if the method waits."""
         self.tell(f"{self.name(device)} {in_words(method, arguments)}")
-        return self._director.ask(_index(device), method, arguments)
+        return self._runner.ask(_index(device), method, arguments)
 
     def crash(self, *devices: Who) -> None:
         """Crash some devices."""
         for device in devices:
-            self._director.crash(_index(device))
+            self._runner.crash(_index(device))
         self._do(devices, "crashes", "crash")
 
     def restart(self, *devices: Who) -> None:
         """Restart crashed devices, with what their classes declare as `stable`."""
         for device in devices:
-            self._director.restart(_index(device))
+            self._runner.restart(_index(device))
         self._do(devices, "starts again", "start again")
 
     def cut(self, *groups: Iterable[Who]) -> None:
         """Lose all messages between groups of devices; one group is cut off from all others."""
         sides = [[*map(_index, group)] for group in groups]
-        self._director.cut(*sides)
+        self._runner.cut(*sides)
         rest = f" from {' and from '.join(self.name(*side) for side in sides[1:])}"
         rest = rest if sides[1:] else ""
         self._do(sides[0], f"is cut off{rest}", f"are cut off{rest}")
 
     def heal(self) -> None:
         """End all partitions, and all rules about messages."""
-        self._director.heal()
+        self._runner.heal()
         for rule in self._rules:
             rule.lift()
         self._rules.clear()
         self.tell("the network heals")
-        self._director.step()
+        self._runner.step()
 
     def _do(self, devices: Iterable[Who], of_one: str, of_many: str) -> None:
         if indices := [*map(_index, devices)]:
             self.tell(f"{self.name(*indices)} {of_many if indices[1:] else of_one}")
-        self._director.step()
+        self._runner.step()
 
     # -- messages
 
     def lose(self, which: Which, what: str) -> Rule:
         """Lose some messages from now on; `what` names them, as ``the votes for server 2``."""
-        return self._rule(which, what, "lost", self._director.lose)
+        return self._rule(which, what, "lost", self._runner.lose)
 
     def hold(self, which: Which, what: str) -> Rule:
         """Hold some messages back from now on. They go on when the rule ends."""
-        return self._rule(which, what, "held back", self._director.hold)
+        return self._rule(which, what, "held back", self._runner.hold)
 
     def _rule(self, which: Which, what: str, fate: str, hit: Callable[[Event], None]) -> Rule:
-        self._rules.append(Rule(self._director, which, hit, f"{what} are no longer {fate}"))
+        self._rules.append(Rule(self._runner, which, hit, f"{what} are no longer {fate}"))
         self.tell(f"from now on, {_clause(what)} are {fate}")
         return self._rules[-1]
 
@@ -199,40 +199,40 @@ class Stage:
         """Crash the next device that sends such a message, before its next statement."""
 
         def hit(event: Event) -> None:
-            self._director.crash(sender := event.subject[2])
+            self._runner.crash(sender := event.subject[2])
             self.tell(f"{self.name(sender)} sends {what}, and crashes right after that")
 
         ending = f"nobody crashes after {_clause(what)} any more"
-        rule: Rule = Rule(self._director, lambda sent: not rule.events and which(sent), hit, ending)
+        rule: Rule = Rule(self._runner, lambda sent: not rule.events and which(sent), hit, ending)
         self._rules.append(rule)
         return rule
 
     def repeat(self, events: Iterable[Event], what: str) -> None:
         """Send copies of messages, each given as one of the events of `sent`."""
         for event in events:
-            self._director.repeat(event)
+            self._runner.repeat(event)
         self.tell(f"copies of {_clause(what)} are on their way")
-        self._director.step()
+        self._runner.step()
 
     # -- the report
 
     def tell(self, words: str) -> None:
         """Add a line to the story that a report tells."""
-        self._director.note(_clause(words))
+        self._runner.note(_clause(words))
 
     @contextmanager
     def told_as(self, words: str) -> Iterator[None]:
         """Context manager: tell one line in place of all steps inside."""
         self.tell(words)
-        before, self._director.is_silent = self._director.is_silent, True
+        before, self._runner.is_silent = self._runner.is_silent, True
         try:
             yield
         finally:
-            self._director.is_silent = before
+            self._runner.is_silent = before
 
     def show(self, illustration: Callable[[Devices], str]) -> None:
         """Add to the report of a failure what a function says of the devices at that moment."""
-        self._director.illustration = illustration
+        self._runner.illustration = illustration
 
     def call(self, word: str, devices: Iterable[Who]) -> None:
         """Call some devices by another word than ``device``, such as ``server``."""
@@ -254,9 +254,9 @@ class Rule:
     """A rule of a story about messages; `events` are the sends that it has hit."""
 
     def __init__(
-        self, director: Director, which: Which, hit: Callable[[Event], None], ending: str
+        self, director: StoryRunner, which: Which, hit: Callable[[Event], None], ending: str
     ) -> None:
-        self._director, self._which, self._hit, self._ending = director, which, hit, ending
+        self._runner, self._which, self._hit, self._ending = director, which, hit, ending
         self.events: list[Event] = []
         director.rules.append(self._apply)
 
@@ -267,16 +267,16 @@ class Rule:
 
     def lift(self) -> None:
         """Spare all further messages, and let those that are held go on at the next moment."""
-        if self._apply in self._director.rules:
-            self._director.rules.remove(self._apply)
+        if self._apply in self._runner.rules:
+            self._runner.rules.remove(self._apply)
             for event in self.events:
-                self._director.release(event)
+                self._runner.release(event)
 
     def end(self) -> None:
         """End the rule, as a step of the story."""
         self.lift()
-        self._director.note(self._ending)
-        self._director.step()
+        self._runner.note(self._ending)
+        self._runner.step()
 
 
 def _index(device: Who) -> int:

@@ -17,11 +17,11 @@ from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.template_choice import template_of_file
 from emulators.course.unfinished import adds_nothing_to, is_given, is_open, open_parts
 from emulators.grading.coverage import Coverage
-from emulators.grading.director import LONGEST_STORY, Director
 from emulators.grading.former_methods import FormerMethods
 from emulators.grading.graded_run import GradedRun, Judgement, graded_run
 from emulators.grading.runs import Runs, missing_class, template_of
 from emulators.grading.stage import Stage
+from emulators.grading.story_runner import LONGEST_STORY, StoryRunner
 from emulators.grading.stress_case import Stress
 from emulators.grading.suites import Case
 from emulators.grading.verdict import CouldNotRun, Evidence, NotPassed, NotYetImplemented
@@ -224,7 +224,7 @@ class Submission(FormerMethods):
         if story is not None:
             if adversary is not None:
                 raise ValueError("a run has a story or an adversary, not both")
-            adversary = partial(Director, story, Stage)
+            adversary = partial(StoryRunner, story, Stage)
             options = options if "max_rounds" in options else {"max_time": LONGEST_STORY, **options}
         configs = [
             RunConfig(

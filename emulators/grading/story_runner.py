@@ -1,4 +1,4 @@
-"""Director: the adversary that runs the story of a case beside the devices, and ends the run.
+"""Story runner: the adversary that runs the story of a case beside the devices, and ends the run.
 
 The story is a coroutine that is no task of the scheduler. It goes on only between two moments of
 the run, and all that it does is in the attack. So the attack alone repeats the run.
@@ -28,14 +28,16 @@ _TOLD = 24
 """Steps of a story that a report tells, the last ones."""
 
 
-class Director(Adversary):
-    """Runs a `story`, and calls it with what `stage` makes of this director.
+class StoryRunner(Adversary):
+    """Runs a `story`, and calls it with what `stage` makes of this runner.
 
     Afterwards `violation` is what the story has found wrong, and `idle` why it had nothing to
     judge. `is_complete` says that nothing has cut it short.
     """
 
-    def __init__(self, story: Callable[[Any], object], stage: Callable[[Director], object]) -> None:
+    def __init__(
+        self, story: Callable[[Any], object], stage: Callable[[StoryRunner], object]
+    ) -> None:
         self._story, self._stage = story, stage
         self.violation: Violation | None = None
         self.idle = ""
