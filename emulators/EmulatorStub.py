@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Any
 from emulators.kernel.this_thread import in_this_thread
 
 if TYPE_CHECKING:
-    from emulators.Device import Device
     from emulators.kernel.scheduler import Scheduler
     from emulators.MessageStub import MessageStub
 
@@ -25,12 +24,6 @@ def set_active_emulator(emulator: EmulatorStub | None) -> EmulatorStub | None:
     scheduler, before, devices = in_this_thread.active
     in_this_thread.active = scheduler, emulator, devices
     return before
-
-
-def repeats_first_release() -> bool:
-    """Return whether the active emulator repeats a recording by the rules of the first release."""
-    emulator = active_emulator()
-    return emulator is not None and emulator.first_release
 
 
 class EmulatorStub:
@@ -165,7 +158,7 @@ class EmulatorStub:
 
     # -- for properties
 
-    def device_at(self, index: int) -> Device | None:
+    def device_at(self, index: int) -> object | None:
         """Return the device with an index, or None if it does not run here."""
         return None
 

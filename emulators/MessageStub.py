@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, Any
 
-from emulators.EmulatorStub import repeats_first_release
 from emulators.inspection.generated_messages import (
     ADDRESSES,
     Address,
@@ -16,6 +15,7 @@ from emulators.inspection.generated_messages import (
     complete_message_classes as complete_message_classes,  # noqa: PLC0414
 )
 from emulators.inspection.slots import own_slots
+from emulators.kernel.this_thread import repeats_first_release
 
 _LONGEST = 60
 

@@ -225,6 +225,7 @@ FORMER = {
 """By former name: the modules that have its contents now."""
 MOVED = {
     "browser.continuation": "",
+    "EmulatorStub": "kernel.this_thread",
     "check.property": "check.method_calls",
     "cli.commands": "cli.commands.table",
     "cli.commands.grade": "cli.commands.grade_class cli.commands.grade_mutants",

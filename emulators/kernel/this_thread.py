@@ -18,3 +18,9 @@ class _Active(threading.local):
 
 
 in_this_thread = _Active()
+
+
+def repeats_first_release() -> bool:
+    """Return whether the active emulator repeats a recording by the rules of the first release."""
+    emulator = in_this_thread.active[1]
+    return emulator is not None and emulator.first_release

@@ -24,20 +24,17 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field, replace
 from math import inf
-from typing import TYPE_CHECKING
+from typing import Protocol
 
 from emulators.monitor.mutual_exclusion_messages import (
     LARGEST,
+    Control,
     Copy,
     Election,
     Grant,
     TokenState,
     Vote,
 )
-
-if TYPE_CHECKING:
-    from emulators.monitor.suzuki_kasami import Protocol
-
 
 _EPOCH = 20
 
@@ -57,6 +54,37 @@ def enter_epoch(body: TokenState, number: int, index: int) -> TokenState:
     return replace(body, ln=tuple(ln))
 
 
+class TokenProtocol(Protocol):
+    """The part of a process's token protocol that the recovery uses."""
+
+    me: int
+    number: int
+    timing: Timing
+    peers: Membership
+    rn: list[int]
+    newest: TokenState
+    holds: bool
+    ready: bool
+
+    def serve(self, now: float) -> None:
+        """Use the token, request it, or pass it on."""
+
+    def believe(self, body: TokenState) -> None:
+        """Store the newest known state of the token."""
+
+    def begin(self, body: TokenState) -> None:
+        """Take the token in a new epoch."""
+
+    def not_the_first(self) -> None:
+        """Give up the initial token."""
+
+    def publish(self, control: Control, to: int | None = None) -> None:
+        """Send a frame, to one process or to all."""
+
+    def do(self, action: Action) -> None:
+        """Have an action carried out."""
+
+
 class TokenRecovery:
     """Finds out whether the token is lost, and replaces it after asking all processes.
 
@@ -64,7 +92,7 @@ class TokenRecovery:
     answered: bodies of lower epochs are not believed.
     """
 
-    def __init__(self, protocol: Protocol) -> None:
+    def __init__(self, protocol: TokenProtocol) -> None:
         self._protocol = protocol
         self.holder: int | None = None
         self.promised = 0

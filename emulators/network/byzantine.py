@@ -10,8 +10,8 @@ from typing import Any
 
 from emulators.base.usage_error import UsageError
 from emulators.Device import Device
-from emulators.EmulatorStub import repeats_first_release
 from emulators.kernel.decisions import DecisionSource
+from emulators.kernel.this_thread import repeats_first_release
 from emulators.MessageStub import MessageStub
 from emulators.network.checked_fields import (
     ConfigTable,
