@@ -19,7 +19,7 @@ from typing import NamedTuple
 from benchmarks.measuring import ROOT, report
 from emulators.course.catalog import LECTURES
 from emulators.course.declaration import Lecture
-from emulators.course.device_classes import find_algorithms
+from emulators.inspection.device_classes import find_algorithms
 from emulators.runs.run import EXERCISES, RunConfig, prepared
 
 SOLUTIONS = ROOT / "tests" / "solutions"

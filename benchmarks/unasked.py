@@ -19,7 +19,7 @@ from benchmarks.lectures import TYPES, exercises_of
 from benchmarks.measuring import in_process, rates, report
 from emulators.course.catalog import LECTURES
 from emulators.course.declaration import Lecture
-from emulators.course.device_classes import find_algorithms
+from emulators.inspection.device_classes import find_algorithms
 from emulators.runs.config import NO_CHECKS, UNASKED
 from emulators.runs.run import RunConfig, prepared
 from emulators.runs.verdict import verdict_of

@@ -104,6 +104,9 @@ FORMER = {
     "course.bank_snapshot_properties": "lectures.lecture13_bank.properties",
     "course.blockchain_properties": "lectures.lecture10_blockchain.properties",
     "course.chord_properties": "lectures.lecture11_chord.properties",
+    "course.class_source": "inspection.class_source",
+    "course.device_classes": "inspection.device_classes",
+    "course.fingerprints": "inspection.fingerprints",
     "course.finished_bank.exercise13": "lectures.lecture13_bank.finished.exercise13",
     "course.gfs_and_mapreduce_properties": (
         "lectures.lecture09_mapreduce.properties lectures.lecture08_gfs.properties"
@@ -111,7 +114,8 @@ FORMER = {
     "course.gossip_and_routing_properties": (
         "lectures.lecture01_gossip.properties lectures.lecture02_routing.properties"
     ),
-    "course.lectures": "runs.config course.catalog course.declaration course.device_classes",
+    "course.lectures": "runs.config course.catalog course.declaration inspection.device_classes",
+    "course.lineage": "inspection.lineage",
     "course.quorum_and_token_properties": (
         "lectures.lecture14_monitor.properties lectures.lecture16_coteries.properties"
     ),
@@ -148,7 +152,7 @@ FORMER = {
     "grading.director": "grading.story_runner",
     "grading.plugin": "grading.pytest_plugin",
     "gui.app": "window.app",
-    "handout.imported_files": "course.imported_files",
+    "handout.imported_files": "inspection.imported_files",
     "input_limits": "base.input_limits",
     "kernel.carrier": "kernel.coroutines",
     "kernel.choices": "kernel.decisions",
@@ -161,6 +165,7 @@ FORMER = {
     "monitor.errors": "monitor.distributed_monitor",
     "monitor.protocol": "monitor.suzuki_kasami",
     "monitor.timing": "monitor.lost_token_recovery",
+    "picture.telling.own_attributes": "inspection.own_attributes",
     "program": "runs.config",
     "replay": "runs.replay",
     "runner": "runs.run",
@@ -248,7 +253,7 @@ MOVED = {
     "stdlib.loader": "stdlib.built_ins stdlib.output_capture",
     "stdlib.threads": "stdlib.synchronization",
     "stdlib.time_and_random_numbers": "",
-    "todo": "course.unfinished course.class_source course.fingerprints",
+    "todo": "course.unfinished inspection.class_source inspection.fingerprints",
     "trace.events": "trace.copies",
     "window.actions": "window.widgets.basic",
     "window.model.run_thread": "window.model.walk",

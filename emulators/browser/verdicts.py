@@ -7,7 +7,7 @@ from emulators.base.usage_error import UsageError, closest_match
 from emulators.browser.messages import Place, Verdict
 from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.cli.caller import Ending
-from emulators.course.device_classes import find_algorithms
+from emulators.inspection.device_classes import find_algorithms
 from emulators.runs.config import RunConfig, UnloadableFile, exercise_file
 
 _LONGEST = 1200

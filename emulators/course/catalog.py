@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.base.usage_error import UsageError, warn
 from emulators.course.declaration import USUAL_LIMITS, Lecture
-from emulators.course.device_classes import find_algorithms, title_of
 from emulators.course.importing import forget_modules_in, import_declaration, module_name
+from emulators.inspection.device_classes import find_algorithms, title_of
 from emulators.kernel.time_units import Limits
 from emulators.start import course_folders as folders
 from emulators.start.file_locations import ORIGINALS

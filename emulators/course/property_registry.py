@@ -40,7 +40,7 @@ def declared(lecture: int | None, algorithm: str, file: File = None) -> Algorith
     known = _lecture(lecture)
     if not known.algorithms or not algorithm or algorithm in known.algorithms:
         return known.algorithm([algorithm])
-    from emulators.course.lineage import lineage
+    from emulators.inspection.lineage import lineage
 
     path = file() if callable(file) else file or current_course().template(known.number)
     return known.algorithm(lineage(path, algorithm))

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from emulators.base.usage_error import UsageError
 from emulators.course.declaration import Lecture
-from emulators.course.device_classes import find_algorithms, find_bases, source_of_file
+from emulators.inspection.device_classes import find_algorithms, find_bases, source_of_file
 from emulators.System import System
 
 if TYPE_CHECKING:

@@ -9,7 +9,9 @@ from functools import lru_cache
 from pathlib import Path
 
 from emulators.course.catalog import current_course
-from emulators.course.class_source import (
+from emulators.course.earlier_templates import EarlierTemplates, earlier_templates
+from emulators.Device import WorkerDevice
+from emulators.inspection.class_source import (
     Function,
     classes_in,
     classes_without_unused,
@@ -19,9 +21,7 @@ from emulators.course.class_source import (
     used_classes,
     used_parts,
 )
-from emulators.course.earlier_templates import EarlierTemplates, earlier_templates
-from emulators.course.fingerprints import does_nothing, fingerprint, shape
-from emulators.Device import WorkerDevice
+from emulators.inspection.fingerprints import does_nothing, fingerprint, shape
 from emulators.start.course_folders import number_of_template
 
 UNTOUCHED = "still as in the template"

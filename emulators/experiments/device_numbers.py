@@ -12,8 +12,8 @@ from typing import Any
 from emulators.base.errors import Unresponsive
 from emulators.check.guard import without_endless_loop
 from emulators.course.declaration import Picture
+from emulators.inspection.own_attributes import OwnAttributes
 from emulators.picture.marks import marks_of
-from emulators.picture.telling.own_attributes import OwnAttributes
 from emulators.picture.telling.student_calls import only_reading
 
 

@@ -10,9 +10,9 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, cast
 
-from emulators.course.class_source import source_of
 from emulators.grading.stand_ins import with_stand_ins
 from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
+from emulators.inspection.class_source import source_of
 
 if TYPE_CHECKING:
     from emulators.grading.submission import Submission

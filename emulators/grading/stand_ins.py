@@ -9,7 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from emulators.course.class_source import can_run, used_classes
+from emulators.inspection.class_source import can_run, used_classes
 
 if TYPE_CHECKING:
     from emulators.grading.submission import Submission

@@ -11,8 +11,6 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course, default_exercises
-from emulators.course.class_source import defines
-from emulators.course.device_classes import find_algorithms
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.template_choice import template_of_file
 from emulators.course.unfinished import adds_nothing_to, is_given, is_open, open_parts
@@ -25,6 +23,8 @@ from emulators.grading.story_runner import LONGEST_STORY, StoryRunner
 from emulators.grading.stress_case import Stress
 from emulators.grading.suites import Case
 from emulators.grading.verdict import CouldNotRun, Evidence, NotPassed, NotYetImplemented
+from emulators.inspection.class_source import defines
+from emulators.inspection.device_classes import find_algorithms
 from emulators.network.scenario import Network
 from emulators.runs.config import UnknownAlgorithm, check_options, constant_of, exercise_file
 from emulators.runs.run import RunConfig, check

@@ -16,10 +16,10 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from emulators.base.errors import UsageError, shown_path
 from emulators.base.usage_error import closest_match, warn
 from emulators.course.catalog import current_course
-from emulators.course.imported_files import all_imports_of
 from emulators.course.mistakes import NO_SOLUTIONS, SOLUTIONS, located, mistake_in_course
 from emulators.grading.defined_cases import begin_definition, uncollected
 from emulators.grading.pytest_marks import mark_that_leaves_out
+from emulators.inspection.imported_files import all_imports_of
 from emulators.start import course_folders
 from emulators.start.file_locations import ORIGINALS
 

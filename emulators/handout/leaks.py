@@ -10,9 +10,9 @@ from pathlib import Path
 
 from emulators.base.errors import shown_path
 from emulators.base.usage_error import UsageError
-from emulators.course.imported_files import imports_of
 from emulators.grading.defined_cases import definitions_in
 from emulators.grading.suites import cases_of, lecture_of, load_suite
+from emulators.inspection.imported_files import imports_of
 
 _LOOKS_HIDDEN = re.compile(rb"\bcase\((?:(?!\bdef\b).)*\bhidden *= *True", re.DOTALL)
 

@@ -18,13 +18,13 @@ from emulators.base.input_limits import read_toml
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
 from emulators.course.declaration import USUAL_DEVICES
-from emulators.course.imported_files import imports_of
 from emulators.Device import Device
 from emulators.grading.suites import Case, HiddenCases, cases_in, left_out_of, load_suite
 from emulators.handout import links
 from emulators.handout.front_pages import USUAL_TITLE, algorithms_and_parts, first_algorithm
 from emulators.handout.site_tasks import SiteTask, site_tasks
 from emulators.handout.task_texts import TaskText, tasks_in
+from emulators.inspection.imported_files import imports_of
 from emulators.Medium import Medium
 from emulators.page.captioned_run import captioned_run
 from emulators.page.html_page import page

@@ -14,7 +14,6 @@ from emulators.base import input_limits
 from emulators.base.errors import shown_path
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import LECTURES, Course, current_course
-from emulators.course.imported_files import Import, imports_of
 from emulators.course.template_choice import TRAITS
 from emulators.course.update.student_folder import records_of_releases
 from emulators.grading.suites import files_beside_suites, lecture_of
@@ -22,6 +21,7 @@ from emulators.handout import links
 from emulators.handout.front_pages import INDEX, MANUAL, front_pages
 from emulators.handout.hidden_cases import without_hidden_cases
 from emulators.handout.leaks import leaks
+from emulators.inspection.imported_files import Import, imports_of
 from emulators.page.captioned_run import captioned_run
 from emulators.start.course_folders import DECLARATIONS, number_of_declaration
 from emulators.start.file_locations import INSTALLED, ORIGINALS, PACKAGE, SCRIPT

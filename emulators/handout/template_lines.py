@@ -5,8 +5,8 @@ from __future__ import annotations
 import ast
 from collections.abc import Iterator, Sequence
 
-from emulators.course.class_source import Function, methods_of
 from emulators.grading.suites import Case
+from emulators.inspection.class_source import Function, methods_of
 
 
 class TemplateLines:

@@ -9,10 +9,10 @@ from pathlib import Path
 from emulators.base.errors import shown_path
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
-from emulators.course.device_classes import find_algorithms
 from emulators.grading.grader import Judging, prepare_data
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, lectures, suite
+from emulators.inspection.device_classes import find_algorithms
 from emulators.start.progress import counted
 
 

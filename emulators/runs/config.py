@@ -28,10 +28,10 @@ from emulators.base.errors import (
 from emulators.base.usage_error import closest_match, missing_folder
 from emulators.course.catalog import current_course, default_exercises
 from emulators.course.declaration import NO_LECTURE, USUAL_DEVICES, Algorithm, Lecture
-from emulators.course.device_classes import find_algorithms, title_of
 from emulators.course.property_registry import choose_properties, declared, properties_of
 from emulators.course.roles import count_roles_anew, is_system, role_tables, roles_in
 from emulators.Device import Device
+from emulators.inspection.device_classes import find_algorithms, title_of
 from emulators.kernel.decisions import Decision, DecisionSource, PrescribedThenRandom, Seeded
 from emulators.kernel.scheduler import Scheduler, active
 from emulators.kernel.time_units import ROUND, Limits, seconds

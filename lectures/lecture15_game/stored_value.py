@@ -13,8 +13,8 @@ from types import SimpleNamespace
 from typing import Any
 
 from emulators.Device import Device
+from emulators.inspection.own_attributes import PROGRAM, OwnAttributes, author_of
 from emulators.MessageStub import MessageStub
-from emulators.picture.telling.own_attributes import PROGRAM, OwnAttributes, author_of
 
 _MOST_PARTS = 2000
 """Parts of a node that are looked at, the outermost first."""

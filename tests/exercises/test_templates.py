@@ -7,8 +7,8 @@ import sys
 import pytest
 
 from emulators.course.catalog import LECTURES
-from emulators.course.device_classes import find_algorithms
 from emulators.course.roles import roles_in
+from emulators.inspection.device_classes import find_algorithms
 from tests.exercises.pasting import pasted
 from tests.framework.commands import ROOT, refusal
 from tests.running import EXERCISES, run

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from emulators.course.catalog import LECTURES
-from emulators.course.device_classes import find_algorithms
+from emulators.inspection.device_classes import find_algorithms
 from emulators.runs.run import RunConfig, prepared
 from tests.framework.commands import ROOT
 from tests.untouched import changed

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING
 from emulators.base.usage_error import missing_folder
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
-from emulators.course.device_classes import find_algorithms
 from emulators.course.roles import roles_in
+from emulators.inspection.device_classes import find_algorithms
 from emulators.start.course_folders import brings_lectures
 
 if TYPE_CHECKING:

@@ -7,7 +7,7 @@ from itertools import pairwise, takewhile
 from typing import TYPE_CHECKING
 
 from emulators.course.catalog import current_course
-from emulators.course.device_classes import find_algorithms
+from emulators.inspection.device_classes import find_algorithms
 from emulators.start.course_folders import SUITES
 from emulators.start.file_locations import IN_BROWSER, command
 

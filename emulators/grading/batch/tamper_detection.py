@@ -25,7 +25,10 @@ _JUDGED_WITH = frozenset(
 )
 _OWN = ("emulators.", "lectures.", "tests.lectures.")
 _JUDGES = (
-    *(f"emulators.{name}." for name in ("api", "check", "course", "explore", "grading")),
+    *(
+        f"emulators.{name}."
+        for name in ("api", "check", "course", "explore", "grading", "inspection")
+    ),
     *("emulators.start.course_folders", "lectures.", "tests.lectures."),
 )
 """Modules of which the data counts, too."""

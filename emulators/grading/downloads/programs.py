@@ -10,9 +10,9 @@ from functools import cached_property, lru_cache
 from pathlib import Path, PurePosixPath
 
 from emulators.course.catalog import current_course
-from emulators.course.device_classes import find_algorithms, find_bases
-from emulators.course.fingerprints import fingerprint
 from emulators.grading.downloads import sources
+from emulators.inspection.device_classes import find_algorithms, find_bases
+from emulators.inspection.fingerprints import fingerprint
 
 _CLASS = re.compile(r"^[ \t]*class[ \t]+(\w+)[ \t]*(?:\(([^()]{0,300})\))?", re.MULTILINE)
 _IMPORT = re.compile(r"^[ \t]*(?:from[ \t]+([\w.]+)[ \t]+)?import[ \t]+([\w., ]*)", re.MULTILINE)

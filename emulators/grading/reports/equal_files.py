@@ -16,8 +16,8 @@ from collections.abc import Iterator
 from typing import Generic, NamedTuple, TypeVar
 
 from emulators.course.catalog import current_course
-from emulators.course.fingerprints import does_nothing
 from emulators.course.template_choice import added_statements
+from emulators.inspection.fingerprints import does_nothing
 from emulators.Medium import Medium
 
 LEAST_ADDED = 4

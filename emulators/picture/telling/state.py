@@ -27,9 +27,9 @@ from msgspec import Struct
 
 from emulators.base.errors import legible, safe_str
 from emulators.Device import Device
+from emulators.inspection.own_attributes import ENGINE, LIBRARY, OwnAttributes, author_of
 from emulators.MessageStub import MessageStub
 from emulators.picture.description import StateLine
-from emulators.picture.telling.own_attributes import ENGINE, LIBRARY, OwnAttributes, author_of
 from emulators.runs.stepper import format_value
 
 VALUE, LIST, TUPLE, SET, DICT = "value", "list", "tuple", "set", "dict"

@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.course.device_classes import find_algorithms
+from emulators.inspection.device_classes import find_algorithms
 
 HEAD = "from emulators.Device import Device, WorkerDevice\n"
 

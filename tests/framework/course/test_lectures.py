@@ -3,7 +3,7 @@
 import pytest
 
 from emulators.course.catalog import LECTURES
-from emulators.course.device_classes import find_algorithms
+from emulators.inspection.device_classes import find_algorithms
 from tests.framework.commands import ROOT, refusal
 from tests.untouched import published
 

@@ -13,10 +13,10 @@ import pytest
 
 from emulators.cli.commands.site import write_site
 from emulators.course.catalog import LECTURES
-from emulators.course.device_classes import find_algorithms
 from emulators.grading import Submission
 from emulators.grading.grader import Judging
 from emulators.grading.suites import lectures, suite
+from emulators.inspection.device_classes import find_algorithms
 from tests.framework.commands import ROOT
 from tests.framework.handout.courses import (
     dead_links,

@@ -7,8 +7,8 @@ import os
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
-from emulators.course.class_source import syntax_tree
-from emulators.course.device_classes import files_of_module, source_of_file
+from emulators.inspection.class_source import syntax_tree
+from emulators.inspection.device_classes import files_of_module, source_of_file
 
 if TYPE_CHECKING:
     from pathlib import Path
