@@ -3,9 +3,10 @@
 from collections.abc import Callable
 from typing import Any
 
+from emulators.kernel.time_units import LATENCY
 from emulators.Medium import Medium
 from emulators.simulation.simulation import Simulation
-from emulators.simulation.timing.event_timing import LATENCY, EventTiming
+from emulators.simulation.timing.event_timing import EventTiming
 
 
 class AsyncEmulator(Simulation):

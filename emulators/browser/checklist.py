@@ -24,7 +24,8 @@ from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, suite
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active
-from emulators.runs.config import RunConfig, UnknownAlgorithm, load
+from emulators.runs.config import RunConfig
+from emulators.runs.program import UnknownAlgorithm, load
 from emulators.stdlib.output_capture import capture_output
 
 _NOT_THEIRS = "Not checked: this is about given code that you have not changed, or have removed."

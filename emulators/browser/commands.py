@@ -19,7 +19,8 @@ from emulators.cli.main import main
 from emulators.page.html_page import page_of
 from emulators.page.repeated_run import replayed
 from emulators.runs.advice import advice_on
-from emulators.runs.config import RunConfig, UnknownAlgorithm, exercise_file
+from emulators.runs.config import RunConfig, exercise_file
+from emulators.runs.program import UnknownAlgorithm
 from emulators.runs.verdict import verdict_of
 from emulators.start.progress import Progress
 

@@ -16,8 +16,9 @@ from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
 from emulators.page.html_page import page_of
 from emulators.page.run_data import RunRecorder
-from emulators.runs.config import RunConfig, usual_devices
+from emulators.runs.config import RunConfig
 from emulators.runs.default_checks import with_promises
+from emulators.runs.program import usual_devices
 
 _SMALL = range(3, 6)
 """Numbers of devices that a picture shows best."""

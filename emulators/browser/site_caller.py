@@ -7,7 +7,8 @@ from pathlib import Path
 
 from emulators.base.usage_error import UsageError, warn
 from emulators.cli.caller import Caller
-from emulators.runs.config import EMULATORS, REAL
+from emulators.runs.config import REAL
+from emulators.runs.schedule import EMULATORS
 
 _EDITOR = "here you write in the editor, and the menu File saves your program"
 _SIMULATED = "here the devices are simulated, with --type sync or async"

@@ -8,7 +8,8 @@ from emulators.browser.messages import Place, Verdict
 from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.cli.caller import Ending
 from emulators.inspection.device_classes import find_algorithms
-from emulators.runs.config import RunConfig, UnloadableFile, exercise_file
+from emulators.runs.config import RunConfig, exercise_file
+from emulators.runs.program import UnloadableFile
 
 _LONGEST = 1200
 """Characters of a verdict; an exception or an input that it quotes may have any number."""

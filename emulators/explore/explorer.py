@@ -66,8 +66,9 @@ from emulators.kernel.decisions import Recording, Seeded
 from emulators.kernel.scheduler import Scheduler, active
 from emulators.Medium import CallMedium, Medium
 from emulators.network.scenario import byzantine_devices as byzantine_indices
-from emulators.runs.config import load, network_of
+from emulators.runs.program import load
 from emulators.runs.run import RunConfig, check
+from emulators.runs.run_network import network_of
 from emulators.runs.stepper import without_output
 from emulators.simulation import watchdog
 

@@ -19,7 +19,8 @@ from emulators.grading.stress_case import Stress
 from emulators.grading.submission import Submission
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active
-from emulators.runs.config import RunConfig, network_of
+from emulators.runs.config import RunConfig
+from emulators.runs.run_network import network_of
 from emulators.simulation.watchdog import Watchdog
 from emulators.stdlib.loader import Loader
 from emulators.stdlib.output_capture import capture_output

@@ -33,7 +33,8 @@ from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.reached_code import reached_lines
 from emulators.grading.suites import Case
 from emulators.grading.verdict import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
-from emulators.runs.config import NO_CHECKS, UnknownAlgorithm, exercise_file
+from emulators.runs.config import NO_CHECKS, exercise_file
+from emulators.runs.program import UnknownAlgorithm
 from emulators.runs.run import RunConfig
 from emulators.simulation.faults.adversary import Adversary
 from emulators.stress.finds import GoOn, shorten

@@ -26,7 +26,8 @@ from emulators.grading.verdict import CouldNotRun, Evidence, NotPassed, NotYetIm
 from emulators.inspection.class_source import defines
 from emulators.inspection.device_classes import find_algorithms
 from emulators.network.scenario import Network
-from emulators.runs.config import UnknownAlgorithm, check_options, constant_of, exercise_file
+from emulators.runs.config import check_options, exercise_file
+from emulators.runs.program import UnknownAlgorithm, constant_of
 from emulators.runs.run import RunConfig, check
 from emulators.simulation.faults.adversary import Adversary
 from emulators.stress.model import models_of

@@ -7,6 +7,8 @@ from typing import NamedTuple
 TICKS_PER_SECOND = 1_000_000
 ROUND = TICKS_PER_SECOND // 10
 """Ticks of one synchronous round: 0.1 virtual seconds."""
+LATENCY = (0.0, 0.05)
+"""Virtual seconds that a message is usually in transit, drawn evenly."""
 NEVER = 2**63 - 1
 """A time that no run reaches; `sys.maxsize` is less than an hour where Python has 32 bits."""
 

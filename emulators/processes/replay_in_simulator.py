@@ -12,7 +12,7 @@ from heapq import heapify
 from typing import Any
 
 from emulators.kernel.decisions import Decision, Intercepted, Seeded
-from emulators.kernel.time_units import ticks
+from emulators.kernel.time_units import LATENCY, ticks
 from emulators.MessageStub import MessageStub
 from emulators.network.scenario import Network, only_clocks
 from emulators.processes.real_time_scheduler import NEVER
@@ -21,7 +21,7 @@ from emulators.processes.separate_memory import LOST, IsolatedDevices, ProcessTi
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.stepping_emulator import SteppingEmulator
-from emulators.simulation.timing.event_timing import LATENCY, POLL
+from emulators.simulation.timing.event_timing import POLL
 from emulators.trace.events import CALL, RawEnvelope, RawEvent
 
 _NOT_LOGGED = frozenset({"todo", "crash", "restart", "lose", "duplicate"})

@@ -18,12 +18,7 @@ from pathlib import Path
 from typing import Any, BinaryIO
 
 from emulators.base.blame import fault
-from emulators.base.errors import (
-    Failure,
-    SourceLocation,
-    UsageError,
-    location_of_frame,
-)
+from emulators.base.errors import Failure, SourceLocation, UsageError, location_of_frame
 from emulators.course.given_code import GivenCode
 from emulators.Device import lingers, serves
 from emulators.kernel.coroutines import Killed
@@ -42,7 +37,8 @@ from emulators.processes.history import DeviceHistory
 from emulators.processes.real_timing import ProcessSetup, RealTiming, first_message_number
 from emulators.processes.rendezvous import Rendezvous
 from emulators.processes.separate_memory import IsolatedDevices, LoadedExercise, draw_topology
-from emulators.runs.config import RunConfig, load
+from emulators.runs.config import RunConfig
+from emulators.runs.program import load
 from emulators.simulation import watchdog
 from emulators.stdlib.output_capture import TextCapture
 from emulators.trace.console_and_log_files import Console

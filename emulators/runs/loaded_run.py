@@ -15,8 +15,10 @@ from emulators.kernel.decisions import draw_seed
 from emulators.kernel.scheduler import Scheduler, active
 from emulators.network.scenario import byzantine_devices
 from emulators.runs.advice import FirstTodo
-from emulators.runs.config import RunConfig, digest, load, network_of
+from emulators.runs.config import RunConfig, digest
 from emulators.runs.default_checks import PATIENCE, FirstSourceLocations, promised_properties
+from emulators.runs.program import load
+from emulators.runs.run_network import network_of
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import Loader, Program
 from emulators.trace.console_and_log_files import Console

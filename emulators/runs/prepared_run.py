@@ -17,8 +17,9 @@ from emulators.check.property import Property, Violation
 from emulators.Device import Device
 from emulators.kernel.decisions import DecisionSource, Recording, ReplayDiverged, Seeded
 from emulators.kernel.scheduler import Scheduler, active
-from emulators.runs.config import REAL, RunConfig, check
+from emulators.runs.config import REAL, RunConfig
 from emulators.runs.loaded_run import LoadedRun, with_seed
+from emulators.runs.program import check
 from emulators.runs.recording_header import config_of, header_of
 from emulators.simulation.simulation import Simulation
 from emulators.stdlib.loader import Program

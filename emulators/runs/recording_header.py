@@ -12,9 +12,11 @@ from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course, default_exercises
 from emulators.course.declaration import NO_LECTURE, Lecture
 from emulators.network.scenario import Network
-from emulators.runs.config import NO_CHECKS, RealRunRecord, RunConfig, digest
+from emulators.options.declaration import options_of
+from emulators.options.run_options import ConfigOptions
+from emulators.runs.config import NO_CHECKS, RunConfig, digest
+from emulators.runs.schedule import RealRunRecord
 from emulators.simulation.stepping_emulator import Action
-from emulators.simulation.timing.event_timing import LATENCY
 from emulators.simulation.timing.untimed import ScheduleOptions
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
@@ -56,13 +58,24 @@ def header_of(config: RunConfig) -> Header:
             **_network(config),
             **({"plan": config.plan.plain()} if config.plan else {}),
             **({"attack": config.attack.plain()} if config.attack else {}),
-            **({"load": config.load} if config.load != "high" else {}),
+            **_changed_options(config),
             **({"follow": True} if config.decisions or config.real_run else {}),
             **({"finding": config.finding} if config.finding else {}),
         },
         settings=config.settings,
         actions=[(action.step, action.kind, action.subject) for action in config.actions],
     )
+
+
+def _changed_options(config: RunConfig) -> dict[str, object]:
+    """Return the options that are recorded only where they differ from their defaults."""
+    from emulators.trace.header_shape import OWN_SHAPES
+
+    return {
+        option.key: getattr(config, name)
+        for name, option in options_of(ConfigOptions).items()
+        if option.key not in OWN_SHAPES and getattr(config, name) != option.default
+    }
 
 
 def _network(config: RunConfig) -> dict[str, object]:
@@ -139,11 +152,13 @@ def with_finding(config: RunConfig, header: Header) -> RunConfig:
 def config_of(header: Header, exercises: Path | None = None) -> RunConfig:
     """Return the configuration of the run that a recording contains."""
     from emulators.network.attack import Attack
+    from emulators.trace.header_shape import recorded_options
 
     options = header.options
-    low, high = options.get("latency", LATENCY)
     network = options.get("network")
-    fifo = options.get("fifo", False)
+    given = recorded_options(options)
+    if header.type == "stepping":
+        given["fifo"] = options.get("fifo") == _KEPT
     return RunConfig(
         lecture=header.lecture,
         algorithm=header.algorithm,
@@ -151,11 +166,6 @@ def config_of(header: Header, exercises: Path | None = None) -> RunConfig:
         devices=header.devices,
         seed=header.seed,
         exercises=exercises or find_program(header),
-        max_rounds=options.get("rounds"),
-        max_time=options.get("time"),
-        max_messages=options.get("messages"),
-        latency=(low, high),
-        fifo=fifo == _KEPT if header.type == "stepping" else fifo,
         settings=header.settings,
         actions=tuple(Action(*action) for action in header.actions),
         synchronous=options.get("synchronous", True),
@@ -164,9 +174,9 @@ def config_of(header: Header, exercises: Path | None = None) -> RunConfig:
         second_release=options.get("second_release", False),
         third_release=options.get("third_release", False),
         must_end=options.get("must_end", False),
-        load=options.get("load", "high"),
         network=Network.parse(network, "the recording") if network is not None else None,
         plan=ScheduleOptions.parse(options["plan"]) if "plan" in options else None,
         attack=Attack.parse(options["attack"]) if "attack" in options else None,
         real_run=RealRunRecord(options["lives"], options["end"]) if "lives" in options else None,
+        **given,
     )

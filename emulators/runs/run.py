@@ -1,9 +1,11 @@
 """The entrance to runs, for scripts and the layers above: configure, run, step, replay."""
 
-from emulators.runs.config import EMULATORS, EXERCISES, RunConfig, check, digest, load
+from emulators.runs.config import EXERCISES, RunConfig, digest
 from emulators.runs.prepared_run import Result, Run, prepared
+from emulators.runs.program import check, load
 from emulators.runs.recording_header import config_of, header_of
 from emulators.runs.run_in_steps import in_steps, open_recording, save_recording
+from emulators.runs.schedule import EMULATORS
 
 __all__ = [
     "EMULATORS",

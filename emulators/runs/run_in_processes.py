@@ -20,7 +20,7 @@ from emulators.check.property import SafeProperty
 from emulators.Device import Device
 from emulators.kernel.decisions import ReplayDiverged, Seeded, draw_seed
 from emulators.kernel.scheduler import Scheduler
-from emulators.kernel.time_units import ticks
+from emulators.kernel.time_units import LATENCY, ticks
 from emulators.network.latency import Latency
 from emulators.network.scenario import Network
 from emulators.processes import child_process as pipes
@@ -28,14 +28,15 @@ from emulators.processes.history import GlobalHistory, HistoryPart, Journal, wri
 from emulators.processes.rendezvous import Hosts
 from emulators.processes.separate_memory import derive_seed
 from emulators.processes.supervisor import Supervisor, check_scenario_for_processes, plan_crashes
-from emulators.runs.config import NO_CHECKS, RealRunRecord, RunConfig, check, digest
+from emulators.runs.config import NO_CHECKS, RunConfig, digest
 from emulators.runs.default_checks import undecided
 from emulators.runs.loaded_run import LoadedRun
 from emulators.runs.prepared_run import open_for_writing
+from emulators.runs.program import check
 from emulators.runs.run import Result, config_of, header_of
 from emulators.runs.run import prepared as simulated
+from emulators.runs.schedule import RealRunRecord
 from emulators.runs.stepper import without_output
-from emulators.simulation.timing.event_timing import LATENCY
 from emulators.start.virtualenv import pip_install
 from emulators.trace.console_and_log_files import LogFiles, wants_color
 from emulators.trace.recording import Recorded, why_missing, write_recording

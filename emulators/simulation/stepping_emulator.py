@@ -13,14 +13,14 @@ from typing import Any
 
 from emulators.base.errors import UsageError
 from emulators.kernel.scheduler import Task
-from emulators.kernel.time_units import ROUND, ticks
+from emulators.kernel.time_units import LATENCY, ROUND, ticks
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.network.scenario import Network
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
-from emulators.simulation.timing.event_timing import LATENCY, EventTiming
+from emulators.simulation.timing.event_timing import EventTiming
 from emulators.simulation.timing.interface import Timing
 from emulators.simulation.timing.round_timing import RoundTiming
 from emulators.trace.events import Envelope, RawEnvelope

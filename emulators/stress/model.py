@@ -12,7 +12,8 @@ from emulators.course.declaration import FAULTS, Assumptions, Count
 from emulators.course.roles import devices_with_roles
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active
-from emulators.runs.config import NO_CHECKS, RunConfig, check, constant_of, load, usual_devices
+from emulators.runs.config import NO_CHECKS, RunConfig
+from emulators.runs.program import check, constant_of, load, usual_devices
 from emulators.stdlib.loader import Program
 from emulators.stdlib.output_capture import capture_output
 

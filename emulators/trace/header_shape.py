@@ -8,6 +8,9 @@ import msgspec
 
 from emulators.base.input_limits import DEVICES, LONGEST_TIME, has_large_number
 from emulators.network.attack import Attack
+from emulators.options.declaration import options_of
+from emulators.options.run_options import ConfigOptions
+from emulators.options.values import BadValue
 
 _Count = Annotated[int, msgspec.Meta(ge=0)]
 _Limit = Annotated[float, msgspec.Meta(ge=0)]
@@ -71,7 +74,6 @@ class _Options(msgspec.Struct):
     second_release: bool = False
     third_release: bool = False
     must_end: bool = False
-    load: Literal["low", "high"] = "high"
     file: str = ""
     course: str = ""
     finding: Finding | msgspec.UnsetType = msgspec.UNSET
@@ -84,11 +86,27 @@ class _Header(msgspec.Struct):
     actions: list[tuple[_Count, _Action, _Count]]
 
 
+OWN_SHAPES = frozenset(_Options.__struct_fields__)
+"""Keys with a shape of their own. Any other option of a run is checked as it is declared."""
+
+
+def recorded_options(recorded: dict[str, Any]) -> dict[str, Any]:
+    """Return the `ConfigOptions` that a header has, by their names. Raises `BadValue`."""
+    found = {}
+    for name, option in options_of(ConfigOptions).items():
+        if option.key in recorded:
+            value = recorded[option.key]
+            value = tuple(value) if isinstance(value, list) else value
+            found[name] = value if option.key in OWN_SHAPES else option.checked(value)
+    return found
+
+
 def is_intact(fields: dict[str, Any]) -> bool:
     """Return whether the fields of a header have the right types, and fit together."""
     try:
         header = msgspec.convert(fields, _Header)
-    except msgspec.ValidationError:
+        recorded_options(fields["options"])
+    except (msgspec.ValidationError, BadValue):
         return False
     options, lives = header.options, header.options.lives
     if has_large_number([fields["options"], fields["actions"]]):

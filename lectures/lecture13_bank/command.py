@@ -7,9 +7,9 @@ from pathlib import Path
 from emulators.base.usage_error import UsageError
 from emulators.cli.commands.listing import print_if_asked
 from emulators.cli.commands.run import run
-from emulators.cli.options.option_types import path
 from emulators.cli.options.parser import Parser
 from emulators.cli.options.run_options import STATUSES, add_options_of_run
+from emulators.options.values import path
 from emulators.start.file_locations import IN_BROWSER, command
 
 

@@ -17,7 +17,6 @@ from emulators.check.judgement import BAD, GOOD, OPEN, worst
 from emulators.check.linearizability.linearizable import explain
 from emulators.cli.caller import TableRow, hand_over_table, hand_over_verdict
 from emulators.cli.commands.listing import print_if_asked
-from emulators.cli.options.option_types import number_of_seeds
 from emulators.cli.options.options_to_config import config_from
 from emulators.cli.options.parser import Parser, write_json
 from emulators.cli.options.run_options import (
@@ -26,7 +25,9 @@ from emulators.cli.options.run_options import (
     add_options_of_run,
     check_options_of_many,
 )
-from emulators.runs.config import RunConfig, load
+from emulators.options.values import number_of_seeds
+from emulators.runs.config import RunConfig
+from emulators.runs.program import load
 from emulators.runs.run import prepared
 from emulators.runs.signal_handlers import interruptible
 from emulators.start.progress import Progress

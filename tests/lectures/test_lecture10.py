@@ -13,7 +13,8 @@ from emulators.grading import case
 from emulators.grading.graded_run import graded_run
 from emulators.grading.verdict import CouldNotRun, Failed, NotAsked, NotPassed, NotYetImplemented
 from emulators.network.byzantine import Liar
-from emulators.runs.config import RunConfig, constant_of
+from emulators.runs.config import RunConfig
+from emulators.runs.program import constant_of
 from lectures.lecture10_blockchain import forgers, original
 from lectures.lecture10_blockchain.forgers import FIELDS, FORGED, SIGNATURE, ZEROS, leaves
 from lectures.lecture10_blockchain.original import HEEDED

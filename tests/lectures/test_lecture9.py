@@ -17,7 +17,7 @@ from emulators.course import Limits
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading import case
 from emulators.grading.verdict import CouldNotRun, Failed, NotYetImplemented
-from emulators.runs.config import constant_of
+from emulators.runs.program import constant_of
 from ex9data.files import books_folder
 from lectures.lecture09_mapreduce import original
 from lectures.lecture09_mapreduce.properties import (

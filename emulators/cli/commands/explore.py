@@ -16,7 +16,6 @@ from emulators.base.usage_error import UsageError, closest_match
 from emulators.check.guard import raise_mistake
 from emulators.cli.caller import caller, hand_over_run, hand_over_verdict, has_caller
 from emulators.cli.commands.listing import print_if_asked
-from emulators.cli.options.option_types import devices, natural_number, positive_number, seconds
 from emulators.cli.options.options_to_config import config_from, prepare_data
 from emulators.cli.options.parser import Parser, add_budget, add_record, warn_of_ignored, write_json
 from emulators.cli.options.run_options import (
@@ -46,6 +45,7 @@ from emulators.explore.fault_model import Faults, with_byzantine_devices
 from emulators.explore.promises import answer_unasked, with_promises
 from emulators.explore.search_options import GRAPH_CHECKS, STRATEGIES, SearchOptions, split_checks
 from emulators.network.scenario import byzantine_devices
+from emulators.options.values import devices, natural_number, positive_number, seconds
 from emulators.runs.config import NO_CHECKS
 from emulators.runs.run import RunConfig, check, prepared
 from emulators.runs.stepper import without_output

@@ -11,9 +11,9 @@ from typing import Any
 
 from emulators.base.files import temporary_folder
 from emulators.base.usage_error import UsageError, warn
-from emulators.cli.options.option_types import path
 from emulators.cli.options.parser import Parser, add_program, confirm, simple_parser
 from emulators.cli.terminal.last_line import held_back
+from emulators.options.values import path
 from emulators.page.export_formats import FORMATS, check_path, left_out, recorded_data, svg, write
 from emulators.start.progress import Progress
 

@@ -16,7 +16,6 @@ from emulators.base.input_limits import LONGEST_TIME
 from emulators.base.usage_error import missing_folder, warn
 from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.cli.caller import TableRow, hand_over_table, hand_over_verdict, has_caller
-from emulators.cli.options.option_types import number_of_seeds, path, positive_number, whole_number
 from emulators.cli.options.parser import (
     Parser,
     add_budget,
@@ -40,6 +39,7 @@ from emulators.grading.reports.course_platforms import FOR_OTHERS, FORMS, write
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, check_imports, known_suites, names_for, suite
 from emulators.grading.verdict import CouldNotRun, Outcome, Verdict
+from emulators.options.values import number_of_seeds, path, positive_number, whole_number
 from emulators.runs.signal_handlers import handling, suspend
 from emulators.runs.stuck_code import last_words, say
 from emulators.simulation.memory import install_psutil

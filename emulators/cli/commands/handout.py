@@ -6,13 +6,13 @@ from pathlib import Path
 
 from emulators.base.usage_error import UsageError, warn
 from emulators.cli.options.chosen_lectures import add_lectures, chosen_lectures, in_words
-from emulators.cli.options.option_types import path
 from emulators.cli.options.parser import Parser, confirm, simple_parser
 from emulators.handout.folder import changes_in, write_handout
 from emulators.handout.front_pages import is_for_a_grader
 from emulators.handout.missing_files import missing_files
 from emulators.handout.student_files import student_files
 from emulators.handout.template_points import solved_templates
+from emulators.options.values import path
 from emulators.start.file_locations import command
 from emulators.start.progress import Progress
 

@@ -7,8 +7,8 @@ from pathlib import Path
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError
-from emulators.cli.options.option_types import whole_number
 from emulators.cli.options.parser import confirm, simple_parser
+from emulators.options.values import whole_number
 from emulators.processes.rendezvous import public_file, secret_file, write_keys
 
 

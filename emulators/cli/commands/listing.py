@@ -108,7 +108,7 @@ def _parts(lecture: Lecture, classes: list[str], roles: dict[str, str]) -> dict[
 
 def _print_declared(config: RunConfig) -> None:
     """Print what a lecture says about one algorithm."""
-    from emulators.runs.config import check
+    from emulators.runs.program import check
     from emulators.runs.unsuitable_runs import only_a_role
 
     check(config)

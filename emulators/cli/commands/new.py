@@ -8,7 +8,6 @@ from pathlib import Path
 from emulators.base.files import write_whole
 from emulators.base.usage_error import UsageError, warn
 from emulators.cli.commands import update_exercises
-from emulators.cli.options.option_types import natural_number, path
 from emulators.cli.options.parser import Parser, confirm, simple_parser, warn_of_ignored
 from emulators.cli.options.suggestions import first_runs
 from emulators.course.catalog import LECTURES
@@ -17,6 +16,7 @@ from emulators.course.given_files import RECORD, Given, digest, encode
 from emulators.course.update.plan import Plan
 from emulators.course.update.sources import Source, installed_package
 from emulators.course.update.student_folder import StudentFolder
+from emulators.options.values import natural_number, path
 from emulators.start.file_locations import INSTALLED, ORIGINALS, command
 
 _PURPOSES = {

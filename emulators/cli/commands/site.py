@@ -13,7 +13,6 @@ from typing import Any
 from emulators.base.files import temporary_folder
 from emulators.base.usage_error import UsageError, warn
 from emulators.cli.options.chosen_lectures import add_lectures, chosen_lectures, in_words
-from emulators.cli.options.option_types import path
 from emulators.cli.options.parser import Parser, confirm, simple_parser
 from emulators.handout.missing_files import missing_files
 from emulators.handout.site_content import content_files
@@ -21,6 +20,7 @@ from emulators.handout.site_edition import check_folder, edition_files, page_fil
 from emulators.handout.site_python import python_files
 from emulators.handout.student_files import student_files
 from emulators.handout.template_points import solved_templates
+from emulators.options.values import path
 from emulators.start.file_locations import PROGRAM
 from emulators.start.progress import Progress
 from emulators.start.status_line import hidden

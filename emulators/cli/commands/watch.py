@@ -12,7 +12,6 @@ from emulators.base.files import write_whole
 from emulators.base.usage_error import UsageError
 from emulators.cli.caller import caller, has_caller
 from emulators.cli.options import run_options
-from emulators.cli.options.option_types import output_path, whole_number
 from emulators.cli.options.options_to_config import config_from, prepare_data
 from emulators.cli.options.parser import (
     Parser,
@@ -25,6 +24,7 @@ from emulators.cli.stepping.step_text import CHANGED, device_lines, headline, in
 from emulators.cli.terminal.display_check import has_window
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
+from emulators.options.values import output_path, whole_number
 from emulators.page.captioned_run import captioned_run, recording_of
 from emulators.page.export_formats import check_path
 from emulators.page.html_page import page

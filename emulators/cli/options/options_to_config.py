@@ -15,7 +15,8 @@ from emulators.cli.options.suggestions import first_runs, suggestion
 from emulators.course.catalog import current_course, default_exercises
 from emulators.course.declaration import NO_LECTURE
 from emulators.network.scenario import Network, network_from_options
-from emulators.runs.config import exercise_file, usual_devices, usual_type
+from emulators.runs.config import exercise_file
+from emulators.runs.program import usual_devices, usual_type
 from emulators.runs.run import RunConfig, config_of, digest
 from emulators.runs.unsuitable_runs import lack_of_rounds, only_a_role
 from emulators.start.file_locations import command

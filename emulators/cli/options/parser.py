@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING, Any, NoReturn
 from emulators.base.usage_error import UnknownArgument, UsageError, warn
 from emulators.cli.caller import caller
 from emulators.cli.commands.table import all_commands
-from emulators.cli.options.option_types import output_path, path, python_file
 from emulators.cli.options.suggestions import filled, first_runs, suggestion, without_spaces
 from emulators.cli.terminal.closed_pipe import outlive_reader
+from emulators.options.values import BadValue, output_path, path, python_file
 from emulators.start.file_locations import PROGRAM, command
 
 if TYPE_CHECKING:
@@ -105,6 +105,13 @@ class Parser(argparse.ArgumentParser):
         """Return the options that begin with a text; `abbreviated` ones come before all others."""
         found = super()._get_option_tuples(option_string)
         return [one for one in found if one[1] in self.abbreviated] or found
+
+    def _get_value(self, action: argparse.Action, text: str) -> Any:
+        """Return the value of an option; an error in it names the option."""
+        try:
+            return super()._get_value(action, text)
+        except BadValue as error:
+            raise argparse.ArgumentError(action, str(error)) from None
 
     def _print_message(self, message: str, file: Any = None) -> None:
         """Print a help text; raise `OSError` where argparse would lose it without a word."""

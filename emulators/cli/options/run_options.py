@@ -7,8 +7,8 @@ from collections.abc import Collection
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.usage_error import UsageError
-from emulators.cli.options import option_types as types
 from emulators.cli.options.parser import Parser, add_json, add_program, add_record, warn_of_ignored
+from emulators.options import values as types
 from emulators.start.file_locations import PROGRAM
 from emulators.start.version import __version__
 
@@ -142,7 +142,7 @@ def _add_network(group: Options) -> None:
     )
     group.add_argument(
         "--load",
-        type=types.load,
+        type=types.one_of("low", "high"),
         metavar="LOAD",
         help="who wants the critical section: high (default), nearly all; low, one at a time",
     )

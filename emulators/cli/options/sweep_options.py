@@ -11,7 +11,6 @@ from typing import Any, NamedTuple
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError
-from emulators.cli.options import option_types as types
 from emulators.cli.options.parser import Parser, warn_of_ignored
 from emulators.cli.options.run_options import (
     OF_ONE_RUN,
@@ -20,6 +19,7 @@ from emulators.cli.options.run_options import (
     check_options_of_many,
 )
 from emulators.cli.options.value_lists import expanded
+from emulators.options import values as types
 
 FIGURE_KINDS = ("png", "svg", "pdf")
 _SEEDS = 10

@@ -31,15 +31,8 @@ from emulators.experiments.plan import (
 )
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active
-from emulators.runs.config import (
-    NO_CHECKS,
-    Misfit,
-    RunConfig,
-    UnknownAlgorithm,
-    check,
-    constant_of,
-    load,
-)
+from emulators.runs.config import NO_CHECKS, RunConfig
+from emulators.runs.program import Misfit, UnknownAlgorithm, check, constant_of, load
 from emulators.start.file_locations import command
 from emulators.start.progress import Progress
 from emulators.stdlib.output_capture import capture_output

@@ -7,9 +7,9 @@ that takes silence for a failure is wrong in such a run, and is not meant to be 
 from __future__ import annotations
 
 from emulators.course.declaration import NO_LECTURE
-from emulators.kernel.time_units import ticks
+from emulators.kernel.time_units import LATENCY, ticks
 from emulators.runs.config import RunConfig
-from emulators.simulation.timing.event_timing import LATENCY, PAUSE
+from emulators.simulation.timing.event_timing import PAUSE
 
 USUAL_ROUNDS = (ticks(LATENCY[1]) + PAUSE[1]) // PAUSE[0]
 """Most rounds of a fast device until a slow one has a message, with the usual latency."""

@@ -11,7 +11,7 @@ from heapq import heapify, heappop, heappush
 from typing import TYPE_CHECKING, Any
 
 from emulators.kernel.scheduler import Task
-from emulators.kernel.time_units import ROUND, TICKS_PER_SECOND, seconds, ticks
+from emulators.kernel.time_units import LATENCY, ROUND, TICKS_PER_SECOND, seconds, ticks
 from emulators.MessageStub import MessageStub
 from emulators.simulation.port import Port
 from emulators.simulation.timing.interface import Timing
@@ -20,8 +20,6 @@ from emulators.trace.events import RawEnvelope
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
-LATENCY = (0.0, 0.05)
-"""Virtual seconds a message is in flight, drawn evenly."""
 PAUSE = (ticks(0.01), ticks(0.1))
 """Ticks that a wait for the next round lasts, drawn evenly."""
 POLL = (ticks(0.001), ticks(0.01))

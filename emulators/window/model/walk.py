@@ -18,8 +18,8 @@ from emulators.picture.lookahead import result_so_far
 from emulators.picture.sentences import names_of
 from emulators.picture.step_filter import StepFilter
 from emulators.runs.breakpoints import BreakCondition, parse_condition
-from emulators.runs.config import UnknownAlgorithm
 from emulators.runs.default_checks import with_promises
+from emulators.runs.program import UnknownAlgorithm
 from emulators.runs.recording_header import UnnamedFile
 from emulators.runs.recording_reader import program_of
 from emulators.runs.results import print_results

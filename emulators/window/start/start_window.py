@@ -5,11 +5,7 @@ from __future__ import annotations
 import random
 from pathlib import Path
 
-from PyQt6.QtCore import (
-    QSettings,
-    QSignalBlocker,
-    Qt,
-)
+from PyQt6.QtCore import QSettings, QSignalBlocker, Qt
 from PyQt6.QtGui import QCloseEvent, QKeyEvent
 from PyQt6.QtWidgets import (
     QApplication,
@@ -35,18 +31,12 @@ from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE, Lecture
 from emulators.course.roles import algorithms_and_parts, usual_algorithm
 from emulators.page.captioned_run import captioned_run
-from emulators.runs.config import usual_devices, usual_type
+from emulators.runs.program import usual_devices, usual_type
 from emulators.runs.run import RunConfig, check
 from emulators.stdlib.loader import PROJECT
 from emulators.window.start.run_view import RunView
 from emulators.window.widgets import theme as themes
-from emulators.window.widgets.basic import (
-    Banner,
-    Button,
-    TallRows,
-    describe_widget,
-    fit_to_screen,
-)
+from emulators.window.widgets.basic import Banner, Button, TallRows, describe_widget, fit_to_screen
 from emulators.window.widgets.theme import settings
 
 TYPES = (

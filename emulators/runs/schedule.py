@@ -1,0 +1,107 @@
+"""Schedules: what decides when things happen in a run. Each builds its emulator and scheduler."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import partial
+from typing import TYPE_CHECKING, Any, Protocol
+
+from emulators.AsyncEmulator import AsyncEmulator
+from emulators.kernel.decisions import DecisionSource
+from emulators.kernel.scheduler import Scheduler
+from emulators.simulation.simulation import Simulation
+from emulators.simulation.stepping_emulator import SteppingEmulator
+from emulators.simulation.timing.untimed import (
+    ScheduleOptions,
+    UntimedScheduler,
+    scheduled_emulator,
+)
+from emulators.SyncEmulator import SyncEmulator
+
+if TYPE_CHECKING:
+    from emulators.network.attack import Attack, Step
+
+Constructor = Callable[..., Simulation]
+EMULATORS: dict[str, type[Simulation]] = {
+    "sync": SyncEmulator,
+    "async": AsyncEmulator,
+    "stepping": SteppingEmulator,
+}
+
+
+class Schedule(Protocol):
+    """Interface of a schedule."""
+
+    def emulator(self, kind: str) -> Constructor:
+        """Return the constructor of an emulator with its timing, for a type of network."""
+
+    def scheduler(self, choices: DecisionSource) -> Scheduler:
+        """Return a new scheduler."""
+
+
+class Timed:
+    """The usual schedule: one virtual clock, and perhaps the faults of an `attack`."""
+
+    def __init__(self, attack: Attack | None) -> None:
+        self._attack = attack
+
+    def emulator(self, kind: str) -> Constructor:
+        """Return the constructor of the ordinary emulator."""
+        return partial(EMULATORS[kind], attack=self._attack)
+
+    def scheduler(self, choices: DecisionSource) -> Scheduler:
+        """Return a scheduler on virtual time."""
+        return Scheduler(choices)
+
+
+class Untimed:
+    """The schedule of a search: decisions choose what happens next, within a `plan`."""
+
+    def __init__(self, plan: ScheduleOptions) -> None:
+        self._plan = plan
+
+    def emulator(self, kind: str) -> Constructor:
+        """Return the constructor of an emulator without time."""
+        return partial(scheduled_emulator, plan=self._plan)
+
+    def scheduler(self, choices: DecisionSource) -> Scheduler:
+        """Return a scheduler without time."""
+        return UntimedScheduler(choices)
+
+
+class OnOwnClocks:
+    """A schedule of `stress`: each device has its own clock, and `steps` say what happens."""
+
+    def __init__(self, steps: tuple[Step, ...]) -> None:
+        self._steps = steps
+
+    def emulator(self, kind: str) -> Constructor:
+        """Return the constructor of an emulator that follows the steps."""
+        from emulators.simulation.timing.own_clocks import StepTiming
+
+        return partial(EMULATORS[kind], timing=partial(StepTiming, steps=self._steps))
+
+    def scheduler(self, choices: DecisionSource) -> Scheduler:
+        """Return a scheduler with a clock for each device."""
+        from emulators.simulation.timing.own_clocks import OwnClocks
+
+        return OwnClocks(choices)
+
+
+@dataclass(frozen=True)
+class RealRunRecord:
+    """The schedule of a recorded real run: when its devices started and crashed, and its end."""
+
+    lives: list[list[Any]]
+    end: int
+
+    def emulator(self, kind: str) -> Constructor:
+        """Return the constructor of an emulator that repeats the real run."""
+        from emulators.processes.replay_in_simulator import replaying_emulator
+
+        return partial(replaying_emulator, in_steps=kind == "stepping")
+
+    def scheduler(self, choices: DecisionSource) -> Scheduler:
+        """Return a scheduler on virtual time."""
+        return Scheduler(choices)
