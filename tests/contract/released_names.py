@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 _SHOWN = ("README.md", "docs/**/*", "exercises/*", "lectures/**/*", "tests/lectures/*", "*.py")
+_NAME = re.compile(r"(\w+)(?: as \w+)?")
 _IMPORT = re.compile(r"from (emulators[\w.]*) import (\([^)]*\)|[\w, ]+)")
 
 
@@ -23,12 +24,12 @@ def names_of(release: Path) -> dict[str, dict[str, str]]:
     }
 
 
-def shown_by(release: Path) -> list[str]:
-    """Return the names that the manual, lectures, suites and exercises of a release import."""
+def shown_by(release: Path) -> list[tuple[str, str]]:
+    """Return what the manual, lectures, suites and exercises of a release import, by module."""
     files = (file for pattern in _SHOWN for file in release.glob(pattern))
     texts = (file.read_text("utf-8") for file in files if file.suffix in (".md", ".py"))
     imports = (found for text in texts for found in _IMPORT.findall(text))
-    return sorted({name for _, names in imports for name in re.findall(r"\w+", names)})
+    return sorted({(home, name) for home, names in imports for name in _NAME.findall(names)})
 
 
 def _module(file: Path) -> str:

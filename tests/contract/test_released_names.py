@@ -55,9 +55,14 @@ def test_every_name_of_a_release_is_there_and_takes_its_arguments():
 
 
 def test_nothing_that_a_release_has_shown_to_its_users_is_withdrawn():
-    shown = {name for release in NAMES for name in release["shown"]}
-    gone = {name.partition(".")[0] for names in WITHDRAWN.values() for name in names}
-    assert gone & shown == set()
+    shown = [pair for release in NAMES for pair in release["shown"]]
+    assert [pair for pair in shown if not is_importable(*pair)] == []
+    gone = {(module, name.partition(".")[0]) for module in WITHDRAWN for name in WITHDRAWN[module]}
+    assert gone & {*map(tuple, shown)} == set()
+
+
+def is_importable(module, name):
+    return hasattr(__import__(module, fromlist=[name]), name)
 
 
 def is_module(name):
