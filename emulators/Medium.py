@@ -206,6 +206,8 @@ class Medium:
 class CallMedium(Medium):
     """Medium for files of the older syntax: ``self.medium()``, ``medium.ids()``."""
 
+    _returns_itself = True
+
     def __call__(self) -> CallMedium:
         """Return the medium itself."""
         return self

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, Any
 
+from emulators.inspection.attributes import declared_slots
 from emulators.inspection.generated_messages import (
     ADDRESSES,
     Address,
@@ -14,7 +15,6 @@ from emulators.inspection.generated_messages import (
 from emulators.inspection.generated_messages import (
     complete_message_classes as complete_message_classes,  # noqa: PLC0414
 )
-from emulators.inspection.slots import own_slots
 from emulators.kernel.this_thread import repeats_first_release
 
 _LONGEST = 60
@@ -87,8 +87,8 @@ class MessageStub(_Addressed):
             self.__dict__["_destination"] = destination
 
     def __str__(self) -> str:
-        declaring = (cls for cls in type(self).__mro__ if "__slots__" in vars(cls))
-        attributes = {name: name for name in vars(self)} | own_slots(next(declaring, object))
+        declared = (names for names in map(declared_slots, type(self).__mro__) if names is not None)
+        attributes = {name: name for name in vars(self)} | next(declared, {})  # as in recordings
         fields = [
             f"{name.lstrip('_')}={_short(getattr(self, attribute, None))}"
             for name, attribute in attributes.items()

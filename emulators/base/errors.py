@@ -147,6 +147,12 @@ def is_library_file(file: str) -> bool:
     return file.startswith(("<", _LIBRARY)) or any(part in file for part in _SITE)
 
 
+def is_program_file(file: str) -> bool:
+    """Return whether a source file belongs to a program, not to this framework or to a library."""
+    is_cell = file.startswith("<ipython-input-")
+    return is_cell or not (is_framework_file(file) or is_library_file(file))
+
+
 IsGiven = Callable[[CodeType], bool]
 """Tells whether code is given: as the template of the exercise has it."""
 CodeLine = tuple[CodeType, int]

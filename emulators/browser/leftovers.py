@@ -8,13 +8,13 @@ from __future__ import annotations
 
 import builtins
 import importlib
-import linecache
 import os
 import sys
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from emulators.inspection.source import forget_lines
 from emulators.simulation import watchdog
 
 _PLAIN = {
@@ -37,7 +37,7 @@ def put_files(files: Mapping[str, str]) -> None:
         _originals[path] = _content(Path(path))
     for path, original in _originals.items():
         _put(Path(path), files[path].encode(errors="replace") if path in files else original)
-    linecache.clearcache()
+    forget_lines()
     importlib.invalidate_caches()
     watchdog.forget_loops()
 

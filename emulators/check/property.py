@@ -26,6 +26,7 @@ from emulators.check.readers import (
 )
 from emulators.check.snapshots.device_copies import DeviceCopies, shown_devices
 from emulators.check.violation import CannotTell, Missing, Violation
+from emulators.inspection.attributes import variables_of
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import seconds
 from emulators.trace.copies import IMMUTABLE, all_immutable
@@ -297,8 +298,10 @@ def frozen(value: Any, depth: int = 3) -> Hashable:
         return frozenset(frozen(item, depth) for item in value)
     if isinstance(value, (list, tuple, deque)):
         return tuple([frozen(item, depth) for item in value])
-    if type(value).__hash__ in _BY_IDENTITY and hasattr(value, "__dict__") and not callable(value):
-        held = vars(value).items() if depth else ()
+    variables = variables_of(value)
+    has_state = variables or type(value).__dictoffset__
+    if type(value).__hash__ in _BY_IDENTITY and has_state and not callable(value):
+        held = variables.items() if depth else ()
         return Held((type(value).__name__, *((key, frozen(item, depth - 1)) for key, item in held)))
     try:
         hash(value)

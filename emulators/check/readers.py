@@ -15,6 +15,7 @@ from types import ModuleType
 from typing import Any
 
 from emulators.check.violation import Missing
+from emulators.inspection.attributes import variables_of
 from emulators.kernel.this_thread import in_this_thread
 from emulators.trace.copies import IMMUTABLE
 from emulators.trace.events import RawEnvelope, open_envelope
@@ -93,7 +94,7 @@ def _in_words(owner: Any) -> str:
 
 def has_flag(owner: Any, words: str, value: bool = True) -> bool:
     """Return whether an attribute named by one of `words`, as ``is_down``, has this value."""
-    flags = (name for name, found in vars(owner).items() if found is value)
+    flags = (name for name, found in variables_of(owner).items() if found is value)
     return any(name.lower().replace("_", "").removeprefix("is") in words.split() for name in flags)
 
 
@@ -123,7 +124,7 @@ def parts(value: Any, depth: int = _DEEPEST) -> Iterator[Any]:
     elif isinstance(value, (list, tuple, set, frozenset)):
         held = value
     else:
-        held = getattr(value, "__dict__", {}).values()
+        held = variables_of(value).values()
     for part in held:
         if type(part) in IMMUTABLE:  # a generator for each would take most of the time
             yield part

@@ -4,20 +4,22 @@ from __future__ import annotations
 
 from typing import Any
 
+from emulators.inspection.attributes import variables_of
+
 SEVERAL = (list, tuple, set, frozenset, dict)
 """The usual kinds of collections."""
 
 
 def kept(owner: object, name: str, kind: type | tuple[type, ...] = object) -> Any:
     """Return the attribute `_name` or `name` of an object if it is of this kind; else None."""
-    own = getattr(owner, "__dict__", {})
+    own = variables_of(owner)
     found = own.get(f"_{name}", own.get(name))
     return found if isinstance(found, kind) else None
 
 
 def keeps(owner: object, name: str) -> bool:
     """Return whether an object has the attribute `_name` or `name`, even if it is None."""
-    own = getattr(owner, "__dict__", {})
+    own = variables_of(owner)
     return f"_{name}" in own or name in own
 
 

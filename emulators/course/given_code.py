@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import ast
-import linecache
 import os
 from collections.abc import Iterator
 from functools import lru_cache
 from types import CodeType
 
 from emulators.course.catalog import current_course
+from emulators.inspection.source import text_of, tree_or_empty
+from emulators.inspection.syntax import first_line
 
 _HINTS = ("annotation", "returns")
 
@@ -35,8 +36,7 @@ class GivenCode:
             lecture = self._course.get(self._lecture)
             names = {os.path.basename(file), *([f"{lecture.file}.py"] if lecture else [])}
             given = {digest for name in names for digest in self._digests(name, file)}
-            linecache.checkcache(file)
-            functions = _functions("".join(linecache.getlines(file))) if given else []
+            functions = _functions(text_of(file)) if given else []
             self._lines[file] = [lines for lines, digest in functions if digest in given]
         is_function = code.co_name != "<module>"
         return is_function and any(code.co_firstlineno in lines for lines in self._lines[file])
@@ -54,16 +54,13 @@ def _functions(source: str | bytes) -> list[tuple[range, str]]:
     """Return the lines and a digest of each function and method in a file."""
     from hashlib import sha256
 
-    try:
-        waiting = [*ast.parse(source).body]
-    except (SyntaxError, ValueError):
-        return []
+    waiting = [*tree_or_empty(source).body]
     found = []
     for node in waiting:
         if isinstance(node, ast.ClassDef):
             waiting += node.body
         elif isinstance(node, ast.FunctionDef):
-            first = min([node.lineno, *(part.lineno for part in node.decorator_list)])
+            first = first_line(node)
             digest = sha256(" ".join(_words(node)).encode()).hexdigest()[:8]
             found.append((range(first, (node.end_lineno or first) + 1), digest))
     return found

@@ -14,6 +14,7 @@ from emulators.base.usage_error import warn
 from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.course.declaration import Picture, Score
 from emulators.course.mistakes import mistake_in_course
+from emulators.inspection.attributes import variables_of
 from emulators.network.topology import circle
 
 if TYPE_CHECKING:
@@ -58,7 +59,7 @@ class Layout:
         declared = self.picture.partners
         found = self.asked("partners", lambda: declared(device)) if declared else None
         if found is None:
-            found = vars(device).get("neighbors")
+            found = variables_of(device).get("neighbors")
         with contextlib.suppress(TypeError, ValueError):  # a student keeps something else there
             return None if found is None else tuple(dict.fromkeys(map(int, found)))
         return None

@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING
 
 from emulators.base.usage_error import UsageError
 from emulators.course.declaration import Lecture
-from emulators.inspection.device_classes import find_algorithms, find_bases, source_of_file
+from emulators.inspection.device_classes import find_algorithms, find_bases
+from emulators.inspection.source import source_of_file, syntax_tree
 from emulators.System import System
 
 if TYPE_CHECKING:
@@ -58,7 +59,7 @@ def role_tables(path: Path | str) -> Mapping[str, ast.expr]:
 @lru_cache(maxsize=16)
 def _role_tables(source: bytes) -> Mapping[str, ast.expr]:
     tables = {}
-    for made in ast.parse(source).body:
+    for made in syntax_tree(source).body:
         for line in made.body if isinstance(made, ast.ClassDef) and made.bases else ():
             match line:
                 case ast.Assign([ast.Name("roles")], table) | ast.AnnAssign(

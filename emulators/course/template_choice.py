@@ -19,8 +19,8 @@ from pathlib import Path
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import ORIGINAL, OURS
 from emulators.course.given_templates import given_template
-from emulators.inspection.class_source import syntax_tree
 from emulators.inspection.fingerprints import does_nothing
+from emulators.inspection.source import syntax_tree
 
 Traits = Mapping[str, set[str]]
 """Hashed traits by the name of their class; those outside of classes are under the empty name."""

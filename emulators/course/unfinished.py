@@ -22,6 +22,8 @@ from emulators.inspection.class_source import (
     used_parts,
 )
 from emulators.inspection.fingerprints import does_nothing, fingerprint, shape
+from emulators.inspection.source import decoded
+from emulators.inspection.syntax import first_line
 from emulators.start.course_folders import number_of_template
 
 UNTOUCHED = "still as in the template"
@@ -58,14 +60,10 @@ def open_lines(
             (f"{name} is {state}", made.lineno)
             for name, made in parts
             if (state := _state(name, made, marked, earlier))
-            and (reached is None or "." not in name or _first_line(made) in reached)
+            and (reached is None or "." not in name or first_line(made) in reached)
         ]
     except (OSError, SyntaxError, ValueError):
         return []
-
-
-def _first_line(function: Function) -> int:
-    return min(node.lineno for node in (function, *function.decorator_list))
 
 
 def is_open(file: Path, algorithm: str) -> bool:
@@ -99,7 +97,7 @@ def is_given(file: Path, name: str, template: Path | None = None) -> bool:
 
 def _used(file: Path, template: Path | None) -> dict[str, ast.ClassDef]:
     """Return the classes of a file without what the student has added and never uses."""
-    given = re.findall(r"\w+", template.read_text("utf-8")) if template else ()
+    given = re.findall(r"\w+", decoded(template.read_bytes())) if template else ()
     return classes_without_unused(file.read_bytes(), frozenset((*dir(WorkerDevice), *given)))
 
 

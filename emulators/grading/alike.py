@@ -17,6 +17,8 @@ from types import (
 )
 from typing import Any
 
+from emulators.inspection.attributes import attributes_of
+
 _PLAIN = (bool, int, float, complex, str, bytes)
 _UNCHANGING = (*_PLAIN, tuple, frozenset, MethodType)
 """Types for which it makes no difference whether two equal values are one object."""
@@ -103,7 +105,7 @@ def _parts(value: Any) -> tuple[object, list[Any]]:
     if not isinstance(recipe, tuple):
         raise _Doubt
     kept = [[*part] if isinstance(part, Iterator) else part for part in recipe]
-    return None, [*kept, getattr(value, "__dict__", None)]
+    return None, [*kept, attributes_of(value)]
 
 
 _FIELDS = {

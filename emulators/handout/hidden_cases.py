@@ -7,7 +7,6 @@ import copy
 import symtable
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
-from importlib.util import decode_source
 from pathlib import Path
 from types import ModuleType
 
@@ -15,6 +14,8 @@ from emulators.base.errors import describe
 from emulators.base.usage_error import UsageError
 from emulators.course.mistakes import located
 from emulators.grading.suites import HIDDEN_CASES, HiddenCases, cases_in, cases_of, load_suite
+from emulators.inspection.source import decoded, parse, symbols_of
+from emulators.inspection.syntax import first_line
 
 _NOTICE = '''{name} = {values}
 
@@ -43,8 +44,8 @@ def without_hidden_cases(file: Path) -> bytes:
     names = {name for name, value in vars(suite).items() if _is_hidden(value)}
     if not names:
         return file.read_bytes()
-    source = decode_source(file.read_bytes())
-    tree = ast.parse(source)
+    source = decoded(file.read_bytes())
+    tree = parse(source)
     texts = _texts(source, tree.body, _kept(list(_parts(tree.body)), names, file))
     hidden = HiddenCases.among(cases_in(suite))
     notice = _NOTICE.format(name=HIDDEN_CASES, values=hidden._asdict(), words=str(hidden))
@@ -96,7 +97,7 @@ def _parts(statements: list[ast.stmt]) -> Iterator[_Part]:
                 imported.add(name)
                 yield _Part(statement, frozenset({name}), alias=alias)
             continue
-        table = symtable.symtable(ast.unparse(statement), "suite", "exec")
+        table = symbols_of(ast.unparse(statement))
         symbols = table.get_symbols()
         bound = {name.get_name() for name in symbols if name.is_assigned() or name.is_imported()}
         changed = set(_changed(statement)) - imported
@@ -141,7 +142,7 @@ def _texts(source: str, statements: list[ast.stmt], kept: set[_Part]) -> Iterato
             staying.discard(statement)  # it describes what stands above it
         if statement not in staying:
             continue
-        first = min(node.lineno for node in [statement, *getattr(statement, "decorator_list", ())])
+        first = first_line(statement)
         text = "\n".join(lines[first - 1 : statement.end_lineno])
         if isinstance(statement, (ast.Import, ast.ImportFrom)) and set(statement.names) - aliases:
             shorter = copy.copy(statement)

@@ -7,7 +7,6 @@ import contextlib
 import inspect
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from importlib.util import decode_source
 from pathlib import Path
 from typing import Any
 
@@ -25,6 +24,7 @@ from emulators.handout.front_pages import USUAL_TITLE, algorithms_and_parts, fir
 from emulators.handout.site_tasks import SiteTask, site_tasks
 from emulators.handout.task_texts import TaskText, tasks_in
 from emulators.inspection.imported_files import imports_of
+from emulators.inspection.source import decoded, parse
 from emulators.Medium import Medium
 from emulators.page.captioned_run import captioned_run
 from emulators.page.html_page import page
@@ -119,8 +119,8 @@ def _lecture(number: int, files: Mapping[str, bytes], watch: str) -> _SiteLectur
     course = current_course()
     lecture = course[number]
     template = f"exercises/{lecture.file}.py"
-    source = decode_source(files.get(template, b""))
-    tree = ast.parse(source)
+    source = decoded(files.get(template, b""))
+    tree = parse(source)
     text = _decoded(files.get(_text(number), b""))
     cases, hidden = _cases(number)
     apart = text.replace("](#", f"]({number:02}.md#")  # a task is shown without the rest

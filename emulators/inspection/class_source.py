@@ -8,18 +8,14 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
+from emulators.inspection.source import decoded, parse, source_of_file, syntax_tree
+
 Function = ast.FunctionDef | ast.AsyncFunctionDef
-
-
-@lru_cache(maxsize=64)
-def syntax_tree(source: bytes) -> ast.Module:
-    """Return the syntax tree of a file's content, which nobody may change. Raises SyntaxError."""
-    return ast.parse(source)
 
 
 def classes_in(file: Path) -> dict[str, ast.ClassDef]:
     """Return the classes of a file by their names. Raises SyntaxError and OSError."""
-    body = syntax_tree(file.read_bytes()).body
+    body = syntax_tree(source_of_file(file)).body
     return {node.name: node for node in body if isinstance(node, ast.ClassDef)}
 
 
@@ -58,7 +54,7 @@ def _classes_without(source: bytes, names: frozenset[str]) -> dict[str, ast.Clas
                 return all(isinstance(to, ast.Attribute) and to.attr in names for to in targets)
         return False
 
-    tree = ast.parse(source) if names else syntax_tree(source)
+    tree = parse(source) if names else syntax_tree(source)
     classes = {node.name: node for node in tree.body if isinstance(node, ast.ClassDef)}
     for part in [part for made in classes.values() for part in ast.walk(made)] if names else ():
         if isinstance(part, (ast.ClassDef, ast.FunctionDef, ast.If, ast.For, ast.While)):
@@ -105,7 +101,7 @@ def defines(file: Path, name: str) -> bool:
     """Return whether a file itself defines this class, and does not import it."""
     try:
         return name in classes_in(file)
-    except (OSError, SyntaxError, ValueError):
+    except (OSError, SyntaxError):
         return False
 
 
@@ -113,7 +109,7 @@ def used_classes(file: Path, name: str) -> set[str]:
     """Return the classes of a file that a class extends or names, directly or not."""
     try:
         return {used for used, _ in used_parts(classes_in(file), name) if "." not in used} - {name}
-    except (OSError, SyntaxError, ValueError):
+    except (OSError, SyntaxError):
         return set()
 
 
@@ -125,7 +121,7 @@ def can_run(file: Path, name: str) -> bool:
     try:
         classes = classes_in(file)
         used = dict(used_parts(classes, name))
-    except (OSError, SyntaxError, ValueError):
+    except (OSError, SyntaxError):
         return False
     given = set(full_name(file, name).split()) - {*classes, "Device", "WorkerDevice"}
     return name in classes and (bool(given) or any(part.endswith(".run") for part in used))
@@ -133,16 +129,16 @@ def can_run(file: Path, name: str) -> bool:
 
 def source_of(file: Path, name: str, only_bases: bool = False) -> str:
     """Return the code of a class, without comments, with all that it uses or what it extends."""
-    text = file.read_text(encoding="utf-8", errors="replace")
+    text = decoded(file.read_bytes())
     defined: dict[str, ast.stmt] = {}
     try:
-        for statement in ast.parse(text).body:
+        for statement in syntax_tree(text).body:
             if isinstance(statement, (ast.ClassDef, ast.FunctionDef)):
                 defined[statement.name] = statement
             elif isinstance(statement, ast.Assign):
                 names = (one.id for one in statement.targets if isinstance(one, ast.Name))
                 defined |= dict.fromkeys(names, statement)
-    except (SyntaxError, ValueError):
+    except SyntaxError:
         return text
     waiting, parts = [name], []
     while waiting:
@@ -160,7 +156,7 @@ def full_name(file: Path, name: str) -> str:
     names = [name]
     try:
         classes = classes_in(file)
-    except (OSError, SyntaxError, ValueError):
+    except (OSError, SyntaxError):
         return name
     for one in names:
         bases = classes[one].bases if one in classes else []

@@ -10,11 +10,13 @@ import ast
 import os
 import re
 import symtable
+import tokenize
 from collections.abc import Iterable, Iterator
 from functools import lru_cache
+from io import BytesIO
 from typing import TYPE_CHECKING
 
-from emulators.base.input_limits import MB, TEXT_BYTES, read_at_most
+from emulators.inspection.source import parse, source_of_file, symbols_of
 from emulators.start.course_folders import homes
 
 if TYPE_CHECKING:
@@ -54,47 +56,14 @@ def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[s
     return found + [name for name in imported if name not in own and "." not in name]
 
 
-def source_of_file(path: Path | str) -> bytes:
-    """Return the content of an exercise file. Raises SyntaxError for a huge one, and OSError."""
-    with open(path, "rb") as file:
-        source = read_at_most(file, TEXT_BYTES)
-    if source is None:
-        raise SyntaxError(f"the file has more than {TEXT_BYTES // MB} MB", (str(path), 1, 0, None))
-    return source.removeprefix(b"\xef\xbb\xbf")  # of an editor on Windows
-
-
 def _read_file(path: Path | str) -> tuple[symtable.SymbolTable, ast.Module]:
     return _read(source_of_file(path), str(path))
 
 
 @lru_cache(maxsize=64)  # a grader asks again and again
 def _read(source: bytes, name: str) -> tuple[symtable.SymbolTable, ast.Module]:
-    symbols = _symbols(source, name)
+    symbols = symbols_of(source, name)
     return symbols, _outline(source, name, symbols)
-
-
-def _symbols(source: bytes, name: str) -> symtable.SymbolTable:
-    """Check the syntax of a file, and return its symbol table."""
-    try:
-        return symtable.symtable(source, name, "exec")  # type: ignore[arg-type]
-    except (SyntaxError, ValueError):  # ValueError: Python 3.10
-        if line := _first_unreadable(source):
-            raise SyntaxError("save the file as UTF-8", (name, line, None, None)) from None
-        raise
-
-
-def _first_unreadable(source: bytes) -> int:
-    """Return the number of the first line with a wrong encoding, or 0."""
-    from importlib.util import decode_source
-
-    at = source.find(b"\0")  # of UTF-16
-    try:
-        decode_source(source)
-    except UnicodeDecodeError as error:
-        at = error.start
-    except SyntaxError:  # in the first two lines, where an encoding is declared
-        at = 0
-    return source.count(b"\n", 0, at) + 1 if at >= 0 else 0
 
 
 def _outline(source: bytes, name: str, symbols: symtable.SymbolTable) -> ast.Module:
@@ -112,9 +81,9 @@ def _outline(source: bytes, name: str, symbols: symtable.SymbolTable) -> ast.Mod
         elif _IMPORT.match(line):
             parts.append(_statement(lines, number))
     try:
-        return ast.parse(b"\n".join(parts))
+        return parse(b"\n".join(parts))
     except SyntaxError:
-        return ast.parse(source, filename=name)
+        return parse(source, name)
 
 
 def _statement(lines: list[bytes], number: int) -> bytes:
@@ -224,9 +193,6 @@ def find_bases(path: Path | str) -> dict[str, list[str]]:
 
 def title_of(path: Path | str) -> str:
     """Return the first line of a file's docstring as a title, or an empty text."""
-    import tokenize
-    from io import BytesIO
-
     skipped = (tokenize.ENCODING, tokenize.COMMENT, tokenize.NL)
     try:  # the rest of the file may have a syntax error
         tokens = tokenize.tokenize(BytesIO(source_of_file(path)).readline)

@@ -14,6 +14,8 @@ from types import FunctionType, MemberDescriptorType
 from typing import Any
 from weakref import WeakSet
 
+from emulators.inspection.attributes import forget_slots
+
 ADDRESSES = ("source", "destination")
 _KEPT_AS = {"sender": "_source", "source": "_source", "destination": "_destination"}
 _TABLES = ("__dataclass_fields__", "__attrs_attrs__")
@@ -166,6 +168,7 @@ def _join_addresses(cls: Any, fields: dict[str, bool]) -> None:
         hiding = getattr(cls, name)
         if type(hiding) is MemberDescriptorType:
             setattr(cls, name, _address(f"_{name}"))
+            forget_slots()
         elif not isinstance(hiding, property):
             setattr(cls, name, _address(name, f"_{name}"))
 
@@ -178,6 +181,7 @@ def _complete_attrs(cls: Any, fields: dict[str, bool]) -> None:
     _join_addresses(cls, fields)
     if "__slots__" in vars(cls):
         cls.__slots__ = tuple(name for name in cls.__slots__ if name not in ADDRESSES)
+        forget_slots()
     get_slots, set_slots = map(vars(cls).get, ("__getstate__", "__setstate__"))
     if get_slots and set_slots and get_slots.__module__ == "attr._make":
 

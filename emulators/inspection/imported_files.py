@@ -12,6 +12,7 @@ from typing import NamedTuple
 from emulators.base.errors import shown_path
 from emulators.base.former_names import FORMER
 from emulators.base.usage_error import UsageError
+from emulators.inspection.source import parse
 from emulators.start.file_locations import PACKAGE
 
 _ABOVE_PACKAGE = Path(PACKAGE).parent
@@ -36,10 +37,11 @@ def imports_of(name: str, source: bytes, file: Path, homes: Sequence[Path]) -> I
     Raises `UsageError` for a syntax error.
     """
     try:
-        statements = _import_statements(source)
-    except (SyntaxError, ValueError) as error:
-        line, what = getattr(error, "lineno", 1), getattr(error, "msg", error)
-        raise UsageError(f"{shown_path(str(file))}, line {line}: {what}") from None
+        statements = import_statements(source)
+    except SyntaxError as error:
+        raise UsageError(
+            f"{shown_path(str(file))}, line {error.lineno or 1}: {error.msg}"
+        ) from None
     folder = PurePosixPath(name).parent.parts
     for node in statements:
         for module, wanted in _modules(node, folder, homes):
@@ -63,8 +65,9 @@ def all_imports_of(name: str, file: Path, homes: Sequence[Path]) -> Iterator[Imp
 
 
 @lru_cache(maxsize=512)
-def _import_statements(source: bytes) -> list[ast.Import | ast.ImportFrom]:
-    nodes = ast.walk(ast.parse(source))
+def import_statements(source: bytes) -> list[ast.Import | ast.ImportFrom]:
+    """Return the imports in a source, also those inside functions. Raises SyntaxError."""
+    nodes = ast.walk(parse(source))
     return [node for node in nodes if isinstance(node, (ast.Import, ast.ImportFrom))]
 
 

@@ -15,6 +15,8 @@ from collections.abc import Iterator
 from functools import lru_cache, partial
 from typing import Any
 
+from emulators.inspection.source import source_of_file, tree_or_empty
+
 _OF_SELF = frozenset({"index", "number_of_devices", "medium", "has_work", "ids"})
 _OF_ANYTHING = frozenset({"number_of_devices", "medium", "ids"})
 _MAY_CALL = re.compile(rf"\b({'|'.join(sorted(_OF_SELF))})[\s\\]*\(([\s\\]|#[^\n]*\n)*\)".encode())
@@ -68,6 +70,15 @@ class CallableList(list[int]):
         return list(self)
 
 
+PLAIN_TYPES: dict[type, Any] = {CallableInt: int, CallableFlag: bool, CallableList: list}
+"""The types that these values have in a message."""
+
+
+def returns_itself(value: object) -> bool:
+    """Return whether a value can be called only for the sake of the older syntax."""
+    return type(value) in PLAIN_TYPES or "_returns_itself" in vars(type(value))
+
+
 def class_uses_calls(cls: type) -> bool:
     """Return whether a class or one of its bases is written in the older syntax.
 
@@ -109,14 +120,13 @@ def _file_uses_calls(file: str | None) -> bool:
     try:
         status = os.stat(file or "")
         return _read_uses_calls(file, status.st_mtime_ns, status.st_size)
-    except OSError:
+    except (OSError, SyntaxError):
         return False
 
 
 @lru_cache(maxsize=64)
 def _read_uses_calls(file: str, changed: int, size: int) -> bool:
-    with open(file, "rb") as opened:
-        return source_uses_calls(opened.read())
+    return source_uses_calls(source_of_file(file))
 
 
 @lru_cache(maxsize=64)
@@ -124,10 +134,7 @@ def source_uses_calls(source: bytes) -> bool:
     """Return whether source code uses the older syntax, such as ``self.index()``."""
     if not _MAY_CALL.search(source):
         return False
-    try:
-        tree = ast.parse(source)
-    except (SyntaxError, ValueError):
-        return False
+    tree = tree_or_empty(source)
     classes = {node.name: node for node in ast.walk(tree) if isinstance(node, ast.ClassDef)}
     methods = {name: _methods(node) for name, node in classes.items()}
     defined = frozenset().union(*methods.values())

@@ -7,8 +7,8 @@ import os
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
-from emulators.inspection.class_source import syntax_tree
-from emulators.inspection.device_classes import files_of_module, source_of_file
+from emulators.inspection.device_classes import files_of_module
+from emulators.inspection.source import source_of_file, syntax_tree
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -20,7 +20,7 @@ def lineage(file: Path | str, name: str) -> list[str]:
     """Return the name of a class and those of its bases, nearer ones first. No file is executed."""
     try:
         return list(dict.fromkeys([name, *_Search().names(os.fspath(file), name)]))
-    except (OSError, SyntaxError, ValueError, RecursionError):  # said when the file is loaded
+    except (OSError, SyntaxError, RecursionError):  # said when the file is loaded
         return [name]
 
 

@@ -7,6 +7,12 @@ from collections.abc import Callable, Iterator
 from enum import Enum
 from typing import Any
 
+from emulators.inspection.attributes import (
+    attributes_of,
+    is_written_in_python,
+    set_attributes,
+    variables_of,
+)
 from emulators.network.attack import Path
 
 WORDS = frozenset({bool, int, float, str, type(None)})
@@ -33,7 +39,7 @@ def _items(value: Any) -> dict[Any, Any]:
         return dict(enumerate(value))
     if isinstance(value, dict):
         return {key: item for key, item in value.items() if type(key) in (int, str)}
-    return {} if isinstance(value, Enum) or callable(value) else getattr(value, "__dict__", {})
+    return {} if isinstance(value, Enum) or callable(value) else variables_of(value)
 
 
 def with_part(whole: Any, path: Path, change: Callable[[Any], Any]) -> Any:
@@ -44,6 +50,10 @@ def with_part(whole: Any, path: Path, change: Callable[[Any], Any]) -> Any:
     part = with_part(items[key], path[1:], change)
     if isinstance(whole, tuple):
         return tuple.__new__(type(whole), {**items, key: part}.values())
-    copied = copy.copy(whole)
-    (copied if isinstance(whole, (list, dict)) else vars(copied))[key] = part
-    return copied
+    if isinstance(whole, (list, dict)):
+        copied = copy.copy(whole)
+        copied[key] = part  # type: ignore[index]
+        return copied
+    made = object.__new__(type(whole)) if is_written_in_python(type(whole)) else copy.copy(whole)
+    set_attributes(made, {**attributes_of(whole), str(key): part})
+    return made

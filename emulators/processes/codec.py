@@ -18,8 +18,8 @@ from msgspec.msgpack import Ext
 
 from emulators.base.errors import StudentError
 from emulators.Device import Device
-from emulators.inspection.legacy_syntax import CallableFlag, CallableInt, CallableList
-from emulators.inspection.slots import slots
+from emulators.inspection.attributes import attributes_of, set_attributes, slots
+from emulators.inspection.legacy_syntax import PLAIN_TYPES
 from emulators.MessageStub import MessageStub
 from emulators.trace.copies import IMMUTABLE, all_immutable
 
@@ -152,8 +152,8 @@ class Codec:
         if depth > _MOST_DEPTH:
             raise NotSerializable(f"a {kind.__name__} inside itself, or nested too deep")
         depth += 1
-        if kind in _UNCALLED:
-            return self._packed(_UNCALLED[kind](value), depth)
+        if kind in PLAIN_TYPES:
+            return self._packed(PLAIN_TYPES[kind](value), depth)
         if kind is list:
             return [self._packed(item, depth) for item in value]
         if kind is dict:
@@ -188,11 +188,12 @@ class Codec:
         if isinstance(value, Enum):
             is_member = value.name in type(value).__members__
             return self._ext(_ENUM, [name, value.name if is_member else value.value])
-        if isinstance(value, tuple):
-            return self._ext(_RECORD, [name, [self._packed(item, depth) for item in value]])
-        if not _is_plain(kind):
+        if not isinstance(value, tuple) and not _is_plain(kind):
             raise NotSerializable(f"a {kind.__name__}, which is more than a plain object")
         fields = {key: self._packed(item, depth) for key, item in attributes_of(value).items()}
+        if isinstance(value, tuple):
+            items = [self._packed(item, depth) for item in tuple.__iter__(value)]
+            return self._ext(_RECORD, [name, items, fields] if fields else [name, items])
         return self._ext(_OBJECT, [name, fields])
 
     def _collection(self, value: Any, kind: type, depth: int) -> Ext:
@@ -258,11 +259,11 @@ class Codec:
         return cls.__members__[member]
 
     def _record(self, data: memoryview) -> Any:
-        name, items = self._list(data)
+        name, items, *fields = self._list(data)
         cls = self._classes.named(name)
         if not issubclass(cls, tuple) or len(items) != len(getattr(cls, "_fields", items)):
             _refuse(f"{name} is another tuple")
-        return tuple.__new__(cls, items)
+        return _with_attributes(tuple.__new__(cls, items), fields[0] if fields else {})
 
     def _collected(self, data: memoryview) -> Any:
         name, more, items = self._list(data)
@@ -282,17 +283,8 @@ class Codec:
         cls = self._classes.named(name)
         if not _is_plain(cls):
             _refuse(f"{name} is no plain class")
-        made = _new(cls)
-        set_attributes(made, fields)
-        return made
+        return _with_attributes(_new(cls), fields)
 
-
-_UNCALLED: dict[type, Callable[[Any], Any]] = {
-    CallableInt: int,
-    CallableFlag: bool,
-    CallableList: list,
-}
-"""What a file with calls may slip into a message, and what travels instead."""
 
 _READERS: dict[int, Callable[[Codec, memoryview], Any]] = {
     _TUPLE: lambda codec, data: tuple(codec._list(data)),
@@ -327,25 +319,17 @@ def _is_plain(cls: type) -> bool:
         return False
 
 
-def attributes_of(value: Any) -> dict[str, Any]:
-    """Return all attributes of an object as a dictionary, including those in slots."""
-    held = {name: getattr(value, name) for name in slots(type(value)) if hasattr(value, name)}
-    return {**held, **getattr(value, "__dict__", {})}
-
-
-def set_attributes(value: Any, fields: Any) -> None:
-    """Set the attributes of a new object; raises `Malformed` for those it cannot have."""
+def _with_attributes(value: Any, fields: Any) -> Any:
+    """Return a new object with its attributes; raises `Malformed` for those it cannot have."""
     if type(fields) is not dict:
         _refuse("the fields are missing")
-    own, named = getattr(value, "__dict__", None), slots(type(value))
-    for name, item in fields.items():
-        if name in named:  # pydantic's have special names
-            object.__setattr__(value, name, item)
-        elif own is not None:
-            _check_name(name)
-            own[name] = item
-        else:
-            _refuse(f"a {type(value).__name__} has no {name!r:.80}")
+    kind: Any = type(value)
+    for name in fields.keys() - slots(kind).keys():  # pydantic's have special names
+        _check_name(name)
+        if not kind.__dictoffset__:
+            _refuse(f"a {kind.__name__} has no {name!r:.80}")
+    set_attributes(value, fields)
+    return value
 
 
 MOST_BYTES = 16 << 20

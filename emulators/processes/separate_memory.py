@@ -17,6 +17,7 @@ from typing import Any, NamedTuple
 from emulators.base.blame import calls_program, is_ours
 from emulators.base.errors import StudentError, Unresponsive
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
+from emulators.inspection.attributes import has_slots
 from emulators.inspection.legacy_syntax import factory_uses_calls
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active_scheduler
@@ -29,7 +30,7 @@ from emulators.processes.codec import MOST_BYTES, ClassRegistry, Codec
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.timing.event_timing import EventTiming
-from emulators.trace.copies import all_immutable, copy_fields, has_slots, message_fields
+from emulators.trace.copies import all_immutable, copy_fields, message_fields
 from emulators.trace.events import RawEnvelope
 
 

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import Unresponsive, UsageError, describe
 from emulators.base.usage_error import closest_match
+from emulators.inspection.attributes import variables_of
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
 from emulators.runs.condition_expressions import MISSING, Evaluation, Expression
@@ -165,7 +166,7 @@ def _words_of(kinds: Iterable[type]) -> set[str]:
 def _attributes(emulator: SteppingEmulator) -> list[str]:
     names: dict[str, None] = {}
     for device in emulator.devices:
-        names |= dict.fromkeys(vars(device))
+        names |= dict.fromkeys(variables_of(device))
     return list(names)
 
 

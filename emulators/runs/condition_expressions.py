@@ -1,24 +1,23 @@
 """Conditions over a run, as typed for breakpoints and `explore`: parses and evaluates them safely.
 
-What is not there is `MISSING`. Properties of a device see a shadow of it that has no medium.
+What is not there is `MISSING`. Properties of a device see a read-only view without a medium.
 """
 
 from __future__ import annotations
 
 import ast
-import inspect
 import operator
 import re
-import warnings
 from collections import deque
 from collections.abc import Callable, Collection, Iterator, Mapping
 from enum import Enum
-from types import MemberDescriptorType
 from typing import Any
 
 from emulators.base.errors import StudentError, UsageError, describe
 from emulators.base.usage_error import closest_match
 from emulators.Device import Device, WorkerDevice
+from emulators.inspection.attributes import UNKNOWN, attribute_of, class_attribute
+from emulators.inspection.source import parse_expression
 from emulators.MessageStub import MessageStub
 
 
@@ -38,16 +37,14 @@ _OWN = {"index": "_id", "number_of_devices": "_number_of_devices", "has_work": "
 _FRAMEWORK = (Device, WorkerDevice)
 
 
-class _Shadow:
-    """Read-only view of a device: properties of the device that a condition reads are called on
-    it.
-    """
+class _ReadOnlyView:
+    """Read-only view of a device, on which the properties that a condition reads are called."""
 
     def __init__(self, device: Device) -> None:
-        object.__setattr__(self, "_shadowed", device)
+        object.__setattr__(self, "_viewed_device", device)
 
     def __getattr__(self, name: str) -> Any:
-        value = MISSING if name in HIDDEN else _of_device(self._shadowed, name)
+        value = MISSING if name in HIDDEN else _of_device(self._viewed_device, name)
         if value is MISSING:
             raise AttributeError(f"a condition cannot look at {name!r}")
         return value
@@ -64,16 +61,13 @@ def attribute(owner: Any, name: str) -> Any:
 
 
 def _of_device(device: Device, name: str) -> Any:
-    static = inspect.getattr_static(type(device), name, MISSING)
+    static = class_attribute(type(device), name)
     if isinstance(static, property):
         if any(vars(cls).get(name) is static for cls in _FRAMEWORK) or name in _OWN:
             return getattr(device, _OWN.get(name, name), MISSING)
-        return static.fget(_Shadow(device)) if static.fget is not None else MISSING
-    if isinstance(static, MemberDescriptorType) and name != "medium":
-        return getattr(device, name, MISSING)
-    if name in vars(device):
-        return vars(device)[name]
-    return MISSING if callable(static) or hasattr(static, "__get__") else static
+        return static.fget(_ReadOnlyView(device)) if static.fget is not None else MISSING
+    value = UNKNOWN if name == "medium" else attribute_of(device, name)
+    return MISSING if value is UNKNOWN or (callable(static) and callable(value)) else value
 
 
 def _of_other(owner: Any, name: str) -> Any:
@@ -411,15 +405,11 @@ def _parsed(text: str) -> ast.expr:
     if len(text) > _MOST_TEXT:
         raise UsageError(f"the condition is longer than {_MOST_TEXT} characters")
     try:
-        with warnings.catch_warnings():
-            warnings.simplefilter("ignore")
-            return ast.parse(text, mode="eval").body
+        return parse_expression(text)
     except SyntaxError as error:
         where = f", column {error.offset}" if error.offset else ""
         hint = " (to compare, write ==, >= or <=)" if _ASSIGNS.search(text) else ""
         raise UsageError(f"the condition {text}{where}: {error.msg}{hint}") from None
-    except (ValueError, RecursionError, MemoryError):
-        raise UsageError("the condition cannot be read") from None
 
 
 _ASSIGNS = re.compile(r"(?<![=!<>])=(?!=)")

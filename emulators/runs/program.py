@@ -27,6 +27,7 @@ from emulators.course.declaration import USUAL_DEVICES, Algorithm, Lecture
 from emulators.course.roles import is_system, role_tables, roles_in
 from emulators.Device import Device
 from emulators.inspection.device_classes import find_algorithms
+from emulators.inspection.source import source_of_file, syntax_tree
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import active
 from emulators.runs.config import RunConfig, check_options, exercise_file
@@ -106,7 +107,7 @@ def _shown(path: Path) -> str:
 
 def _is_defined(path: Path, name: str) -> bool:
     """Return whether an exercise file defines a name."""
-    tree = ast.parse(path.read_bytes())
+    tree = syntax_tree(source_of_file(path))
     return any(
         (isinstance(node, (ast.ClassDef, ast.FunctionDef)) and node.name == name)
         or (isinstance(node, ast.Name) and node.id == name)

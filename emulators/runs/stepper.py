@@ -19,6 +19,7 @@ from typing import Any
 
 from emulators.base.errors import SourceLocation, UsageError, describe, safe_str
 from emulators.Device import Device
+from emulators.inspection.attributes import variables_of
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.simulation.stepping_emulator import (
@@ -284,7 +285,7 @@ _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+")
 
 def fields(device: object) -> dict[str, Any]:
     """Return the attributes of a device by name, without those of the framework."""
-    found = {} if device is None else vars(device)
+    found = variables_of(device)
     return {name: value for name, value in found.items() if name not in _HIDDEN}
 
 
@@ -360,7 +361,7 @@ def _fields(value: Any, above: tuple[object, ...], most: int) -> str:
     """
     kind = type(value)
     given = kind.__module__.startswith(("emulators.", "lectures.")) or isinstance(value, Device)
-    fields = getattr(value, "__dict__", None)
+    fields = variables_of(value)
     if given or not fields or len(above) == _DEEPEST or _is_part(value, above):
         return f"<{kind.__name__}>"
     own = {

@@ -8,6 +8,7 @@ from emulators.base.errors import (
     StudentError,
 )
 from emulators.Device import Device
+from emulators.inspection.attributes import has_slots
 from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
 from emulators.network.topology import Graph
@@ -25,7 +26,7 @@ from emulators.simulation.port import (
 )
 from emulators.simulation.timing.interface import Timing
 from emulators.trace.console_and_log_files import log_line
-from emulators.trace.copies import copy_message_fields, has_slots
+from emulators.trace.copies import copy_message_fields
 from emulators.trace.events import Envelope, RawEnvelope, copied_envelope, lost_envelope
 from emulators.trace.statistics import Statistics
 

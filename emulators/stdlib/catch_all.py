@@ -32,7 +32,8 @@ def compile_program(source: bytes, file: str) -> CodeType:
     """Return the code of a file whose functions run as tasks; its lines keep their numbers."""
     if not _MAY_CATCH_ALL.search(source):
         return compile(source, file, "exec", dont_inherit=True)
-    tree = ast.parse(source, file)
+    tree = compile(source, file, "exec", ast.PyCF_ONLY_AST, dont_inherit=True)  # with warnings
+    assert isinstance(tree, ast.Module)
     for node in [*ast.walk(tree)]:
         if isinstance(node, ast.ExceptHandler):
             node.body.insert(0, _check_at(node.body[0]))

@@ -6,19 +6,19 @@ executed only when something of it is needed: often it is a forgotten experiment
 
 from __future__ import annotations
 
-import symtable
 from collections.abc import Callable
-from importlib.util import decode_source
 from pathlib import Path
 from types import ModuleType
 from typing import Any
+
+from emulators.inspection.source import source_of_file, symbols_of
 
 
 def _defined_in(path: Path) -> frozenset[str]:
     """Return the names that a file assigns or defines; none if it cannot be read."""
     try:
-        symbols = symtable.symtable(decode_source(path.read_bytes()), str(path), "exec")
-    except (SyntaxError, ValueError):
+        symbols = symbols_of(source_of_file(path))
+    except SyntaxError:
         return frozenset()
     return frozenset(one.get_name() for one in symbols.get_symbols() if one.is_assigned())
 

@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from itertools import count
 from typing import Any, NamedTuple
 
+from emulators.inspection.attributes import variables_of
 from emulators.stress.novelty import are_equal
 
 
@@ -112,6 +113,6 @@ def _common(first: list[Any], second: list[Any]) -> int:
 
 
 def _lists(device: Any) -> dict[str, list[Any]]:
-    own, names = getattr(device, "__dict__", {}), getattr(device, "stable", None)
+    own, names = variables_of(device), getattr(device, "stable", None)
     names = names if names and isinstance(names, (list, tuple)) else own
     return {name: own[name] for name in names if type(own.get(name)) is list}

@@ -12,6 +12,7 @@ from enum import Enum
 from typing import Any
 
 from emulators.Device import Device
+from emulators.inspection.attributes import variables_of
 from emulators.trace.events import RawEnvelope, is_of_framework
 
 Shape = dict[str, Any]
@@ -35,7 +36,7 @@ def kind_of(envelope: RawEnvelope) -> tuple[Any, ...]:
 def shape_of(owner: object, prefix: str = "") -> Shape:
     """Return the attributes of a device, and those of the objects that it holds directly."""
     shape: Shape = {}
-    for name, value in getattr(owner, "__dict__", {}).items():
+    for name, value in variables_of(owner).items():
         kind = type(value)
         if kind in _SCALARS:
             shape[prefix + name] = value

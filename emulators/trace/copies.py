@@ -13,9 +13,14 @@ from functools import lru_cache
 from typing import Any
 
 from emulators.base.errors import StudentError, describe
+from emulators.inspection.attributes import (
+    attributes_of,
+    is_written_in_python,
+    set_attributes,
+    slots,
+)
 from emulators.inspection.generated_messages import fields_of_model, is_model, restore_model
-from emulators.inspection.legacy_syntax import CallableFlag, CallableInt, CallableList
-from emulators.inspection.slots import slots
+from emulators.inspection.legacy_syntax import PLAIN_TYPES
 from emulators.MessageStub import MessageStub
 
 IMMUTABLE: frozenset[type] = frozenset({int, str, bool, float, bytes, type(None)})
@@ -57,7 +62,7 @@ def deep_copy(value: Any, memo: Memo) -> Any:
         table, value = made.__dict__, value.__dict__
         table.update(value)
     else:
-        return copy.deepcopy(value, memo)
+        return _object(value, memo) if _is_plain(kind) else copy.deepcopy(value, memo)
     for key, item in value.items():
         if type(item) not in IMMUTABLE:
             table[key] = deep_copy(item, memo)
@@ -71,28 +76,33 @@ def _tuple(value: Any, memo: Memo) -> Any:
     return memo.setdefault(id(value), tuple(items))  # it may be a part of itself
 
 
+def _object(value: Any, memo: Memo) -> Any:
+    made = memo[id(value)] = object.__new__(type(value))
+    parts = attributes_of(value).items()
+    set_attributes(made, {name: deep_copy(part, memo) for name, part in parts})
+    return made
+
+
 _PROTOCOL = frozenset(
     {
         *("__deepcopy__", "__reduce__", "__reduce_ex__", "__getstate__", "__setstate__", "__new__"),
-        *("__getnewargs__", "__getnewargs_ex__", "__getattr__", "__getattribute__", "__slots__"),
+        *("__getnewargs__", "__getnewargs_ex__", "__getattribute__"),
     }
 )
 """What changes the way in which the objects of a class are copied."""
-_HEAP_TYPE, _IMMUTABLE_TYPE = 1 << 9, 1 << 8
-
-
-def is_written_in_python(kind: type) -> bool:
-    """Return whether neither a class nor one of its bases is built into Python or a library."""
-    flags = {base.__flags__ & (_IMMUTABLE_TYPE | _HEAP_TYPE) for base in kind.__mro__[:-1]}
-    return flags <= {_HEAP_TYPE}
 
 
 @lru_cache(maxsize=64)
 def _is_simple(kind: type) -> bool:
     """Return whether the objects of a class are nothing but their ``__dict__``."""
+    return bool(kind.__dictoffset__) and _is_plain(kind) and not slots(kind)
+
+
+@lru_cache(maxsize=64)
+def _is_plain(kind: type) -> bool:
+    """Return whether the objects of a class are nothing but their attributes."""
     return (
-        bool(kind.__dictoffset__)
-        and is_written_in_python(kind)
+        is_written_in_python(kind)
         and kind not in copyreg.dispatch_table
         and all(_PROTOCOL.isdisjoint(vars(base)) for base in kind.__mro__[:-1])
     )
@@ -111,13 +121,7 @@ def copy_message_fields(message: MessageStub) -> dict[str, Any]:
 
 def message_fields(message: MessageStub) -> dict[str, Any]:
     """Return the attributes of a message, slots included, in a new dictionary."""
-    cls = type(message)
-    if not has_slots(cls):
-        return message.__dict__.copy()
-    if is_model(cls):
-        return fields_of_model(message)
-    held = {name: getattr(message, name) for name in slots(cls) if hasattr(message, name)}
-    return {**held, **message.__dict__}
+    return fields_of_model(message) if is_model(type(message)) else attributes_of(message).copy()
 
 
 def copy_fields(fields: dict[str, Any]) -> dict[str, Any]:
@@ -131,8 +135,8 @@ def copy_fields(fields: dict[str, Any]) -> dict[str, Any]:
                 continue
             if kind is set and id(value) not in memo and all_immutable(map(type, value)):
                 copied[name] = memo[id(value)] = value.copy()  # recordings rest on its order
-            elif kind in _PLAIN_TYPES:
-                copied[name] = _PLAIN_TYPES[kind](value)
+            elif kind in PLAIN_TYPES:
+                copied[name] = PLAIN_TYPES[kind](value)
             else:
                 copied[name] = deep_copy(value, memo)
     except StudentError:
@@ -140,14 +144,6 @@ def copy_fields(fields: dict[str, Any]) -> dict[str, Any]:
     except Exception as error:
         raise _not_copied(name, value, error) from error
     return copied
-
-
-_PLAIN_TYPES: dict[type, Any] = {
-    CallableInt: int,
-    CallableFlag: bool,
-    CallableList: list,
-}
-"""Callable values, which files of the older syntax may put into a message, and their real types."""
 
 
 def _not_copied(name: str, value: Any, error: Exception) -> StudentError:
@@ -163,25 +159,6 @@ def _not_copied(name: str, value: Any, error: Exception) -> StudentError:
     )
 
 
-def has_slots(cls: Any) -> bool:
-    """Return whether some attributes of objects cannot be written into their dictionaries: they
-    are in ``__slots__``, or frozen.
-    """
-    return hasattr(cls, "__slots__") or cls.__setattr__ is not object.__setattr__
-
-
 def restore(message: MessageStub, fields: dict[str, Any]) -> None:
     """Give a new message its attributes."""
-    own = getattr(message, "__dict__", None)
-    if own is not None and not has_slots(type(message)):
-        own.update(fields)
-        return
-    if is_model(type(message)):
-        restore_model(message, fields)
-        return
-    in_slots = slots(type(message))
-    for name, value in fields.items():
-        if own is not None and name not in in_slots:
-            own[name] = value
-        else:
-            object.__setattr__(message, name, value)
+    (restore_model if is_model(type(message)) else set_attributes)(message, fields)

@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from enum import Enum
 from typing import Any
 
+from emulators.inspection.attributes import variables_of
 from emulators.kernel.time_units import seconds
 from emulators.trace.events import Observer, RawEvent
 
@@ -222,7 +223,7 @@ def estimated_size(value: Any, depth: int = 0) -> int:
         return _size_of_all(value, depth + 1)
     if isinstance(value, dict):
         return _size_of_all(value, depth + 1) + _size_of_all(value.values(), depth + 1)
-    return estimated_size(getattr(value, "__dict__", None) or 0, depth + 1)
+    return estimated_size(variables_of(value) or 0, depth + 1)
 
 
 def _size_of_all(values: Iterable[Any], depth: int) -> int:

@@ -13,7 +13,8 @@ from types import SimpleNamespace
 from typing import Any
 
 from emulators.Device import Device
-from emulators.inspection.own_attributes import PROGRAM, OwnAttributes, author_of
+from emulators.inspection.attributes import PROGRAM, author_of
+from emulators.inspection.own_attributes import OwnAttributes
 from emulators.MessageStub import MessageStub
 
 _MOST_PARTS = 2000

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.check.property import Property
 from emulators.Device import Device
+from emulators.inspection.attributes import attributes_of, variables_of
 from emulators.Medium import Medium
 from emulators.trace.events import RawEvent
 from lectures.lecture17_rpc.given import KEYS, SERVER, StoreServer
@@ -25,7 +26,8 @@ CHARACTERS = 20
 def remembered(server: StoreServer) -> dict[str, list[Any]]:
     """Return the values in each attribute of a server and its classes, but for the stored texts."""
     classes = [kind for kind in reversed(type(server).__mro__) if kind not in StoreServer.__mro__]
-    attributes = {name: held for owner in (*classes, server) for name, held in vars(owner).items()}
+    attributes = {name: held for kind in classes for name, held in vars(kind).items()}
+    attributes |= variables_of(server)
     attributes["store"] = {key: held for key, held in server.store.items() if key not in KEYS}
     return {name: [*_values(held)] for name, held in attributes.items() if name[:2] != "__"}
 
@@ -50,9 +52,7 @@ def _parts(value: Any) -> list[Any]:
         return [*value]
     if callable(value) or isinstance(value, (Device, Medium, ModuleType)):
         return []
-    slots = (name for kind in type(value).__mro__ for name in vars(kind).get("__slots__", ()))
-    own = getattr(value, "__dict__", {}).values()
-    return [*own, *(getattr(value, name, None) for name in slots if name[:2] != "__")]
+    return [*attributes_of(value).values()]
 
 
 def _size(values: list[Any]) -> int:

@@ -138,6 +138,21 @@ def test_the_engine_names_no_lecture():
     assert not found, "\n".join(found)
 
 
+@pytest.mark.parametrize(
+    "reading",
+    [
+        r"ast\.parse\(|symtable\.symtable\(|decode_source|linecache\.(getlines|checkcache)",
+        r"[\"']__slots__[\"'](?!:)|\.__slots__|getattr_static",
+    ],
+    ids=["source", "slots"],
+)
+def test_only_inspection_reads_a_programs(reading):
+    files = [*(ROOT / "emulators").rglob("*.py"), *(ROOT / "lectures").rglob("*.py")]
+    outside = (file for file in files if file.parent != ROOT / "emulators" / "inspection")
+    found = [file for file in outside if re.search(reading, file.read_text("utf-8"))]
+    assert found == [], "use emulators/inspection/"
+
+
 def test_no_modules_import_each_other_in_a_circle():
     import grimp
 

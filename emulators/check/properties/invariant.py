@@ -10,6 +10,7 @@ from typing import Any
 
 from emulators.check.mistakes import mistake_in
 from emulators.check.property import Property
+from emulators.inspection.attributes import variables_of
 from emulators.trace.events import CHANGE, RawEvent
 
 Predicate = Callable[[list[Any]], object]
@@ -79,7 +80,7 @@ def _noting(device: Any, read: dict[int, dict[str, str]]) -> Any:
 
     def look(self: Any, name: str) -> Any:
         value = kind.__getattribute__(self, name)
-        if name in kind.__getattribute__(self, "__dict__"):
+        if name in variables_of(self):
             read.setdefault(index, {})[name] = (
                 value.name if isinstance(value, Enum) else _short.repr(value)
             )

@@ -6,7 +6,6 @@ belongs to the scheduler or hides its state, such as a lock or a generator, is `
 
 from __future__ import annotations
 
-import copyreg
 import io
 import pickle
 from collections.abc import Callable, Hashable
@@ -18,7 +17,13 @@ from typing import Any, NamedTuple, NoReturn
 from emulators.base.errors import StudentError, describe
 from emulators.check.violation import CannotTell
 from emulators.EmulatorStub import EmulatorStub
-from emulators.trace.copies import IMMUTABLE, is_written_in_python
+from emulators.inspection.attributes import (
+    attributes_of,
+    is_written_in_python,
+    set_attributes,
+    slots,
+)
+from emulators.trace.copies import IMMUTABLE
 
 Translation = Callable[[Any], Any]
 """Returns what stands in a copy for a class, a function or a member of an enumeration."""
@@ -127,15 +132,6 @@ def _shared(number: int) -> NoReturn:
     raise NotImplementedError
 
 
-def _fill(blank: object, state: tuple[dict[str, Any], dict[str, Any]]) -> None:
-    """Give an object its attributes and slots, without any code of its class."""
-    attributes, slots = state
-    if attributes:
-        vars(blank).update(attributes)
-    for name, value in slots.items():
-        object.__setattr__(blank, name, value)
-
-
 def _identity(thing: Any) -> Hashable:
     """Return what tells shared things apart; those that a function makes at each call are alike."""
     if isinstance(thing, _Onlooker):
@@ -148,7 +144,7 @@ def _identity(thing: Any) -> Hashable:
 @lru_cache(maxsize=256)
 def plain_slots(kind: Any) -> tuple[str, ...] | None:
     """Return the slots of a class that is all written in Python; None for any other."""
-    return tuple(copyreg._slotnames(kind)) if is_written_in_python(kind) else None  # type: ignore[attr-defined]
+    return tuple(slots(kind)) if is_written_in_python(kind) else None
 
 
 _BLANK = object.__new__
@@ -193,28 +189,19 @@ class _Writer(pickle.Pickler):
 
     def _of_object(self, value: Any) -> Any:
         kind = type(value)
-        names = plain_slots(kind)  # type: ignore[arg-type]
-        if names is None:
+        if plain_slots(kind) is None:  # type: ignore[arg-type]
             try:
                 made = value.__reduce_ex__(4)
             except Exception:
                 return Unseen, (kind.__name__,)
             return self._share(value) if isinstance(made, str) else made
-        slots = {name: found for name in names if (found := _slot(value, name)) is not _BLANK}
-        attributes = vars(value) if kind.__dictoffset__ else {}
+        attributes = attributes_of(value)
         if "_emulator" in attributes:  # a medium, whose methods lead straight to the run
             attributes = {name: found for name, found in attributes.items() if name not in _DIRECT}
-        return _BLANK, (kind,), (attributes, slots), None, None, _fill
+        return _BLANK, (kind,), attributes, None, None, set_attributes
 
 
 _DIRECT = frozenset({"send", "receive", "wait_for_next_round"})
-
-
-def _slot(owner: object, name: str) -> object:
-    try:
-        return object.__getattribute__(owner, name)
-    except AttributeError:
-        return _BLANK
 
 
 class _Reader(pickle.Unpickler):

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import linecache
 from collections.abc import Iterator
 
 from emulators.base.errors import shown_path
@@ -13,6 +12,7 @@ from emulators.cli.stepping.step_text import (
     marks_in_words,
     state_lines,
 )
+from emulators.inspection.source import lines_of
 from emulators.picture.description import NOBODY, Failure, Step
 from emulators.picture.lookahead import Lookahead
 from emulators.picture.step_filter import StepFilter
@@ -95,7 +95,7 @@ def failure_in_words(failure: Failure) -> str:
 
 def _in_context(file: str, line: int) -> list[str]:
     """Return a line of source code with the lines around it, all with their numbers."""
-    lines = linecache.getlines(file)
+    lines = lines_of(file)
     return [
         f"  {'>' if number == line else ' '} {number:4}  {lines[number - 1].rstrip()}"
         for number in range(max(1, line - _CONTEXT), min(len(lines), line + _CONTEXT) + 1)

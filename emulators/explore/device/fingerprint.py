@@ -8,14 +8,18 @@ hides its state, such as a coroutine, an open file or a function in C at work.
 
 from __future__ import annotations
 
+import abc
 import collections
 import enum
 import inspect
 import os
+import re
+from array import array
 from collections.abc import Callable, Iterable
 from datetime import timedelta, timezone
 from decimal import Decimal
-from functools import partial
+from functools import lru_cache, partial
+from operator import attrgetter, itemgetter, methodcaller
 from random import Random
 from types import (
     BuiltinMethodType,
@@ -31,7 +35,7 @@ from types import (
 from typing import Any
 
 from emulators.explore.device.suspended_frame import EMPTY, NotComparable, analysis_of, stack_values
-from emulators.inspection.slots import slots
+from emulators.inspection.attributes import attributes_of, hides_state
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.Medium import Medium
 from emulators.start.file_locations import PACKAGE
@@ -54,6 +58,7 @@ _ITERATORS = frozenset(map(type, _SAMPLES))
 _BASES = frozenset(
     {object, list, dict, set, tuple, int, str, float, collections.deque, collections.OrderedDict}
     | {frozenset, collections.Counter, collections.defaultdict, bytearray}
+    | {type(lru_cache(int))}
 )
 """Classes in C whose objects have no hidden state."""
 
@@ -274,7 +279,8 @@ def _put_member(encoder: Encoder, value: Any) -> None:
     encoder.tokens += ("member", id(type(value)), value._name_)
 
 
-def _put_iterator(encoder: Encoder, value: Any) -> None:
+def _put_reduced(encoder: Encoder, value: Any) -> None:
+    """Encode an object in C by what pickle would keep of it."""
     reduced = encoder.keep(value.__reduce__())
     encoder.tokens.append(type(value))
     encoder.put(encoder.keep(list(reduced[1:])))
@@ -306,44 +312,36 @@ def _put_type_only(encoder: Encoder, value: Any) -> None:
 
 def _put_object(encoder: Encoder, value: Any) -> None:
     """Encode an object of a Python class: the part inherited from C, and its attributes."""
-    kind = type(value)
+    kind: Any = type(value)
     tokens = encoder.tokens
-    inherited, slots = _layouts.get(kind) or _layout_of(kind)
-    if kind in _layouts:
-        tokens.append(kind)
-    else:
+    if _is_local_class(kind):
         encoder.put(kind)
-    if inherited is not None:
+    else:
+        tokens.append(kind)
+    if (inherited := _inherited_writer(kind)) is not None:
         inherited(encoder, value)
-    for name in slots:
+    attributes = attributes_of(value)
+    tokens.append(len(attributes))
+    for name, content in attributes.items():
         tokens.append(name)
-        encoder.put(getattr(value, name, None))
-    fields = getattr(value, "__dict__", None)
-    if fields:
-        tokens.append(len(fields))
-        for name, content in fields.items():
-            tokens.append(name)
-            encoder.put(content)
+        encoder.put(content)
 
 
-_layouts: dict[type, tuple[Writer | None, tuple[str, ...]]] = {}
-
-
-def _layout_of(kind: type) -> tuple[Writer | None, tuple[str, ...]]:
-    """Return the encoder for what a class inherits from C, and the names of its slots."""
-    inherited: Writer | None = None
+@lru_cache(maxsize=256)
+def _inherited_writer(kind: type) -> Writer | None:
+    """Return the encoder for what a class inherits from C."""
     for base in kind.__mro__:
         if base in (int, str, float):
-            inherited = partial(_put_as, base)
-        inherited = inherited or _BUILT_IN.get(base)
-    found = inherited, tuple(dict.fromkeys(slots(kind)))
-    if not _is_local_class(kind):
-        _layouts[kind] = found
-    return found
+            return partial(_put_as, base)
+        if base in _BUILT_IN:
+            return _BUILT_IN[base]
+    return None
 
 
 def _put_as(kind: Any, encoder: Encoder, value: Any) -> None:
-    encoder.put(kind(value))
+    encoder.put(
+        encoder.keep(kind.__getnewargs__(value))
+    )  # not by a conversion, which a subclass may replace
 
 
 _BUILT_IN: dict[Any, Writer] = {
@@ -372,7 +370,10 @@ _BUILT_IN: dict[Any, Writer] = {
     BuiltinMethodType: _put_builtin,
     GeneratorType: _put_generator,
     Task: _put_task,
-    **dict.fromkeys(_ITERATORS, _put_iterator),
+    **dict.fromkeys(_ITERATORS, _put_reduced),
+    **dict.fromkeys((partial, attrgetter, itemgetter, methodcaller, array), _put_reduced),
+    re.Pattern: lambda encoder, value: encoder.put((value.pattern, value.flags)),
+    type(vars(abc.ABC).get("_abc_impl")): _put_type_only,
 }
 _WRITERS = dict(_BUILT_IN)
 """Writers for all classes that were met so far."""
@@ -398,7 +399,7 @@ def _writer_of(kind: Any, value: Any) -> Writer:
         found = _put_logger
     elif issubclass(kind, Scheduler):
         found = _put_type_only
-    elif all(base in _BASES or _is_python(base) for base in kind.__mro__):
+    elif all(base in _BASES or not hides_state(base) for base in kind.__mro__):
         found = _put_object
     else:
         raise NotComparable(f"an object of the class {kind.__name__}")
@@ -421,8 +422,3 @@ def _is_local_class(kind: type) -> bool:
     one.
     """
     return "<locals>" in kind.__qualname__
-
-
-def _is_python(kind: type) -> bool:
-    """Return whether a class was written in Python, so that its objects hide nothing."""
-    return bool(kind.__flags__ & (1 << 9))

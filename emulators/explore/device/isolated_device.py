@@ -28,6 +28,7 @@ from emulators.explore.device.suspended_frame import NotComparable, analysis_of,
 from emulators.explore.fault_model import Faults
 from emulators.explore.monitors.scene import Reporter, Snapshots
 from emulators.explore.transition import Abstraction, BoundedDecisions, Output, Step
+from emulators.inspection.attributes import has_slots
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Scheduler, Task, Timer, active, set_active_scheduler
 from emulators.kernel.time_units import ROUND, seconds, ticks
@@ -44,7 +45,7 @@ from emulators.simulation.timing.untimed import (
     FaultScope,
     representative,
 )
-from emulators.trace.copies import all_immutable, copy_message_fields, has_slots
+from emulators.trace.copies import all_immutable, copy_message_fields
 from emulators.trace.events import CALL, RawEnvelope, open_envelope
 
 _MOST_CALLS_OF_DEAD = 10

@@ -25,6 +25,7 @@ from emulators.explore.monitors.outside_properties import Caller
 from emulators.explore.monitors.scene import LOOK, REST, Scene, Snapshots
 from emulators.explore.monitors.vacuity import Vacuity
 from emulators.explore.transition import Abstraction, Observations
+from emulators.inspection.attributes import variables_of
 from emulators.runs.condition_expressions import MISSING, Evaluation, Expression, attribute
 from emulators.trace.events import CALL, KINDS, MESSAGE_KINDS, QUIET, RawEvent
 
@@ -119,7 +120,9 @@ class Condition:
     def unknown_attribute(self, devices: Iterable[Device]) -> str:
         """Return an error message for an attribute that no device has, or an empty text."""
         for name in sorted(self._unknown - self._found):
-            hint = closest_match(name, {key: None for device in devices for key in vars(device)})
+            hint = closest_match(
+                name, {key: None for device in devices for key in variables_of(device)}
+            )
             return f"the condition {self.text}: nothing ever had an attribute {name!r}" + (
                 f" (did you mean {hint.lstrip('_')}?)" if hint else ""
             )

@@ -37,6 +37,7 @@ from emulators.grading.reports.text_and_json import as_case
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, suite
 from emulators.grading.verdict import Outcome, Verdict
+from emulators.inspection.imported_files import import_statements
 from emulators.MessageStub import complete_message_classes
 from emulators.simulation import watchdog
 from emulators.start.course_folders import declaration_folders
@@ -182,10 +183,10 @@ def _given_modules(template: Path) -> list[str]:
     names: list[str] = []
     with contextlib.suppress(OSError, SyntaxError, ValueError):  # said if a case needs it
         source = template.read_bytes()
-        for node in ast.walk(ast.parse(source)) if b"lectures." in source else ():
+        for node in import_statements(source) if b"lectures." in source else ():
             if isinstance(node, ast.Import):
                 names += (alias.name for alias in node.names)
-            elif isinstance(node, ast.ImportFrom):
+            else:
                 names += [str(node.module), *(f"{node.module}.{part.name}" for part in node.names)]
     return [name for name in names if name.startswith("lectures.")]
 

@@ -14,6 +14,7 @@ from emulators.grading.batch.submitted_files import Unreadable
 from emulators.grading.downloads.needed_statements import needed_statements
 from emulators.grading.downloads.programs import Template
 from emulators.grading.downloads.sources import parsed
+from emulators.inspection.syntax import first_line
 
 _LINE_MAGIC = re.compile(
     r"^([ \t]*)(?:%time (?=\S)(.*)|"
@@ -146,5 +147,5 @@ def _texts(
         elif part in needed and shared & {part.lineno, part.end_lineno}:
             yield ast.unparse(part)
         elif part in needed:
-            first = min(node.lineno for node in (part, *getattr(part, "decorator_list", ())))
+            first = first_line(part)
             yield "\n".join(lines[first - 1 : part.end_lineno])

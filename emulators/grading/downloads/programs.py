@@ -13,6 +13,7 @@ from emulators.course.catalog import current_course
 from emulators.grading.downloads import sources
 from emulators.inspection.device_classes import find_algorithms, find_bases
 from emulators.inspection.fingerprints import fingerprint
+from emulators.inspection.source import decoded
 
 _CLASS = re.compile(r"^[ \t]*class[ \t]+(\w+)[ \t]*(?:\(([^()]{0,300})\))?", re.MULTILINE)
 _IMPORT = re.compile(r"^[ \t]*(?:from[ \t]+([\w.]+)[ \t]+)?import[ \t]+([\w., ]*)", re.MULTILINE)
@@ -51,7 +52,7 @@ class Program:
     @cached_property
     def text(self) -> str:
         """Its source as a text, to look for lines in: it may not parse."""
-        return self.source.decode("utf-8-sig", "replace").replace("\r", "\n")
+        return decoded(self.source)
 
     @cached_property
     def classes(self) -> frozenset[str]:

@@ -7,12 +7,11 @@ import codecs
 import contextlib
 import io
 import re
-import warnings
 import zipfile
 from html.parser import HTMLParser
-from importlib.util import decode_source
 
 from emulators.grading.batch.submitted_files import Unreadable
+from emulators.inspection.source import parse, undecodable_line
 
 _MOST_PARSED = 500_000
 """Bytes; a syntax tree takes a hundred times as much memory."""
@@ -26,11 +25,7 @@ def in_utf8(content: bytes) -> bytes:
             return re.sub(r"\A(#.*\n)?#.*coding[:=].*", r"\1#", content.decode(encoding)).encode()
     if b"\0" in content:
         raise Unreadable("is no text")
-    try:
-        decode_source(content)
-    except (SyntaxError, ValueError, LookupError):
-        return content.decode("cp1252", "replace").encode()
-    return content
+    return content.decode("cp1252", "replace").encode() if undecodable_line(content) else content
 
 
 def _wide_encoding(content: bytes) -> str:
@@ -43,12 +38,10 @@ def _wide_encoding(content: bytes) -> str:
 
 def parsed(source: bytes | str) -> ast.Module | None:
     """Return the syntax tree of a source; None if it has a mistake, or is huge."""
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore")
-        try:
-            return ast.parse(source) if len(source) <= _MOST_PARSED else None
-        except (SyntaxError, ValueError, RecursionError, MemoryError):
-            return None
+    try:
+        return parse(source) if len(source) <= _MOST_PARSED else None
+    except SyntaxError:
+        return None
 
 
 def of_document(content: bytes) -> bytes:

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import ast
 import hashlib
-import warnings
 from collections import defaultdict, deque
 from collections.abc import Iterator
 from typing import Generic, NamedTuple, TypeVar
@@ -18,6 +17,7 @@ from typing import Generic, NamedTuple, TypeVar
 from emulators.course.catalog import current_course
 from emulators.course.template_choice import added_statements
 from emulators.inspection.fingerprints import does_nothing
+from emulators.inspection.source import decoded, parse
 from emulators.Medium import Medium
 
 LEAST_ADDED = 4
@@ -70,9 +70,7 @@ class EqualFiles(Generic[Author]):
 def _parsed(program: bytes) -> ast.Module:
     if len(program) > _MOST_BYTES:
         raise ValueError("the program is too large")
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore")
-        return ast.parse(program.decode("utf-8-sig", "replace"))
+    return parse(decoded(program))
 
 
 class _Piece(NamedTuple):

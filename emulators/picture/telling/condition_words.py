@@ -10,7 +10,7 @@ from types import FrameType
 from typing import Any
 
 from emulators.Device import WorkerDevice
-from emulators.picture.telling.pure_values import UnknownValue, value_of
+from emulators.inspection.expressions import UnknownValue, is_true, value_of
 from emulators.runs.stepper import format_value
 
 _LONGEST = 70
@@ -54,16 +54,6 @@ def _facts(test: ast.expr, holds: bool, frame: FrameType) -> Iterator[str]:
         raise UnknownValue
 
 
-def is_true(test: ast.expr, frame: FrameType) -> bool:
-    """Return whether a condition is true, and look only at the parts that decide."""
-    if isinstance(test, ast.BoolOp):
-        parts = (is_true(part, frame) for part in test.values)
-        return all(parts) if isinstance(test.op, ast.And) else any(parts)
-    if isinstance(test, ast.UnaryOp) and isinstance(test.op, ast.Not):
-        return not is_true(test.operand, frame)
-    return bool(value_of(test, frame))
-
-
 def _property(value: Any, name: str, holds: bool) -> str:
     """Return in words that an attribute is true or false."""
     own = name.removeprefix("its ")
@@ -92,7 +82,7 @@ def _comparison(test: ast.Compare, holds: bool, frame: FrameType) -> str:
     if isinstance(one, tuple) and isinstance(other, tuple):
         return _order(one, other, frame)
     shown = _SIGNS[type(sign)] if holds else _OPPOSITE[_SIGNS[type(sign)]]
-    if one != other:
+    if is_true(ast.Compare(test.left, [ast.NotEq()], [right]), frame):
         shown = shown.translate({ord("≥"): ">", ord("≤"): "<"})
     counted = re.sub(r"^its (len\()?(yes )?|\)$", "", name)
     if type(one) is type(other) is int and counted.endswith("s") and shown in "≠<≤":

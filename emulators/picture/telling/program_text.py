@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import ast
-import contextlib
-import linecache
 from collections.abc import Callable
 from functools import lru_cache
 from typing import Any, NamedTuple
 
+from emulators.inspection.source import lines_of, refresh, tree_or_empty
+from emulators.inspection.syntax import all_of, called_name
 from emulators.picture.telling.student_calls import is_of_program
 
 
@@ -21,31 +21,16 @@ class Test(NamedTuple):
 
 
 class Program:
-    """A file of a program: its conditions and lists by their lines, and its functions.
-
-    `getters` has, by name and first line, what a function returns that does nothing else.
-    """
+    """A file of a program: its conditions and lists by their lines, and its functions."""
 
     def __init__(self, file: str) -> None:
-        self.tree = ast.parse("")
-        with contextlib.suppress(SyntaxError, ValueError):  # it is edited while it runs
-            self.tree = ast.parse("".join(linecache.getlines(file)))
-        self.functions: list[ast.FunctionDef] = []
+        self.tree = tree_or_empty("".join(lines_of(file)))
+        self.functions = all_of(ast.FunctionDef, self.tree)
         self.tests: dict[int, Test] = {}
         self.queues: set[int] = set()
-        self.getters: dict[tuple[str, int], ast.expr] = {}
         for node in ast.walk(self.tree):
-            if isinstance(node, ast.FunctionDef):
-                self._note_function(node)
             for part in (getattr(node, "body", ()), getattr(node, "orelse", ())):
                 self._note(part if isinstance(part, list) else [])
-
-    def _note_function(self, function: ast.FunctionDef) -> None:
-        self.functions.append(function)
-        match function.body:
-            case [ast.Return(value)] | [ast.Expr(ast.Constant()), ast.Return(value)] if value:
-                first = min([function.lineno, *(part.lineno for part in function.decorator_list)])
-                self.getters[function.name, first] = value
 
     def _note(self, block: list[ast.stmt]) -> None:
         for number, one in enumerate(block):
@@ -91,8 +76,7 @@ def _closure(
 
 def _called(*nodes: ast.AST) -> set[str]:
     """Return the names of the functions that are called in parts of a program."""
-    calls = (one for node in nodes for one in ast.walk(node) if isinstance(one, ast.Call))
-    return {getattr(one.func, "attr", getattr(one.func, "id", "")) for one in calls}
+    return set(map(called_name, all_of(ast.Call, *nodes)))
 
 
 @lru_cache(maxsize=1024)
@@ -121,6 +105,6 @@ def tests_around(file: str, line: int) -> list[tuple[ast.expr, bool]]:
 
 def forget_programs() -> None:
     """Read the files of programs anew, which may have been edited."""
-    linecache.checkcache()
+    refresh()
     for cached in (program_in, tests_around, senders_of):
         cached.cache_clear()

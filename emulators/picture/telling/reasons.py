@@ -13,8 +13,10 @@ from functools import lru_cache
 from types import FrameType
 from typing import Any
 
+from emulators.inspection.attributes import variables_of
+from emulators.inspection.expressions import is_true
 from emulators.MessageStub import MessageStub
-from emulators.picture.telling.condition_words import in_words, is_true
+from emulators.picture.telling.condition_words import in_words
 from emulators.picture.telling.program_text import Test, program_in, senders_of, tests_around
 from emulators.picture.telling.student_calls import is_of_program, stack
 
@@ -104,7 +106,7 @@ class Handling:
             self._note_queues()
 
     def _note_queues(self) -> None:
-        lists = [value for value in vars(self._device).values() if isinstance(value, list)]
+        lists = [value for value in variables_of(self._device).values() if isinstance(value, list)]
         for key in self._queued:
             if any(_has(entries, self._messages[key]) for entries in lists):
                 self._kept.add(key)
@@ -192,7 +194,7 @@ def _outcome(test: ast.expr, frame: FrameType) -> Outcome | None:
     try:
         holds = is_true(test, frame)
         return holds, in_words(test, holds, frame)
-    except Exception:  # also of the program's own comparisons
+    except Exception:  # also of the text of a value
         return None
 
 

@@ -27,7 +27,8 @@ from msgspec import Struct
 
 from emulators.base.errors import legible, safe_str
 from emulators.Device import Device
-from emulators.inspection.own_attributes import ENGINE, LIBRARY, OwnAttributes, author_of
+from emulators.inspection.attributes import ENGINE, LIBRARY, author_of
+from emulators.inspection.own_attributes import OwnAttributes
 from emulators.MessageStub import MessageStub
 from emulators.picture.description import StateLine
 from emulators.runs.stepper import format_value

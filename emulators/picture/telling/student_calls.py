@@ -8,7 +8,7 @@ from functools import lru_cache
 from types import FrameType
 from typing import Any, TypeVar
 
-from emulators.base.errors import Unresponsive, is_framework_file, is_library_file
+from emulators.base.errors import Unresponsive, is_program_file
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler, active_scheduler, set_active_scheduler
 
@@ -89,11 +89,8 @@ def stack(frame: FrameType | None) -> Iterator[FrameType]:
         frame = frame.f_back
 
 
-@lru_cache(maxsize=1024)
-def is_of_program(file: str) -> bool:
-    """Return whether a file belongs to a program, not to this framework or to a library."""
-    is_cell = file.startswith("<ipython-input-")
-    return is_cell or not (is_framework_file(file) or is_library_file(file))
+is_of_program = lru_cache(maxsize=1024)(is_program_file)
+"""The same with a cache, because tracing asks at each call."""
 
 
 def of_program(frames: Iterable[FrameType]) -> list[FrameType]:

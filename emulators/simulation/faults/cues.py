@@ -7,13 +7,13 @@ method that the class of the device adds to `Device`, and only with plain values
 from __future__ import annotations
 
 from collections.abc import Callable
-from inspect import getattr_static
 from math import isfinite
 from types import FunctionType
 from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base.blame import calls_program
 from emulators.Device import Device
+from emulators.inspection.attributes import class_attribute
 from emulators.kernel.scheduler import Scheduler
 from emulators.network.attack import Cue
 from emulators.simulation.port import Port
@@ -33,7 +33,7 @@ def cued_method(device: object, name: str) -> FunctionType | None:
     """Return the method of a device that a cue with this name calls; None if it may call none."""
     if name.startswith("_") or hasattr(Device, name):
         return None
-    method = getattr_static(type(device), name, None)
+    method = class_attribute(type(device), name)
     return method if isinstance(method, FunctionType) else None
 
 

@@ -14,15 +14,10 @@ from traceback import walk_tb
 from types import FunctionType, MethodType, ModuleType
 
 from emulators.base.errors import describe, file_hiding_a_library, missing_package
+from emulators.inspection.attributes import UNKNOWN, attribute_of, has
+from emulators.inspection.syntax import called_name, definition_of
 from emulators.MessageStub import MessageStub
-from emulators.simulation.hints.failing_line import (
-    UNKNOWN,
-    FailingLine,
-    attribute_of,
-    called_name,
-    definition_of,
-    has,
-)
+from emulators.simulation.hints.failing_line import FailingLine
 from emulators.simulation.hints.missing_values import hint_for_no_messages, hint_for_none
 from emulators.simulation.hints.names import (
     hint_for_attribute,

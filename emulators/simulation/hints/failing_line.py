@@ -6,117 +6,20 @@ Values are looked up in the frames of the exception. Nothing of the student's co
 from __future__ import annotations
 
 import ast
-import linecache
 from collections.abc import Iterator
-from functools import lru_cache
-from inspect import getattr_static
 from traceback import walk_tb
-from types import FrameType, FunctionType, MemberDescriptorType, MethodType, ModuleType
+from types import FrameType, MethodType
 from typing import NamedTuple, TypeVar
 
-from emulators.base.errors import is_framework_file, is_library_file
+from emulators.base.errors import is_program_file
+from emulators.inspection.attributes import UNKNOWN
+from emulators.inspection.expressions import Scope
+from emulators.inspection.syntax import all_of, called_name, source_of
 from emulators.Medium import Medium
 
-UNKNOWN = object()
-"""Stands for a value that cannot be looked up."""
 _Node = TypeVar("_Node", bound=ast.AST)
 _BLOCKS = ("body", "orelse", "finalbody", "handlers", "cases")
 _MOST_CALLERS = 6
-
-
-class Source:
-    """The syntax tree of a file, in which each node knows the one around it."""
-
-    def __init__(self, text: str) -> None:
-        try:
-            self.tree = ast.parse(text)
-        except (SyntaxError, ValueError):
-            self.tree = ast.parse("")
-        self._parents = {
-            child: node for node in ast.walk(self.tree) for child in ast.iter_child_nodes(node)
-        }
-
-    def around(self, node: ast.AST) -> Iterator[ast.AST]:
-        """Return the nodes that contain a node, the innermost first."""
-        while node in self._parents:
-            node = self._parents[node]
-            yield node
-
-    def function_of(self, node: ast.AST) -> ast.FunctionDef | None:
-        """Return the innermost function that contains a node."""
-        return next((up for up in self.around(node) if isinstance(up, ast.FunctionDef)), None)
-
-
-def source_of(file: str) -> Source:
-    """Return the source of a file; an empty one if it cannot be read."""
-    linecache.checkcache(file)
-    return parsed("".join(linecache.getlines(file)))
-
-
-parsed = lru_cache(maxsize=8)(Source)
-"""Returns the source that has this text."""
-
-
-def all_of(kind: type[_Node], *roots: ast.AST | None) -> list[_Node]:
-    """Return the nodes of a kind in some syntax trees."""
-    return [node for root in roots if root for node in _nodes_in(root) if isinstance(node, kind)]
-
-
-@lru_cache(maxsize=64)  # a failing run is repeated many times to make it short
-def _nodes_in(root: ast.AST) -> list[ast.AST]:
-    return list(ast.walk(root))
-
-
-def definition_of(function: object) -> ast.FunctionDef | None:
-    """Return the syntax tree of a function or method of the student, or None for anything else."""
-    function = function.__func__ if isinstance(function, MethodType) else function
-    if not isinstance(function, FunctionType) or not is_students(function.__code__.co_filename):
-        return None
-    code = function.__code__
-    return _definitions(source_of(code.co_filename).tree).get(code.co_firstlineno)
-
-
-@lru_cache(maxsize=8)
-def _definitions(tree: ast.AST | None) -> dict[int, ast.FunctionDef]:
-    """Return the functions of a file by their first lines."""
-    return {
-        min([node.lineno, *(part.lineno for part in node.decorator_list)]): node
-        for node in reversed(all_of(ast.FunctionDef, tree))
-    }
-
-
-def methods_of(kind: type) -> list[ast.FunctionDef]:
-    """Return the syntax trees of the methods that the student's files give a class."""
-    found = (definition_of(value) for base in kind.__mro__ for value in vars(base).values())
-    return [method for method in found if method is not None]
-
-
-def is_students(file: str) -> bool:
-    """Return whether a source file belongs to the program that runs."""
-    return not is_framework_file(file) and not is_library_file(file)
-
-
-def attribute_of(owner: object, name: str) -> object:
-    """Return an attribute of an object; `UNKNOWN` if it is missing or has to be computed."""
-    value = UNKNOWN if owner is UNKNOWN else getattr_static(owner, name, UNKNOWN)
-    if isinstance(owner, (type, ModuleType)) or value is not getattr_static(type(owner), name, ()):
-        return value
-    if isinstance(value, MemberDescriptorType):
-        return getattr(owner, name, UNKNOWN)
-    if isinstance(value, FunctionType):
-        return MethodType(value, owner)
-    return UNKNOWN if hasattr(type(value), "__get__") else value
-
-
-def has(owner: object, name: str) -> bool:
-    """Return whether an object has an attribute, without computing it."""
-    return getattr_static(owner, name, UNKNOWN) is not UNKNOWN
-
-
-def called_name(node: ast.AST) -> str:
-    """Return the name of the function or method that a call calls; "" for any other node."""
-    called = node.func if isinstance(node, ast.Call) else None
-    return str(getattr(called, "attr", getattr(called, "id", "")))
 
 
 class Origin(NamedTuple):
@@ -132,11 +35,11 @@ class FailingLine:
 
     def __init__(self, frames: list[tuple[FrameType, int]]) -> None:
         self.frame, self.number = frames[-1]
-        self._scopes = [self.frame.f_locals]
+        around = []
         while len(frames) > 1 and frames[-1][0].f_code.co_name.endswith(("comp>", "expr>")):
             frames = frames[:-1]
-            self._scopes.append(frames[-1][0].f_locals)
-        self._scopes += [self.frame.f_globals, self.frame.f_builtins]
+            around.append(frames[-1][0])
+        self._scope = Scope.of(self.frame, *around, is_after=True)
         self._callers = frames[:-1]
         self.source = source_of(self.frame.f_code.co_filename)
         statements = [
@@ -152,13 +55,13 @@ class FailingLine:
     def of(cls, error: BaseException) -> FailingLine | None:
         """Return the last line of the student's code that an exception has passed through."""
         lines = walk_tb(error.__traceback__)
-        frames = [line for line in lines if is_students(line[0].f_code.co_filename)]
+        frames = [line for line in lines if is_program_file(line[0].f_code.co_filename)]
         return cls(frames[-_MOST_CALLERS:]) if frames else None
 
     @property
     def names(self) -> list[str]:
         """The names that the line can use."""
-        return [name for scope in self._scopes for name in scope]
+        return list(self._scope.variables)
 
     def nodes(self, kind: type[_Node]) -> list[_Node]:
         """Return the nodes of a kind in the statements of the line, without their blocks."""
@@ -173,22 +76,11 @@ class FailingLine:
 
     def variable(self, name: str) -> object:
         """Return the value of a variable, or `UNKNOWN`."""
-        return next((scope[name] for scope in self._scopes if name in scope), UNKNOWN)
+        return self._scope.variables.get(name, UNKNOWN)
 
     def value(self, node: ast.AST) -> object:
         """Return the value that an expression has now, or `UNKNOWN`."""
-        match node:
-            case ast.Constant(value):
-                return value
-            case ast.Name(name) | ast.NamedExpr(ast.Name(name)):
-                return self.variable(name)
-            case ast.Attribute(owner, name):
-                return attribute_of(self.value(owner), name)
-            case ast.Call(called, []) if isinstance(medium := self.value(called), Medium):
-                return medium  # the older syntax
-            case ast.Subscript(owner, index):
-                return _item(self.value(owner), self.value(index))
-        return UNKNOWN
+        return self._scope.value(node)
 
     def method_of_medium(self, node: ast.AST) -> str:
         """Return the name of the medium's method that a node calls, or an empty text."""
@@ -271,14 +163,6 @@ def _own_nodes(statement: ast.AST) -> Iterator[ast.AST]:
         for part in field if isinstance(field, list) else [field]:
             if name not in _BLOCKS and isinstance(part, ast.AST):
                 yield from ast.walk(part)
-
-
-def _item(owner: object, index: object) -> object:
-    if type(owner) is dict and type(index) in (int, str):
-        return owner.get(index, UNKNOWN)
-    if type(owner) is list and type(index) is int and -len(owner) <= index < len(owner):
-        return owner[index]
-    return UNKNOWN
 
 
 def _assigned(target: str, nodes: Iterator[ast.AST]) -> list[ast.expr]:

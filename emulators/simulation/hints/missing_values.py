@@ -7,14 +7,9 @@ import re
 from collections.abc import Iterator
 from types import BuiltinFunctionType
 
-from emulators.simulation.hints.failing_line import (
-    UNKNOWN,
-    FailingLine,
-    Origin,
-    all_of,
-    called_name,
-    definition_of,
-)
+from emulators.inspection.attributes import UNKNOWN
+from emulators.inspection.syntax import all_of, called_name, definition_of
+from emulators.simulation.hints.failing_line import FailingLine, Origin
 
 _RETURN_NOTHING = frozenset(
     ("add", "append", "clear", "discard", "extend", "insert", "remove", "reverse", "sort", "update")

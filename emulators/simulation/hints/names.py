@@ -11,17 +11,11 @@ from types import BuiltinFunctionType, FunctionType, MethodType
 from emulators.base.errors import kind_of, listed
 from emulators.base.usage_error import closest_match
 from emulators.Device import Device
+from emulators.inspection.attributes import UNKNOWN, has
+from emulators.inspection.syntax import all_of, called_name, definition_of, methods_of
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
-from emulators.simulation.hints.failing_line import (
-    UNKNOWN,
-    FailingLine,
-    all_of,
-    called_name,
-    definition_of,
-    has,
-    methods_of,
-)
+from emulators.simulation.hints.failing_line import FailingLine
 
 _OTHER_CONTAINER = {
     ("set", "append"): "add(…) puts one value into a set, |= all values of another one",

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import ast
-import linecache
 from collections import deque
 from collections.abc import Iterator
 from copy import copy
@@ -11,6 +9,7 @@ from types import NoneType
 from typing import Any
 
 from emulators.base.errors import Failure, SourceLocation, is_framework_file, shown_path
+from emulators.inspection.syntax import source_of
 
 _CONTAINERS = (list, set, dict, deque, bytearray)
 _DATA = (*_CONTAINERS, int, float, str, bytes, tuple, frozenset, NoneType)
@@ -61,10 +60,7 @@ class SharedVariables:
 
 def _place_of_assignment(file: str, holder: str, name: str) -> SourceLocation | None:
     """Return the line of code that assigns a class variable or global variable."""
-    try:
-        tree: Any = ast.parse("".join(linecache.getlines(file)))
-    except SyntaxError:
-        return None
+    tree: Any = source_of(file).tree
     if holder:
         tree = next((node for node in tree.body if getattr(node, "name", "") == holder), tree)
     for node in tree.body:

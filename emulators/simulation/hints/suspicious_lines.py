@@ -3,20 +3,14 @@
 from __future__ import annotations
 
 import ast
-import linecache
 import re
 from collections.abc import Collection, Iterable, Iterator
 from functools import lru_cache, reduce
 
 from emulators.base.errors import Failure, SourceLocation, is_framework_file, shown_path, warning
-from emulators.simulation.hints.failing_line import (
-    UNKNOWN,
-    all_of,
-    attribute_of,
-    has,
-    methods_of,
-    parsed,
-)
+from emulators.inspection.attributes import UNKNOWN, attribute_of, has
+from emulators.inspection.source import text_of, tree_or_empty
+from emulators.inspection.syntax import all_of, methods_of
 
 _NOT_CALLED = re.compile(r"^\s*((?:self\.)?medium\.(?:wait_for_next_round|receive|send))\s*$")
 _TYPE_AND_TEXT = re.compile(r"\btype\(([\w.]+)\)\s*(?:==|!=|is)\s*['\"](\w+)['\"]")
@@ -36,7 +30,7 @@ def slips(kinds: Collection[type], messages: type) -> Iterator[Failure]:
     for file, names in files.items():
         if is_framework_file(file):
             continue
-        text = "".join(linecache.getlines(file))
+        text = text_of(file)
         for holder, number, problem, hint in _lost_results(text):
             if any(base.__name__ == holder for kind in kinds for base in kind.__mro__):
                 yield _slip(file, number, problem, hint)
@@ -79,10 +73,7 @@ def _lost_results(text: str) -> list[tuple[str, int, str, str]]:
     """Return the calls in a file whose result is lost by mistake: class, line, problem and hint."""
     if not re.search(rf"(?m)^[ \t]+(\S+\.)?({'|'.join(_IN_PLACE)}|wait_for_message)\(", text):
         return []  # most files need not be parsed
-    try:
-        classes = [node for node in ast.parse(text).body if isinstance(node, ast.ClassDef)]
-    except SyntaxError:
-        return []
+    classes = [node for node in tree_or_empty(text).body if isinstance(node, ast.ClassDef)]
     return [
         (holder.name, statement.lineno, *words)
         for holder in classes
@@ -123,7 +114,7 @@ def _defined_twice(text: str) -> list[tuple[int, str, str]]:
     found += (re.findall(r"\n[ \t]+def (\w+)", body) for body in text.split("\nclass "))
     if all(len(names) == len(set(names)) for names in found):
         return []  # most files need not be parsed
-    tree, twice = parsed(text).tree, []
+    tree, twice = tree_or_empty(text), []
     for block in (tree.body, *(holder.body for holder in all_of(ast.ClassDef, tree))):
         last: dict[str, ast.stmt] = {}
         for node in block:
@@ -185,12 +176,12 @@ def _slip(file: str, line: int, problem: str, hint: str) -> Failure:
 
 def _is_code(text: str, line: int, kind: type[ast.expr]) -> bool:
     """Return whether a line has an expression of a kind, and is not the text of a docstring."""
-    return any(node.lineno == line for node in all_of(kind, parsed(text).tree))
+    return any(node.lineno == line for node in all_of(kind, tree_or_empty(text)))
 
 
 def _stands_alone(text: str, line: int) -> bool:
     """Return whether a line is an attribute as a statement of its own."""
-    statements = all_of(ast.Expr, parsed(text).tree)
+    statements = all_of(ast.Expr, tree_or_empty(text))
     return any(node.lineno == line and isinstance(node.value, ast.Attribute) for node in statements)
 
 

@@ -12,21 +12,17 @@ from typing import Any
 from emulators.base.errors import (
     Failure,
     callers,
+    is_program_file,
     kind_of,
     location_of_frame,
     location_of_function,
     safe_str,
     warning,
 )
+from emulators.inspection.attributes import attribute_of
+from emulators.inspection.syntax import called_name, definition_of
 from emulators.simulation.findings import Findings, last_message
-from emulators.simulation.hints.failing_line import (
-    FailingLine,
-    Origin,
-    attribute_of,
-    called_name,
-    definition_of,
-    is_students,
-)
+from emulators.simulation.hints.failing_line import FailingLine, Origin
 from emulators.simulation.port import Port
 from emulators.trace.events import Envelope
 
@@ -167,7 +163,7 @@ def _parameters(kind: type) -> str:
 def _source_of_none(kind: type) -> str:
     """Return a hint that names the expression which made a message's destination None, or ""."""
     frames = [
-        line for line in walk_stack(sys._getframe()) if is_students(line[0].f_code.co_filename)
+        line for line in walk_stack(sys._getframe()) if is_program_file(line[0].f_code.co_filename)
     ]
     names = _parameter_names(kind)
     position = names.index("destination") if "destination" in names else 1

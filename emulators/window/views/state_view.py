@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import linecache
 import re
 from collections.abc import Iterator, Sequence
 from html import escape
@@ -11,6 +10,7 @@ from PyQt6.QtCore import QMimeData, QPoint, QRectF, Qt, QUrl
 from PyQt6.QtGui import QFont, QFontDatabase, QPainter, QPaintEvent, QResizeEvent, QTextOption
 from PyQt6.QtWidgets import QTextBrowser
 
+from emulators.inspection.source import lines_of
 from emulators.picture.description import DeviceView, StateLine
 from emulators.window.widgets.basic import describe_widget
 from emulators.window.widgets.theme import Theme
@@ -222,10 +222,7 @@ class CodeView(Lines):
         letter, high = metrics.horizontalAdvance("0"), metrics.lineSpacing()
         around = max(_LEAST_AROUND, self.height() // high // 2 + 1)
         first = max(1, here - around)
-        lines = [
-            line.expandtabs(4).rstrip()
-            for line in linecache.getlines(path)[first - 1 : here + around]
-        ]
+        lines = [line.expandtabs(4).rstrip() for line in lines_of(path)[first - 1 : here + around]]
         indents = [len(line) - len(line.lstrip()) for line in lines]
         least = min(
             (indent for indent, line in zip(indents, lines, strict=True) if line), default=0

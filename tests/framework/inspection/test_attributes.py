@@ -1,0 +1,146 @@
+"""All that copies, compares, encodes or shows a value sees the same state in it."""
+
+import re
+from functools import partial
+from operator import itemgetter
+
+import pytest
+
+from emulators.check.property import frozen
+from emulators.check.readers import parts
+from emulators.check.snapshots.plain_snapshot import Lens
+from emulators.check.snapshots.value_snapshot import Snapshot
+from emulators.course.attributes import kept
+from emulators.Device import Device
+from emulators.EmulatorStub import EmulatorStub
+from emulators.explore.device.fingerprint import fingerprint
+from emulators.explore.device.suspended_frame import NotComparable
+from emulators.grading.alike import are_alike
+from emulators.inspection.attributes import UNKNOWN, attribute_of, attributes_of, variables_of
+from emulators.inspection.own_attributes import OwnAttributes
+from emulators.Medium import Medium
+from emulators.network.message_parts import parts_of, with_part
+from emulators.processes.codec import ClassRegistry, Codec, NotSerializable
+from emulators.runs.condition_expressions import attribute
+from emulators.runs.stepper import fields, format_value
+from emulators.trace.copies import deep_copy
+from emulators.trace.recording import canonical
+from emulators.trace.statistics import estimated_size
+from tests.framework.inspection import awkward_values as awkward
+from tests.framework.inspection.awkward_values import MAKERS, ONLY_IN_MEMORY, SENDABLE
+
+NUMBER = 4711
+CODEC = Codec(ClassRegistry(lambda: [awkward]))
+OBJECTS = {kind.__name__: kind for kind in awkward.CLASSES if kind is not awkward.Record}
+
+
+def each(makers):
+    return pytest.mark.parametrize("make", makers.values(), ids=list(makers))
+
+
+@pytest.fixture(autouse=True)
+def _no_code_of_the_value_runs():
+    awkward.calls.clear()
+    yield
+    assert awkward.calls == []
+
+
+class Holder(Device):
+    def __init__(self, value):
+        super().__init__(0, 1, Medium(0, EmulatorStub()))
+        self.value = value
+
+
+def seen_by_a_property(value):
+    return Lens().snapshot(0, Holder(value)).copy().value
+
+
+def assert_is_copy(copy, original):
+    assert type(copy) is type(original)
+    assert copy.number == NUMBER
+    assert attributes_of(copy).keys() == attributes_of(original).keys()
+    assert fingerprint(copy, ()) == fingerprint(original, ())
+
+
+@each(MAKERS)
+@pytest.mark.parametrize("copy", [lambda value: deep_copy(value, {}), seen_by_a_property])
+def test_a_copy_has_the_whole_state(copy, make):
+    assert_is_copy(copy(make(NUMBER)), make(NUMBER))
+
+
+@each(SENDABLE)
+def test_a_value_arrives_whole_in_another_process(make):
+    assert_is_copy(CODEC.decode_value(CODEC.encode_value(make(NUMBER))), make(NUMBER))
+
+
+@each(ONLY_IN_MEMORY)
+def test_what_cannot_arrive_whole_is_not_sent(make):
+    with pytest.raises(NotSerializable):
+        CODEC.encode_value(make(NUMBER))
+
+
+@each(MAKERS)
+@pytest.mark.parametrize("key", [lambda value: fingerprint(value, ()), lambda v: Snapshot(v).key])
+def test_a_key_tells_states_apart(key, make):
+    assert key(make(1)) == key(make(1)) != key(make(2))
+
+
+@each(OBJECTS)
+@pytest.mark.parametrize("key", [frozen, format_value])
+def test_a_summary_of_an_object_tells_states_apart(key, make):
+    assert key(make(1)) == key(make(1)) != key(make(2))
+
+
+@each(MAKERS)
+def test_what_follows_the_protocol_of_pickle_tells_states_apart(make):
+    assert not are_alike(make(1), make(2))
+    if make in OBJECTS.values():
+        assert canonical(make(1)) == canonical(make(1)) != canonical(make(2))
+    awkward.calls.clear()  # pickle asks `__getattr__` for a slot that is not set
+
+
+@each(OBJECTS)
+def test_every_reader_finds_the_state_of_an_object(make):
+    value = make(NUMBER)
+    assert NUMBER in parts(value)
+    assert OwnAttributes(make).of(value) == attributes_of(value)
+    assert estimated_size(make("x" * 1000)) > 1000
+
+
+@each(OBJECTS)
+def test_a_liar_can_change_the_state_of_an_object(make):
+    message = {"value": make(NUMBER)}
+    [path] = [path for path, part in parts_of(message) if part == NUMBER]
+    assert with_part(message, path, lambda number: number + 1)["value"].number == NUMBER + 1
+    assert message["value"].number == NUMBER
+
+
+def test_an_unset_slot_differs_from_none():
+    unset, none = awkward.UnsetSlot(1), awkward.UnsetSlot(1)
+    none.unset = None
+    assert fingerprint(unset, ()) != fingerprint(none, ())
+    assert attribute_of(unset, "unset") is UNKNOWN
+
+
+@pytest.mark.parametrize(
+    "make", [partial(partial, print), itemgetter, lambda number: re.compile("a" * number)]
+)
+def test_a_fingerprint_has_the_state_of_an_object_in_c(make):
+    assert fingerprint(make(1), ()) == fingerprint(make(1), ()) != fingerprint(make(2), ())
+
+
+def test_other_objects_in_c_are_not_comparable():
+    import hashlib
+
+    with pytest.raises(NotComparable):
+        fingerprint(hashlib.sha256(b"state"), ())
+
+
+def test_the_slots_of_a_device_are_its_variables_but_for_those_of_the_framework():
+    class Slotted(Holder):
+        __slots__ = ("value",)
+
+    device = Slotted(NUMBER)
+    assert variables_of(device) == fields(device) == {"value": NUMBER}
+    assert kept(device, "value") == attribute(device, "value") == NUMBER
+    assert "_medium" in attributes_of(device)

@@ -1,0 +1,59 @@
+"""A source is read as Python reads it, and every failure to parse it is a `SyntaxError`."""
+
+import pytest
+
+from emulators.inspection.class_source import classes_in, source_of
+from emulators.inspection.device_classes import find_algorithms
+from emulators.inspection.lineage import lineage
+from emulators.inspection.source import decoded, parse, symbols_of, text_of, tree_or_empty
+
+TEXT = 'from emulators.Device import Device\nclass Größe(Device):\n    pattern = "\\d"\n'
+SPELLINGS = {
+    "plain": TEXT.encode(),
+    "bom": TEXT.encode("utf-8-sig"),
+    "windows": TEXT.replace("\n", "\r\n").encode(),
+    "old mac": TEXT.replace("\n", "\r").encode(),
+    "declared": f"# coding: latin-1\n{TEXT}".encode("latin-1"),
+}
+BROKEN = {
+    "syntax": b"def f(:",
+    "undeclared": TEXT.encode("latin-1"),
+    "utf-16": TEXT.encode("utf-16"),
+    "no such encoding": b"# coding: nonsense\n",
+    "no text encoding": b"# coding: hex\n",
+    "null": "x = 1\0",
+    "surrogate": "x = '\ud800'",
+    "deep": b"x = " + b"-" * 10_000 + b"1",
+}
+
+
+@pytest.mark.parametrize("source", SPELLINGS.values(), ids=list(SPELLINGS))
+def test_every_reader_finds_the_same_class_without_a_warning(source, tmp_path):
+    file = tmp_path / "program.py"
+    file.write_bytes(source)
+    assert decoded(source).endswith(TEXT)
+    assert text_of(str(file)).endswith(TEXT)
+    assert find_algorithms(file) == list(classes_in(file)) == ["Größe"]
+    assert lineage(file, "Größe") == ["Größe", "Device"]
+    assert source_of(file, "Größe").startswith("class Größe(Device):")
+
+
+@pytest.mark.parametrize("source", BROKEN.values(), ids=list(BROKEN))
+def test_what_does_not_parse_is_a_syntax_error(source):
+    for parser in (parse, symbols_of):
+        with pytest.raises(SyntaxError):
+            parser(source)
+    assert tree_or_empty(source).body == []
+
+
+def test_a_wrong_encoding_is_reported_with_its_line():
+    with pytest.raises(SyntaxError, match="save the file as UTF-8") as raised:
+        parse(b"\n\n" + BROKEN["undeclared"])
+    assert raised.value.lineno == 4
+
+
+def test_an_edited_file_is_read_anew(tmp_path):
+    file = tmp_path / "program.py"
+    for text in ("x = 1\n", "x = 22\n"):
+        file.write_text(text)
+        assert text_of(str(file)) == text
