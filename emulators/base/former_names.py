@@ -146,7 +146,7 @@ FORMER = {
     "explore.vacuity": "explore.monitors.vacuity",
     "files": "base.files",
     "former_names": "base.former_names compat.import_hook",
-    "grading.batch.cluster": "processes.cluster",
+    "grading.batch.cluster": "workers.cluster",
     "grading.batch.gradebook": "grading.gradebook.class_results grading.gradebook.rows "
     "grading.gradebook.table",
     "grading.director": "grading.story_runner",
@@ -167,10 +167,13 @@ FORMER = {
     "monitor.timing": "monitor.lost_token_recovery",
     "picture.telling.own_attributes": "inspection.own_attributes",
     "picture.telling.pure_values": "inspection.expressions",
+    "processes.cluster": "workers.cluster",
+    "processes.fork": "workers.fork",
+    "processes.worker_process": "workers.process",
     "program": "runs.config",
     "replay": "runs.replay",
     "runner": "runs.run",
-    "runs.luggage": "runs.file_bundle",
+    "runs.luggage": "workers.file_bundle",
     "runs.unasked": "runs.default_checks",
     "simulation.adversary": "simulation.faults.adversary",
     "simulation.attack_injector": "simulation.faults.attack_injector",
@@ -248,7 +251,6 @@ MOVED = {
     "page.export_formats": "page.html_page page.notebook_cell page.repeated_run page.text_formats",
     "page.run_data": "picture.sentences check.describe_violations page.event_table runs.verdict",
     "runs.config": "runs.program runs.run_network runs.schedule",
-    "runs.file_bundle": "",
     "runs.run": "runs.prepared_run runs.recording_reader runs.run_in_steps",
     "simulation.hints.failing_line": "inspection.attributes inspection.syntax base.errors",
     "simulation.timing": "simulation.timing.interface",
@@ -266,6 +268,7 @@ MOVED = {
     "window.presenter_remote": "window.key_listener",
     "window.start.start_window": "window.start.run_view",
     "window.widgets": "window.widgets.basic",
+    "workers.file_bundle": "",
 }
 """By the name of a module of today that has lost names: the other modules that have them."""
 RENAMED = {

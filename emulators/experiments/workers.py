@@ -23,11 +23,11 @@ from emulators.base.usage_error import UsageError
 from emulators.course.mistakes import mistake_in_course
 from emulators.course.used_files import Use, UsedFiles
 from emulators.experiments.sampler import Sample, Sampler
-from emulators.processes.cluster import Purpose, on_cluster
-from emulators.processes.worker_process import WorkerProcess, serve, write
 from emulators.runs.config import RunConfig
-from emulators.runs.file_bundle import FileBundle, Places, Sender
 from emulators.simulation import watchdog
+from emulators.workers.cluster import Purpose, on_cluster
+from emulators.workers.file_bundle import FileBundle, Places, Sender
+from emulators.workers.process import WorkerProcess, serve, write
 
 _LONGEST_IDLE = 20.0
 """Seconds without a job after which a worker ends: on a cluster, nobody else ends it."""

@@ -20,9 +20,9 @@ from emulators.grading.grader import Judging
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Outcome, Verdict
 from emulators.processes.child_process import cores, how_it_ended, start, without_ctrl_c
-from emulators.processes.fork import Fork
 from emulators.runs.signal_handlers import handling
 from emulators.runs.stuck_code import ENDLESS, does_not_end
+from emulators.workers.fork import Fork
 
 FORKS = sys.platform == "linux"
 """Whether a worker is a copy of this process. That costs little, but is safe only on Linux."""

@@ -20,10 +20,10 @@ from emulators.course.used_files import UsedFiles
 from emulators.grading.grader import Judging, prepare_data
 from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_in, files_beside_suites, load_suite
-from emulators.processes.worker_process import WorkerProcess, serve, write
 from emulators.start.course_folders import DECLARATIONS, SETTINGS
 from emulators.start.progress import counted
 from emulators.stdlib.output_capture import capture_output
+from emulators.workers.process import WorkerProcess, serve, write
 
 
 class _Trial(NamedTuple):

@@ -11,11 +11,11 @@ from pathlib import Path
 from typing import Any, Protocol
 
 from emulators.course.used_files import Use
-from emulators.processes.cluster import Cluster, Purpose, connected
 from emulators.runs.config import RunConfig
-from emulators.runs.file_bundle import FileBundle, Sender
 from emulators.stress.series import Report, Series
 from emulators.stress.worker import Crew
+from emulators.workers.cluster import Cluster, Purpose, connected
+from emulators.workers.file_bundle import FileBundle, Sender
 
 HEAD_START = 0.5
 """Seconds for which a search works alone: a worker needs as long to start."""

@@ -18,10 +18,10 @@ from typing import IO, Any
 
 from emulators.base.errors import describe
 from emulators.course.used_files import Use, UsedFiles
-from emulators.processes.worker_process import WorkerProcess, serve, write
-from emulators.runs.file_bundle import FileBundle, Places
 from emulators.simulation import watchdog
 from emulators.stress.series import Attacker, Report, Series
+from emulators.workers.file_bundle import FileBundle, Places
+from emulators.workers.process import WorkerProcess, serve, write
 
 _NEWS = 0.2
 """Seconds after which a worker says how many runs it has done."""

@@ -12,8 +12,8 @@ from collections.abc import Callable
 from typing import Any
 
 from emulators.processes import child_process
-from emulators.processes.worker_process import write
 from emulators.start.virtualenv import pip_install
+from emulators.workers.process import write
 
 STEP, BACK = "step", "back"
 _MEANINGS = {"page_down": STEP, "right": STEP, "space": STEP, "page_up": BACK, "left": BACK}

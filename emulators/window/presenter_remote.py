@@ -14,8 +14,8 @@ from collections.abc import Callable, Mapping
 from importlib.util import find_spec
 
 from emulators.base.errors import UsageError
-from emulators.processes.worker_process import WorkerProcess
 from emulators.window import key_listener
+from emulators.workers.process import WorkerProcess
 
 _SAME = 0.15
 """Seconds within which one press is heard from the keyboard and from the remote."""

@@ -40,9 +40,9 @@ from emulators.grading.batch.supervision import Ending, Watch, registered, super
 from emulators.grading.batch.versions import version_that_counts
 from emulators.grading.batch.worker_answer import read_answer, recordings_of
 from emulators.grading.verdict import Outcome
-from emulators.processes.cluster import Purpose, on_cluster
 from emulators.start.bootstrap import calling_main
 from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS, PACKAGE
+from emulators.workers.cluster import Purpose, on_cluster
 
 _START = f"import sys; sys.path += sys.argv[1:-1]; {calling_main(worker.__name__)}"
 _ERRORS = (str(Outcome.SUITE_ERROR), str(Outcome.FRAMEWORK_ERROR))

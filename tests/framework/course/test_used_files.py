@@ -11,7 +11,7 @@ import pytest
 from emulators.course.declaration import NO_LECTURE
 from emulators.course.used_files import changed, fingerprint
 from emulators.runs.config import RunConfig
-from emulators.runs.file_bundle import FileBundle, Sender
+from emulators.workers.file_bundle import FileBundle, Sender
 from tests.framework.commands import ROOT, command, process
 from tests.framework.handout.courses import SUITE, append, hand_out, own_course
 

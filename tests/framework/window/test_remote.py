@@ -10,10 +10,10 @@ import pytest
 from PyQt6.QtCore import QCoreApplication
 
 from emulators.base.errors import UsageError
-from emulators.processes.worker_process import WorkerProcess
 from emulators.window import key_listener
 from emulators.window import presenter_remote as remote
 from emulators.window.presenter_remote import PresenterRemote, why_unavailable
+from emulators.workers.process import WorkerProcess
 from tests.framework.window.walking import Heard, settled
 
 

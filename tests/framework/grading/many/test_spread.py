@@ -62,7 +62,7 @@ def test_a_worker_that_is_killed_costs_no_grade(cluster, expected):
 @pytest.mark.slow
 @pytest.mark.filterwarnings("ignore")
 def test_a_cluster_that_has_lost_its_last_worker_says_so(cluster, monkeypatch, capsys):
-    monkeypatch.setattr("emulators.processes.cluster.PATIENCE", 1)
+    monkeypatch.setattr("emulators.workers.cluster.PATIENCE", 1)
     records = judged(jobs(20), 1, cluster.scheduler_address)
     next(records)
     cluster.scale(0)
