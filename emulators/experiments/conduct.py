@@ -8,14 +8,19 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from emulators.base.usage_error import UsageError, closest_match
+from emulators.experiments.jobs import Job, sampled
 from emulators.experiments.journal import Journal
 from emulators.experiments.measures import BY_CLASS, GENERAL
 from emulators.experiments.plan import DEVICES, Plan, Point, first_of_each_program
 from emulators.experiments.results import Results, Row
 from emulators.experiments.sampler import Sample
-from emulators.experiments.workers import InThisProcess, Job, OnCluster, OnThisMachine, Workers
 from emulators.processes.child_process import cores
 from emulators.start.progress import Progress
+from emulators.workers.cluster import ClusterPool, Purpose
+from emulators.workers.local import LocalPool
+from emulators.workers.pool import InlinePool, Pool
+
+_PURPOSE = Purpose("measure", "docs/experiments.md#long-experiments", "the same command goes on")
 
 
 class Means(NamedTuple):
@@ -41,8 +46,8 @@ def conduct(plan: Plan, means: Means) -> Results:
         with contextlib.suppress(KeyboardInterrupt):
             if journal is not None:
                 experiment.resume(journal.begin(means.anew))
-            with contextlib.closing(_workers(plan, means)) as workers:
-                experiment.run(workers)
+            with _pool(plan, means) as pool:
+                experiment.run(pool)
     finally:
         rows = experiment.rows()
         if journal is not None:
@@ -50,15 +55,15 @@ def conduct(plan: Plan, means: Means) -> Results:
     return Results(plan, rows, journal is not None and journal.is_kept)
 
 
-def _workers(plan: Plan, means: Means) -> Workers:
+def _pool(plan: Plan, means: Means) -> Pool:
     if means.is_in_this_process:
-        return InThisProcess()
+        return InlinePool()
     in_turn = any(
         point.declared.assumes.shares_files for point in plan.points if point.declared.assumes
     )
     if means.cluster:
-        return OnCluster(means.cluster, in_turn)
-    return OnThisMachine(1 if in_turn else min(means.processes or cores(), plan.runs))
+        return ClusterPool(means.cluster, _PURPOSE, lambda job: job.config, 1 if in_turn else None)
+    return LocalPool(1 if in_turn else min(means.processes or cores(), plan.runs))
 
 
 class _Experiment:
@@ -78,11 +83,11 @@ class _Experiment:
             print(words, file=sys.stderr)
             self._progress.total = self._plan.runs - count
 
-    def run(self, workers: Workers) -> None:
+    def run(self, pool: Pool) -> None:
         with self._progress:
             if any(name not in (*GENERAL, BY_CLASS) for name in self._plan.measures):
-                self._try_measures(workers)
-            self._do(workers, range(len(self._samples)), self._plan.seeds)
+                self._try_measures(pool)
+            self._do(pool, range(len(self._samples)), self._plan.seeds)
 
     def rows(self) -> list[Row]:
         seeds = self._plan.seeds
@@ -92,14 +97,14 @@ class _Experiment:
             if len(samples) == len(seeds)
         ]
 
-    def _try_measures(self, workers: Workers) -> None:
+    def _try_measures(self, pool: Pool) -> None:
         """Raise `UsageError` for a measure that no program has in its first or its last row."""
         points, seeds = self._plan.points, self._plan.seeds[:1]
         tried = [*first_of_each_program(points)]
-        self._do(workers, tried, seeds)
+        self._do(pool, tried, seeds)
         if all(self._samples[point][seeds[0]].unknown for point in tried):
             tried += [len(points) - 1 - place for place in first_of_each_program(points[::-1])]
-            self._do(workers, tried, seeds)
+            self._do(pool, tried, seeds)
         samples = [self._samples[point][seeds[0]] for point in tried]
         for name in samples[0].unknown:
             if all(name in run.unknown and not run.failure and not run.todos for run in samples):
@@ -112,8 +117,8 @@ class _Experiment:
                     + (f"; did you mean {hint}?" if hint else "")
                 )
 
-    def _do(self, workers: Workers, points: Iterable[int], seeds: Sequence[int]) -> None:
-        for done in workers.do(self._jobs(points, seeds)):
+    def _do(self, pool: Pool, points: Iterable[int], seeds: Sequence[int]) -> None:
+        for done in sampled(pool, self._jobs(points, seeds)):
             point, seed, sample = done
             self._samples[point][seed] = sample
             if self._journal is not None:

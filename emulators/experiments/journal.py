@@ -14,8 +14,8 @@ from hashlib import sha256
 import msgspec
 
 from emulators.course.used_files import Use, changed
+from emulators.experiments.jobs import Done
 from emulators.experiments.plan import Plan
-from emulators.experiments.workers import Done
 from emulators.runs.config import exercise_file
 from emulators.start.version import __version__
 

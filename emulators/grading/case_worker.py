@@ -1,4 +1,4 @@
-"""Worker process that tests cases of one submission, beside others that do the same.
+"""A case as the job of a worker, beside others that test the same submission.
 
 Workers cannot disturb each other, as none does anything but compute. Before a case writes a file,
 prints, or asks a person, its worker ends and gives it back to the process of the command. It does
@@ -8,33 +8,24 @@ the same with a case that changes a variable of its suite.
 from __future__ import annotations
 
 import builtins
-import contextlib
+import copy
 import inspect
 import io
 import os
 import pickle
-import queue
-import signal
 import sys
-import threading
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from types import FrameType
-from typing import IO, Any, NoReturn
+from typing import Any, NoReturn
 
 from emulators.base.errors import is_engine_file, is_library_file
 from emulators.grading.grader import Judging
 from emulators.grading.suites import Case, suite
 from emulators.grading.verdict import Outcome
-from emulators.processes.child_process import (
-    die_with_parent,
-    take_standard_input,
-    take_standard_output,
-)
-from emulators.runs.signal_handlers import handling, suspend
-from emulators.runs.stuck_code import last_words
 from emulators.start.required_packages import PACKAGES, is_installed
 from emulators.stdlib.output_capture import capture_output
+from emulators.workers.worker import this_worker
 
 _WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
 _OUTWARD = frozenset(
@@ -45,86 +36,76 @@ _OUTWARD = frozenset(
 """Audit events (PEP 578) by which code may act on something outside its process."""
 
 
-class Channel:
-    """Two pipes between processes that have the same `cases`, of which only the names travel."""
-
-    def __init__(self, incoming: IO[bytes], outgoing: IO[bytes], cases: Iterable[Case]) -> None:
-        self._incoming, self._outgoing = incoming, outgoing
-        self._cases = {case.name: case for case in cases}
-
-    def send(self, value: object) -> None:
-        """Send a value, unless the other process is gone."""
-        data = io.BytesIO()
-        _Pickler(data).dump(value)
-        with contextlib.suppress(OSError):
-            self._outgoing.write(data.getvalue())
-            self._outgoing.flush()
-
-    def received(self) -> Iterator[Any]:
-        """Return the values that come, until the other process is gone."""
-        cases = self._cases
-
-        class Unpickler(pickle.Unpickler):
-            def persistent_load(self, key: tuple[str, str]) -> Case:
-                return replace(cases[key[0]], sentence=key[1])
-
-        with contextlib.suppress(EOFError, OSError, pickle.UnpicklingError):
-            while True:
-                yield Unpickler(self._incoming).load()
+_judging: Judging | None = None
+"""That of this worker."""
 
 
-class _Pickler(pickle.Pickler):
-    def persistent_id(self, part: object) -> tuple[str, str] | None:
-        return (part.name, part.sentence) if isinstance(part, Case) else None
+class _GivenBack(Exception):
+    """Raised by the job of a case that the process of the command has to test."""
 
 
-def main() -> None:
-    """Be a worker in a new interpreter, which has to load the suite first."""
-    pipes = take_standard_input(), take_standard_output()
-    with contextlib.suppress(StopIteration):  # the command is gone
-        sys.path[:], lecture = next(Channel(*pipes, ()).received())
-        with capture_output():  # the command has shown it
-            parent = Channel(*pipes, suite(lecture))
-        work(parent, next(parent.received()))
+class Initializer:
+    """Gives a worker its `judging`. In a new interpreter it loads the suite first."""
+
+    def __init__(self, judging: Judging) -> None:
+        self._judging = judging
+
+    def __call__(self) -> None:
+        """Prepare this worker for `verdict_in_worker`."""
+        global _judging
+        _judging = self._judging
+        _keep_inside()
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        judging = copy.copy(self._judging)
+        judging.known = {}  # another thread is adding to it
+        return _loaded, (sys.path, judging.submission.lecture, pickled(judging))
 
 
-def work(parent: Channel, judging: Judging) -> None:
-    """Test each case that the parent sends with the verdicts that it needs, until None comes.
+def _loaded(path: list[str], lecture: int, judging: bytes) -> Initializer:
+    sys.path[:] = path
+    with capture_output():  # the command has shown it
+        cases = suite(lecture)
+    return Initializer(unpickled(judging, cases))
 
-    The answer is a verdict. Or else it is the last one: the place of code that cannot be
-    interrupted, the exception that ends the command, or None for a case that is given back.
-    """
-    orders: queue.SimpleQueue[Any] = queue.SimpleQueue()
 
-    def listen() -> None:
-        for order in parent.received():
-            orders.put(order)
-            if order is None:
-                return
-        os._exit(0)
+def verdict_in_worker(name: str, needed: bytes) -> bytes:
+    """Return the `pickled` verdict on a case, given those that it needs."""
+    assert _judging is not None
+    case = _judging.cases[name]
+    _judging.known.update(unpickled(needed, _judging.cases.values()))
+    is_as_before = _variables_of_suite(case)
+    verdict = _judging.verdict(case)
+    if verdict.outcome is Outcome.SUITE_ERROR or not is_as_before():
+        _give_back()  # one case may leave something for another
+    return pickled(verdict)
 
-    def give_back(*call: object) -> NoReturn:
-        parent.send(None)
-        os._exit(0)
 
-    die_with_parent()
-    threading.Thread(target=listen, name="orders", daemon=True).start()
-    _keep_inside(give_back)
-    try:
-        if sys.platform != "win32":  # it was started without Ctrl-C
-            signal.pthread_sigmask(signal.SIG_UNBLOCK, {signal.SIGINT})
-        with handling({"SIGTSTP": suspend}), last_words(parent.send):
-            for case, needed in iter(orders.get, None):
-                judging.known.update(needed)
-                is_as_before = _variables_of_suite(case)
-                verdict = judging.verdict(case)
-                if verdict.outcome is Outcome.SUITE_ERROR or not is_as_before():
-                    give_back()  # one case may leave something for another
-                parent.send(verdict)
-    except (KeyboardInterrupt, SystemExit) as ending:
-        parent.send(ending)
-    except Exception:  # the command knows how to tell it
-        give_back()
+def _give_back(*call: object) -> NoReturn:
+    this_worker().leave(_GivenBack())
+
+
+def pickled(value: object) -> bytes:
+    """Return a value as bytes for a process with the same suite: of a case, only the name goes."""
+
+    class Pickler(pickle.Pickler):
+        def persistent_id(self, part: object) -> tuple[str, str] | None:
+            return (part.name, part.sentence) if isinstance(part, Case) else None
+
+    data = io.BytesIO()
+    Pickler(data).dump(value)
+    return data.getvalue()
+
+
+def unpickled(data: bytes, cases: Iterable[Case]) -> Any:
+    """Return the value that was `pickled`, with the cases of this process."""
+    by_name = {case.name: case for case in cases}
+
+    class Unpickler(pickle.Unpickler):
+        def persistent_load(self, key: tuple[str, str]) -> Case:
+            return replace(by_name[key[0]], sentence=key[1])
+
+    return Unpickler(io.BytesIO(data)).load()
 
 
 def _variables_of_suite(case: Case) -> Callable[[], bool]:
@@ -147,25 +128,25 @@ def _contents(value: Any, depth: int = 4) -> Any:
     return value.copy() if isinstance(value, set) else value
 
 
-def _keep_inside(give_back: Callable[..., NoReturn]) -> None:
-    """Call `give_back` before a program acts outside, or anything is printed or installed."""
+def _keep_inside() -> None:
+    """Give the case back before a program acts outside, or anything is printed or installed."""
 
     def audit(event: str, arguments: tuple[Any, ...]) -> None:
         is_outward = event in _OUTWARD and (event != "open" or arguments[2] & _WRITING)
         if is_outward and not _is_ours(sys._getframe().f_back):
-            give_back()
+            _give_back()
 
     class Output(io.TextIOBase):
         def write(self, text: str) -> int:
-            return give_back() if text else 0
+            return _give_back() if text else 0
 
     class Packages:
         def find_spec(self, name: str, *where: object) -> None:
             if name in PACKAGES and not is_installed(name):
-                give_back()
+                _give_back()
 
     sys.stdout = sys.stderr = Output()
-    builtins.input = give_back
+    builtins.input = _give_back
     sys.meta_path.insert(0, Packages())
     sys.addaudithook(audit)
 

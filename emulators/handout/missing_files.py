@@ -8,22 +8,21 @@ from __future__ import annotations
 
 import contextlib
 import os
-import pickle
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import IO, NamedTuple
+from typing import NamedTuple
 
 from emulators.base.errors import shown_path
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
-from emulators.course.used_files import UsedFiles
 from emulators.grading.grader import Judging, prepare_data
 from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_in, files_beside_suites, load_suite
 from emulators.start.course_folders import DECLARATIONS, SETTINGS
 from emulators.start.progress import counted
 from emulators.stdlib.output_capture import capture_output
-from emulators.workers.process import WorkerProcess, serve, write
+from emulators.workers.local import LocalPool
+from emulators.workers.worker import this_worker
 
 
 class _Trial(NamedTuple):
@@ -41,14 +40,15 @@ def missing_files(numbers: Sequence[int], given: Mapping[str, bytes]) -> Iterato
     of_lectures = {file for lecture in course.usable() for file in _files_of(lecture.number)}
     beside = {file.resolve() for file in files_beside_suites() if file.suffix != ".py"}
     has_unknown = bool(beside - known - of_lectures)
-    with contextlib.closing(WorkerProcess(__name__)) as worker:
+    with LocalPool(1) as pool:
         for number in counted("Looking for missing files", numbers, "lectures"):
             source = given.get(f"tests/lectures/test_lecture{number}.py", b"")
-            worker.tell(_Trial(number, source, has_unknown or not course.has_given_suite(number)))
-            if not isinstance(paths := worker.hear(), list):
-                yield f"lecture {number} and later ones were not tried for missing files: {paths}"
-                return
-            for file in sorted({Path(path).resolve() for path in paths} - known):
+            trial = _Trial(number, source, has_unknown or not course.has_given_suite(number))
+            future = pool.submit(_used_paths, trial)
+            if error := future.exception():
+                yield f"lecture {number} was not tried for missing files: {error}"
+                continue
+            for file in sorted({Path(path).resolve() for path in future.result()} - known):
                 is_lacking = file.is_file() or (file.is_dir() and _is_left_behind(file, known))
                 known.add(file)
                 if is_lacking and not _is_of_the_course(file):
@@ -76,22 +76,12 @@ def _is_of_the_course(file: Path) -> bool:
     return any(file == home / SETTINGS for home in homes)
 
 
-class _Work:
-    """What the process does: it answers each trial with the paths that it has used so far."""
-
-    def __init__(self, orders: IO[bytes], reports: IO[bytes]) -> None:
-        self._orders, self._reports, self._used = orders, reports, UsedFiles()
-
-    def listen(self) -> None:
-        """Do nothing: an order comes only after the answer to the last one."""
-
-    def work(self) -> None:
-        """Do one trial after the other."""
-        with contextlib.suppress(EOFError):
-            while trial := pickle.load(self._orders):
-                with capture_output(), contextlib.suppress(UsageError):  # the handout says it
-                    _try(trial)
-                write(self._reports, [path for path, _ in self._used.uses()])
+def _used_paths(trial: _Trial) -> list[str]:
+    """Do a trial in a worker, and return the paths that the worker has used so far."""
+    this_worker().watch_files()
+    with capture_output(), contextlib.suppress(UsageError):  # the handout says it
+        _try(trial)
+    return [path for path, _ in this_worker().uses()]
 
 
 def _try(trial: _Trial) -> None:
@@ -102,8 +92,3 @@ def _try(trial: _Trial) -> None:
     for file in filter(Path.is_file, programs):
         prepare_data(number)
         [*Judging(cases, Submission(number, file, seeds=1, evidence=False)).verdicts()]
-
-
-def main() -> None:
-    """Be the process that tries lectures."""
-    serve(_Work)

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from emulators.base.errors import listed
+from emulators.base.errors import SourceLocation, listed
 from emulators.check.judgement import BAD, GOOD, OPEN
 from emulators.runs.config import NO_CHECKS
 from emulators.stress.finds import Find
@@ -22,7 +22,7 @@ TONES = {BROKEN: BAD, UNBROKEN: GOOD, UNKNOWN: OPEN}
 
 def verdict_of(answer: Answer) -> str:
     """Return `BROKEN`, `UNBROKEN`, or `UNKNOWN` if nothing could be judged."""
-    if answer.found is not None:
+    if answer.found is not None or answer.lost is not None:
         return BROKEN
     tally = answer.tally
     is_idle = bool(_checks(answer)) and not tally.judged
@@ -47,6 +47,10 @@ def last_line(answer: Answer) -> str:
             f"{beginning} ({_cause(answer.found.kind)}), but not when that run is repeated: "
             "the program is not deterministic."
         )
+    if (lost := answer.lost) is not None:
+        if lost.place is not None:
+            return endless_line(lost.place)
+        return f"Broken: a run does not come to its end, also on a second try: {lost}."
     if tally.todos:
         return f"Not implemented yet: {'; '.join(tally.todos)}"
     if not tally.runs:
@@ -59,6 +63,11 @@ def last_line(answer: Answer) -> str:
     elif unjudged := _unjudged(answer):
         notes.append(f"Never judged: {listed(unjudged)}.")
     return " ".join([f"Not broken in {_runs(tally.runs)}.", *notes])
+
+
+def endless_line(place: SourceLocation) -> str:
+    """Return the answer for code that catches even what ends an endless loop."""
+    return f"Broken: the code at {place} does not end, and cannot be interrupted."
 
 
 def _cause(kind: tuple[str, ...]) -> str:

@@ -5,25 +5,30 @@ from __future__ import annotations
 import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import FIRST_COMPLETED, wait
+from concurrent.futures import Future
 from dataclasses import dataclass, field
 
 from emulators.base.usage_error import UsageError
 from emulators.stress.finds import Find, made_short
-from emulators.stress.helpers import Helpers, Promised, helpers_for
+from emulators.stress.jobs import do_series
 from emulators.stress.model import Model
 from emulators.stress.series import Attacker, Found, Report, Series, Tally, all_series
 from emulators.stress.shrink import EFFORT
+from emulators.workers.cluster import ClusterPool, Purpose
+from emulators.workers.local import ElasticPool
+from emulators.workers.pool import Pool, WorkerLost
 
-_LOOK = 0.2
-"""Seconds between two looks at the time, while only helpers work."""
+HEAD_START = 0.5
+"""Seconds for which a search works alone, where a worker needs as long to start."""
+_PURPOSE = Purpose("search", "docs/stress.md#on-all-cores-or-a-cluster")
 
 
 @dataclass
 class Answer:
     """What a search in some `models` has tried, and the first run that has failed, if any.
 
-    `find` is that run made short. It is None if the run has not failed again.
+    `find` is that run after shrinking. It is None if the run has not failed again. `lost` says
+    how the runs after those of the `tally` have ended their worker process, if they have.
     """
 
     models: Sequence[Model]
@@ -31,6 +36,7 @@ class Answer:
     tally: Tally = field(default_factory=Tally)
     found: Found | None = None
     find: Find | None = None
+    lost: WorkerLost | None = None
 
 
 def stress(
@@ -46,42 +52,50 @@ def stress(
 ) -> Answer:
     """Attack an algorithm, in so many `runs` or real `seconds`. Raises `UsageError`.
 
-    `effort` is what it may cost to make a find short; with 0 that is not tried. The runs are done
+    `effort` is what it may cost to shrink a find; with 0 that is not tried. The runs are done
     by `jobs` processes, or on the Dask `cluster` at an address; the answer is the same. `go_on` is
     told now and then how many runs there have been, and ends the search by returning False.
     """
     answer, attacker = Answer(models, seed), Attacker(models)
-    config = models[0].config
-    if config.declared.assumes and config.declared.assumes.shares_files:
-        jobs, cluster = 1, ""
-    with helpers_for(config, jobs, cluster) as helpers:
-        _Search(answer, attacker, helpers, all_series(models, seed, runs), seconds, go_on).do()
+    with _pool(models[0], jobs, cluster) as pool:
+        pool.room()  # the time of the search begins when a cluster has a worker
+        _Search(answer, attacker, pool, all_series(models, seed, runs), seconds, go_on).do()
     if answer.found is not None and effort:
         answer.find = made_short(answer.found, attacker, effort)
     return answer
 
 
+def _pool(model: Model, jobs: int, cluster: str) -> Pool:
+    assumes = model.config.declared.assumes
+    if assumes and assumes.shares_files:
+        return ElasticPool(1, HEAD_START)
+    if cluster:
+        return ClusterPool(cluster, _PURPOSE, lambda series: model.config)
+    return ElasticPool(jobs, HEAD_START)
+
+
 class _Search:
-    """Spreads series over this process and its helpers, and adds up their reports in order.
+    """Spreads series over a pool, and adds up their reports in order.
 
     A series that ends the search, with a find, a missing part or an error, makes all later ones
     superfluous. The earlier ones are finished, even after the time: they may end it sooner.
+    This process does series while the pool has no room, and those that have raised an error there.
     """
 
     def __init__(
         self,
         answer: Answer,
         attacker: Attacker,
-        helpers: Helpers,
+        pool: Pool,
         series: Iterator[Series],
         seconds: float | None,
         go_on: Callable[[int], bool],
     ) -> None:
-        self._answer, self._attacker, self._helpers = answer, attacker, helpers
+        self._answer, self._attacker, self._pool = answer, attacker, pool
         self._series, self._go_on = series, go_on
         self._end = float("inf") if seconds is None else time.monotonic() + seconds
-        self._away: dict[Promised, Series] = {}
-        self._returned: list[tuple[Series, str]] = []
+        self._pending: dict[Future[Report], Series] = {}
+        self._failed: list[tuple[Series, BaseException]] = []
         self._early: dict[int, Tally] = {}
         self._last: Report | Exception | None = None
         self._limit = sys.maxsize
@@ -92,17 +106,20 @@ class _Search:
         """Search, and complete the answer."""
         while True:
             self._look()
-            if self._returned:
-                self._redo(*self._returned.pop(0))
-            elif not self._helpers.instead and (series := self._next()):
+            if self._failed:
+                self._redo(*self._failed[0])
+                del self._failed[0]
+            elif any(series.first < self._limit for series in self._pending.values()):
+                self._pool.wait(self._pending)
+            elif series := self._next():
                 self._do_here(series)
-            elif any(series.first < self._limit for series in self._away.values()):
-                wait(self._away, _LOOK, FIRST_COMPLETED)
             else:
                 break
-        if isinstance(self._last, Exception):
+        if isinstance(self._last, WorkerLost):
+            self._answer.lost = self._last
+        elif isinstance(self._last, Exception):
             raise self._last
-        if self._last is not None:
+        elif self._last is not None:
             self._answer.tally.add(self._last.tally)
             self._answer.found = self._last.found
 
@@ -110,21 +127,23 @@ class _Search:
         return None if self._is_stopped or self._last else next(self._series, None)
 
     def _look(self) -> None:
-        """Take the reports of the helpers, look whether to stop, and give them new series."""
-        helpers = self._helpers
-        for promised in [promised for promised in self._away if promised.done()]:
-            series, report = self._away.pop(promised), helpers.report(promised)
-            if isinstance(report, Report):
-                self._note(series, report)
+        """Take the reports of the workers, look whether to stop, and give them new series."""
+        pool = self._pool
+        for future in [future for future in self._pending if future.done()]:
+            series = self._pending.pop(future)
+            if future.cancelled():
+                continue
+            if (error := future.exception()) is None or isinstance(error, WorkerLost):
+                self._note(series, error or future.result())
             else:
-                self._returned.append((series, report))
+                self._failed.append((series, error))
         is_late = time.monotonic() >= self._end and self._last is None
-        if not self._is_stopped and (not self._go_on(self._runs + helpers.runs) or is_late):
+        if not self._is_stopped and (not self._go_on(self._runs + pool.steps) or is_late):
             self._is_stopped = True
-            helpers.stop_from(0)
-        for _ in range(helpers.room() - len(self._away)):
-            if (following := self._next()) is not None:
-                self._away[helpers.begin(following)] = following
+            pool.stop(self._pending)
+        for _ in range(pool.room() - len(self._pending)):
+            if not self._failed and (following := self._next()):
+                self._pending[pool.submit(do_series, following)] = following
 
     def _is_wanted(self, series: Series) -> bool:
         return not self._is_stopped and series.first < self._limit
@@ -143,17 +162,18 @@ class _Search:
         self._note(series, outcome)
         return outcome
 
-    def _redo(self, series: Series, problem: str) -> None:
-        """Do a series that a helper could not do: an error of the program is told from here."""
+    def _redo(self, series: Series, error: BaseException) -> None:
+        """Do a series that a worker could not do: an error of the program is told from here."""
         if self._is_wanted(series) and isinstance(self._do_here(series), Report):
-            self._helpers.complain(problem)
+            self._pool.fall_back(error)
 
     def _note(self, series: Series, outcome: Report | Exception) -> None:
         if series.first >= self._limit:
             return
         if isinstance(outcome, Exception) or outcome.found or outcome.tally.todos:
             self._last, self._limit = outcome, series.first
-            self._helpers.stop_from(series.first)
+            pending = self._pending.items()
+            self._pool.stop(future for future, later in pending if later.first > series.first)
             return
         self._early[series.first] = outcome.tally
         tally = self._answer.tally

@@ -44,15 +44,28 @@ class Fork:
         """End the process at once."""
         self.send_signal(signal.SIGKILL)
 
+    def poll(self) -> int | None:
+        """Return the exit status of the process, or None while it runs."""
+        if self._waiting.acquire(blocking=False):
+            try:
+                self._reap(os.WNOHANG)
+            finally:
+                self._waiting.release()
+        return self._status
+
     def wait(self) -> int:
         """Wait for the end of the process, and return its exit status."""
         with self._waiting:
-            if self._status is None:
-                try:
-                    self._status = os.waitstatus_to_exitcode(os.waitpid(self._pid, 0)[1])
-                except ChildProcessError:  # where SIGCHLD is ignored, the system keeps none
-                    self._status = 0
-            return self._status
+            self._reap(0)
+        return self._status or 0
+
+    def _reap(self, options: int) -> None:
+        if self._status is None:
+            try:
+                pid, status = os.waitpid(self._pid, options)
+                self._status = os.waitstatus_to_exitcode(status) if pid else None
+            except ChildProcessError:  # where SIGCHLD is ignored, the system keeps none
+                self._status = 0
 
 
 def _pipe() -> tuple[IO[bytes], IO[bytes]]:

@@ -1,22 +1,24 @@
-"""A worker process, to which orders go and from which reports come as pickled objects."""
+"""A child process to which orders go and from which reports come, as pickled objects."""
 
 from __future__ import annotations
 
 import contextlib
-import os
 import pickle
+import subprocess
 import threading
-from collections.abc import Callable
-from typing import IO, NoReturn, Protocol
+from typing import IO
 
 from emulators.processes import child_process
+from emulators.workers.fork import Fork
 
 
 class WorkerProcess:
-    """A process that calls `main` of a module, as the one who has started it sees it."""
+    """A child process as its parent sees it: a fork, or one that calls `main` of a module."""
 
-    def __init__(self, module: str) -> None:
-        self.process = child_process.start(module)
+    def __init__(self, module: str | Fork) -> None:
+        self.process: Fork | subprocess.Popen[bytes] = (
+            child_process.start(module) if isinstance(module, str) else module
+        )
         self._lock = threading.Lock()
 
     def tell(self, *orders: object) -> None:
@@ -33,10 +35,12 @@ class WorkerProcess:
             return f"a process has ended with status {self.process.wait()}"
 
     def close(self) -> None:
-        """End the process."""
+        """End the process, and close its pipes."""
         self.process.kill()
-        with contextlib.suppress(OSError), self.process:  # closes its pipes, and waits
-            pass
+        self.process.wait()
+        for pipe in filter(None, (self.process.stdin, self.process.stdout)):
+            with contextlib.suppress(OSError):  # orders that were not sent are lost
+                pipe.close()
 
 
 def write(pipe: IO[bytes] | None, *things: object) -> None:
@@ -44,25 +48,3 @@ def write(pipe: IO[bytes] | None, *things: object) -> None:
     assert pipe is not None
     pipe.write(b"".join(map(pickle.dumps, things)))
     pipe.flush()
-
-
-class Work(Protocol):
-    """Interface of what a worker process does."""
-
-    def listen(self) -> None:
-        """Read orders, in a thread of its own."""
-
-    def work(self) -> None:
-        """Carry them out."""
-
-
-def serve(make: Callable[[IO[bytes], IO[bytes]], Work]) -> NoReturn:
-    """Be a worker process: do the work that is made for the pipes of orders and reports."""
-    child_process.ignore_interrupts()
-    child_process.die_with_parent()
-    work = make(child_process.take_standard_input(), child_process.take_standard_output())
-    threading.Thread(target=work.listen, name="orders", daemon=True).start()
-    try:
-        work.work()
-    finally:
-        os._exit(0)

@@ -19,7 +19,6 @@ from emulators.grading.batch.isolated_process import Job
 from emulators.grading.batch.record import FILES, Record
 from emulators.grading.batch.sandbox import Limits, strongest, weakness
 from emulators.grading.batch.submitted_files import Entry
-from emulators.grading.batch.supervision import end_all
 from emulators.grading.batch.worker_answer import ISOLATED
 from emulators.grading.downloads.hand_in import HandIn
 from emulators.grading.gradebook.class_results import Class
@@ -51,7 +50,6 @@ def grade_many(options: argparse.Namespace) -> int:
         try:
             grades = _Grading(options, given, results).grades()
         except KeyboardInterrupt:
-            end_all()
             folder = given.places.results
             print(f"Interrupted; the same command goes on from what {folder} has", file=sys.stderr)
             return 130
@@ -119,7 +117,6 @@ class _Grading:
             for record in graded:
                 progress.update()
                 if record.trouble.endswith(ISOLATED) and not record.verdicts:
-                    end_all()
                     raise UsageError(record.trouble)  # it would be the same for everybody
                 if record.trouble:
                     troubled[record.name] = record

@@ -7,7 +7,6 @@ given to a cluster.
 
 from __future__ import annotations
 
-import contextlib
 import json
 import os
 import secrets
@@ -15,11 +14,9 @@ import shutil
 import subprocess
 import sys
 import tempfile
-from collections.abc import Generator, Iterable, Iterator
-from concurrent.futures import FIRST_COMPLETED, Executor, Future, ThreadPoolExecutor, wait
+from collections.abc import Generator, Iterable
 from dataclasses import asdict, dataclass, field, replace
 from functools import lru_cache
-from itertools import islice
 from pathlib import Path
 
 from emulators.base.errors import describe
@@ -36,13 +33,14 @@ from emulators.grading.batch.sandbox import (
     strongest,
 )
 from emulators.grading.batch.submitted_files import Entry
-from emulators.grading.batch.supervision import Ending, Watch, registered, supervise
+from emulators.grading.batch.supervision import Ending, Watch, end_all, supervise
 from emulators.grading.batch.versions import version_that_counts
 from emulators.grading.batch.worker_answer import read_answer, recordings_of
 from emulators.grading.verdict import Outcome
 from emulators.start.bootstrap import calling_main
 from emulators.start.file_locations import COURSE_VARIABLE, ORIGINALS, PACKAGE
-from emulators.workers.cluster import Purpose, on_cluster
+from emulators.workers.cluster import ClusterPool, Purpose
+from emulators.workers.pool import ThreadPool
 
 _START = f"import sys; sys.path += sys.argv[1:-1]; {calling_main(worker.__name__)}"
 _ERRORS = (str(Outcome.SUITE_ERROR), str(Outcome.FRAMEWORK_ERROR))
@@ -122,7 +120,7 @@ def _judged_once(job: Job) -> Record:
         return record
     too_large = ""
     try:
-        with registered(), scratch_folder() as own:
+        with scratch_folder() as own:
             course = _course_of(job)
             _write_files(own, job, course)
             secret = secrets.token_hex(16)
@@ -223,27 +221,8 @@ def judged(jobs: Iterable[Job], count: int, cluster: str = "") -> Generator[Reco
 
     `count` jobs are done at a time; with the address of a Dask scheduler as `cluster`, as many as
     its workers have threads. Raises `UsageError` where the cluster is not there, or lost.
+    Closing the generator ends the jobs that are running on this machine.
     """
-    if cluster:
-        yield from on_cluster(judge, jobs, cluster, _PURPOSE)
-        return
-    with _here(count) as executor:
-        waiting = iter(jobs)  # taken as they are needed: each has all files of a submission
-        pending: set[Future[Record]] = set()
-        while True:
-            pending |= {
-                executor.submit(judge, job) for job in islice(waiting, count + 1 - len(pending))
-            }
-            if not pending:
-                return
-            done, pending = wait(pending, return_when=FIRST_COMPLETED)
-            yield from (future.result() for future in done)
-
-
-@contextlib.contextmanager
-def _here(count: int) -> Iterator[Executor]:
-    executor = ThreadPoolExecutor(count)
-    try:
-        yield executor
-    finally:
-        executor.shutdown(wait=False, cancel_futures=True)
+    with ClusterPool(cluster, _PURPOSE) if cluster else ThreadPool(count, end_all) as pool:
+        for _, future in pool.completed(judge, jobs):
+            yield future.result()

@@ -9,7 +9,7 @@ import signal
 import subprocess
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -33,10 +33,7 @@ _MOST_START = 300
 """Seconds that a worker may take to load the framework. They are not the submission's."""
 _LOOK = 0.05
 """Seconds between two looks at what a worker uses."""
-_CLEARING = 5.0
-"""Seconds that folders may take to be removed after an interruption."""
 _running: set[subprocess.Popen[bytes]] = set()
-_at_work: set[object] = set()
 
 
 Watch = Callable[[int, str], None]
@@ -151,24 +148,10 @@ def _kill(process: subprocess.Popen[bytes]) -> None:
             process.kill()
 
 
-@contextlib.contextmanager
-def registered() -> Iterator[None]:
-    """Context manager: register a grading process that may have to be ended."""
-    mark = object()
-    _at_work.add(mark)
-    try:
-        yield
-    finally:
-        _at_work.discard(mark)
-
-
 def end_all() -> None:
-    """Kill all grading processes, and wait until their folders are removed."""
-    end = time.monotonic() + _CLEARING
-    while _at_work and time.monotonic() < end:
-        for process in list(_running):
-            _kill(process)
-        time.sleep(0.01)
+    """Kill all grading processes."""
+    for process in [*_running]:
+        _kill(process)
 
 
 @dataclass(frozen=True)
