@@ -299,9 +299,11 @@ SPREAD = (
 
 @pytest.fixture
 def workers(monkeypatch):
-    """The processes that a search starts, which it does at once."""
+    """The new interpreters that a search starts, which it does at once."""
     started, start = [], child_process.start
-    monkeypatch.setattr("emulators.stress.helpers.HEAD_START", 0)
+    monkeypatch.setattr("emulators.stress.search.HEAD_START", 0)
+    monkeypatch.setattr("emulators.workers.local.FORKS", False)
+    monkeypatch.setattr("emulators.workers.local._COST_OF_START", 1e-9)
     monkeypatch.setattr(
         child_process, "start", lambda name: started.append(start(name)) or started[-1]
     )
@@ -312,7 +314,7 @@ def workers(monkeypatch):
 @pytest.mark.parametrize("words", SPREAD)
 def test_the_answer_is_the_same_with_any_number_of_processes(words, workers):
     assert stress(words, "--jobs", 3) == stress(words)
-    assert len(workers) == 2
+    assert len(workers) == 3
     assert None not in [worker.poll() for worker in workers]
 
 
@@ -324,11 +326,11 @@ def test_the_runs_within_a_budget_are_those_of_their_number(workers):
 
 
 @pytest.mark.slow
-def test_a_worker_that_is_killed_changes_nothing(workers, monkeypatch):
+def test_workers_that_cannot_start_change_nothing(workers, monkeypatch):
     monkeypatch.setattr("emulators.start.bootstrap.CHILD", "import os; os._exit(9);")
     words = "StableBallot --faults loss --runs 50"
     assert stress(words, "--jobs", 2) == stress(words)
-    assert [worker.returncode for worker in workers] == [9]
+    assert 9 in [worker.returncode for worker in workers]
 
 
 @pytest.mark.slow

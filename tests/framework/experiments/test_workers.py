@@ -45,7 +45,7 @@ def test_a_run_that_ends_its_process_stops_nothing(program):
     words = (*program("Dies"), "--devices", "3:5", "--seeds", 1, "--jobs", 1, "--json")
     rows = json.loads(command("sweep", *words).out)["rows"]
     assert [row["failed"] for row in rows] == [0, 1, 0]
-    assert "a process has ended" in rows[1]["bad_runs"][0]["problem"]
+    assert "its process" in rows[1]["bad_runs"][0]["problem"]
 
 
 @pytest.mark.slow

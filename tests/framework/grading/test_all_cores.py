@@ -5,14 +5,13 @@ import os
 import signal
 import subprocess
 import sys
-import time
-from pathlib import Path
 
 import pytest
 
 from tests.framework.cli.test_status_line import in_terminal
 from tests.framework.commands import ROOT, process
 from tests.framework.grading.submitting import GREETER, HEAD
+from tests.framework.workers.watching import children, state, until
 
 on_linux = pytest.mark.skipif(sys.platform != "linux", reason="it forks, or reads /proc")
 each_start = pytest.mark.parametrize(
@@ -20,11 +19,12 @@ each_start = pytest.mark.parametrize(
 )
 MAIN = """
 import sys
-from emulators.grading import parallel_judging as case_crew
 from emulators.cli import main
+from emulators.grading import parallel_judging
 from emulators.simulation import watchdog
-case_crew.FORKS, case_crew.ALONE, case_crew.cores = {forks}, 0, lambda: 2
-case_crew._COST_OF_FORK = case_crew._COST_OF_START = 1e-9
+from emulators.workers import local
+local.FORKS, parallel_judging.ALONE, parallel_judging.cores = {forks}, 0, lambda: 2
+local._COST_OF_FORK = local._COST_OF_START = 1e-9
 {more}
 sys.exit(main.main())
 """
@@ -145,53 +145,22 @@ def test_a_terminal_sees_which_case_is_at_work_for_a_platform(tmp_path):
         assert not any("Grading:" in line for line in terminal.screen())
 
 
-def state(pid):
-    with contextlib.suppress(OSError):
-        return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0]
-    return "Z"
-
-
-def until(condition):
-    end = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < end
-        time.sleep(0.02)
-
-
 @contextlib.contextmanager
-def at_work(folder, forks=True):
+def at_work(folder):
     """The command after its fourth line, while the last case waits; and its workers."""
     pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
-    command = [sys.executable, *grade(folder, forks, last=until_go(folder))]
+    command = [sys.executable, *grade(folder, last=until_go(folder))]
     environment = {**os.environ, "PYTHONUNBUFFERED": ""}
     with subprocess.Popen(
         command, cwd=ROOT, env=environment, start_new_session=True, **pipes
     ) as child:
         try:
             next(line for line in child.stdout if "Anyway." in line)
-            workers = Path(f"/proc/{child.pid}/task/{child.pid}/children").read_text().split()
+            workers = children(child.pid)
             assert len(workers) == 2
             yield child, workers
         finally:
             child.kill()
-
-
-@on_linux
-@pytest.mark.slow
-@each_start
-def test_ctrl_c_ends_all_processes_with_one_word(tmp_path, forks):
-    with at_work(tmp_path, forks) as (child, workers):
-        os.killpg(child.pid, signal.SIGINT)
-        assert (child.stderr.read(), child.wait()) == ("Interrupted\n", 130)
-        assert set(map(state, workers)) == {"Z"}
-
-
-@on_linux
-@pytest.mark.slow
-def test_workers_end_with_a_command_that_is_killed(tmp_path):
-    with at_work(tmp_path) as (child, workers):
-        child.kill()
-        until(lambda: set(map(state, workers)) == {"Z"})
 
 
 @on_linux

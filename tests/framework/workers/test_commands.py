@@ -22,11 +22,13 @@ sys.exit(main.main())
 PROGRAM = """
 import os, signal
 from emulators.Device import Device
+from emulators.MessageStub import MessageStub
 
 class Waits(Device):
     def run(self):
         while not os.path.exists({go!r}):
             os.kill(os.getpid(), signal.{signal})
+        self.medium.send(MessageStub(self.index, 1 - self.index))
 """
 SUITE = """
 from emulators.grading import case
@@ -37,7 +39,7 @@ def test_ends(submission):
     submission.runs(devices=(2,), seeds=1).satisfy()
 """
 OPTIONS = {
-    "sweep": "--algorithm Waits --devices 2,3 --seeds 2 --measures messages",
+    "sweep": "--algorithm Waits --devices 2 --seeds 4 --measures messages",
     "stress": "--algorithm Waits --devices 2 --runs 40",
     "grade": "",
 }
@@ -70,7 +72,8 @@ def waiting_workers(child):
 def end_of(child):
     """Return the status and the output of a command, which leaves no process."""
     output = child.communicate(timeout=60)[0]
-    pytest.raises(ProcessLookupError, os.killpg, child.pid, 0)
+    with pytest.raises(ProcessLookupError):
+        os.killpg(child.pid, 0)
     return child.returncode, output
 
 

@@ -62,7 +62,8 @@ def test_what_is_finished_at_ctrl_c_is_returned():
     pool.room = lambda: 2
     done = pool.completed(abs, jobs())
     assert next(done)[1].result() == 1
-    pytest.raises(KeyboardInterrupt, next, done)
+    with pytest.raises(KeyboardInterrupt):
+        next(done)
 
 
 def test_leaving_a_pool_of_threads_aborts_a_job_that_tries_again():

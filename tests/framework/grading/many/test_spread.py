@@ -6,7 +6,8 @@ import socket
 import pytest
 
 from emulators.base.errors import UsageError
-from emulators.grading.batch.isolated_process import Job, judged, on_cluster
+from emulators.grading.batch.isolated_process import Job, judged
+from emulators.workers.cluster import ClusterPool, Purpose
 from tests.framework.grading.many.attacking import entry
 
 
@@ -90,4 +91,5 @@ def test_a_result_that_dask_spoils_is_computed_again(cluster, tmp_path):
             raise TypeError("cannot unpack non-iterable Record object")
         return "done"
 
-    assert [*on_cluster(spoilt_once, [tmp_path / "mark"], cluster.scheduler_address)] == ["done"]
+    with ClusterPool(cluster.scheduler_address, Purpose()) as pool:
+        assert pool.submit(spoilt_once, tmp_path / "mark").result() == "done"
