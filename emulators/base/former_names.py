@@ -257,6 +257,7 @@ MOVED = {
     "page.run_data": "picture.sentences check.describe_violations page.event_table runs.verdict",
     "runs.config": "runs.program runs.run_network runs.schedule",
     "runs.run": "runs.prepared_run runs.recording_reader runs.run_in_steps",
+    "simulation.hints.exceptions": "simulation.hints.advice",
     "simulation.hints.failing_line": "inspection.attributes inspection.syntax base.errors",
     "simulation.timing": "simulation.timing.interface",
     "simulation.timing.untimed": "",

@@ -22,7 +22,7 @@ from emulators.base.errors import (
 from emulators.Device import explain_missing_init
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import ticks
-from emulators.simulation.hints.exceptions import hint_of
+from emulators.simulation.hints.advice import hint_of
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import Port
 from emulators.trace.events import FAULT, open_envelope

@@ -84,7 +84,7 @@ got = self.medium.receive() / self.leader.value | see why self.leader is None he
 got = self.medium.receive() / got = self.table.get(1) / got.value | see why got is None here
 self.medium.wait_for_message().value.real | -
 self.table.get(1).value | -
-self.best() + 1 | -
+self.best() + 1 | see why self.best() is None here
 for got in self.medium.receive(): pass | use receive_all() for a list
 self.medium.send(Vote(self.index, self.leader, 1)) | the destination comes from self.leader
 max([self.leader, 1]) | -

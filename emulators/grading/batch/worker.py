@@ -45,7 +45,7 @@ from emulators.stdlib.given_programs import give_stand_ins
 
 _JUDGING_PACKAGES = (
     *("emulators.api", "emulators.check", "emulators.course", "emulators.explore"),
-    "emulators.stress",
+    *("emulators.inspection", "emulators.simulation.hints", "emulators.stress"),
 )
 _JUDGING_MODULES = (
     *("emulators.grading.evidence", "emulators.runs.release_rules", "emulators.runs.replay"),

@@ -7,13 +7,11 @@ from __future__ import annotations
 
 import ast
 import builtins
-import os
 import re
-from pathlib import Path
 from traceback import walk_tb
 from types import FunctionType, MethodType, ModuleType
 
-from emulators.base.errors import describe, file_hiding_a_library, missing_package
+from emulators.base.errors import describe
 from emulators.inspection.attributes import UNKNOWN, attribute_of, has
 from emulators.inspection.syntax import called_name, definition_of
 from emulators.MessageStub import MessageStub
@@ -24,43 +22,12 @@ from emulators.simulation.hints.names import (
     hint_for_name,
     is_misspelt_constructor,
 )
-from emulators.start.file_locations import IN_BROWSER, PROJECT
 
 _SELF_FIRST = "write self as the first parameter of the method, as in: def {}(self{}):"
 
 
-def hint_of(error: BaseException) -> str:
-    """Return a hint what to try after an exception, or an empty text."""
-    try:
-        return str(getattr(error, "hint", "")) or _of_surroundings(error) or _of_code(error)
-    except Exception:  # a value of the student's may raise anything; the report must not be lost
-        return ""
-
-
-def _of_surroundings(error: BaseException) -> str:
-    """Return a hint for a file or a package that is missing or in the way."""
-    if hidden := file_hiding_a_library(error):
-        return f"rename {hidden}: Python has a module of that name"
-    if package := missing_package(error):
-        return package.partition("try: ")[2]
-    if IN_BROWSER and (limit := _of_browser(error)):
-        return limit
-    name = error.filename if isinstance(error, FileNotFoundError) else None
-    if isinstance(name, str) and not os.path.isabs(name) and Path(PROJECT, name).exists():
-        return f"start the run in the folder of the project, where {name} is"
-    return ""
-
-
-def _of_browser(error: BaseException) -> str:
-    """Return a hint for a limit that is lower in a browser than elsewhere."""
-    if isinstance(error, MemoryError):
-        return "keep less: in the browser a program has about 1 GB of memory"
-    if isinstance(error, OverflowError) and re.search(r"\bC \w|index-sized", str(error)):
-        return "stay below 2**31 here: Python in the browser has 32 bits for lengths and indices"
-    return ""
-
-
-def _of_code(error: BaseException) -> str:
+def hint_from_code(error: BaseException) -> str:
+    """Return a hint from the line in which an exception was raised, or an empty text."""
     line, text = FailingLine.of(error), describe(error)
     if line is None:  # the framework has called a method
         called = re.search(r"TypeError: \S*\.(\w+)\(\) takes 0 positional arguments but 1", text)

@@ -22,7 +22,6 @@ from emulators.base.errors import (
 from emulators.inspection.attributes import attribute_of
 from emulators.inspection.syntax import called_name, definition_of
 from emulators.simulation.findings import Findings, last_message
-from emulators.simulation.hints.failing_line import FailingLine, Origin
 from emulators.simulation.port import Port
 from emulators.trace.events import Envelope
 
@@ -162,6 +161,8 @@ def _parameters(kind: type) -> str:
 
 def _source_of_none(kind: type) -> str:
     """Return a hint that names the expression which made a message's destination None, or ""."""
+    from emulators.simulation.hints.failing_line import FailingLine, Origin
+
     frames = [
         line for line in walk_stack(sys._getframe()) if is_program_file(line[0].f_code.co_filename)
     ]
@@ -170,7 +171,8 @@ def _source_of_none(kind: type) -> str:
     if not frames:
         return ""
     line = FailingLine(frames[::-1])
-    sent = [origin for call in line.nodes(ast.Call) for origin in _first_argument(line, call)]
+    sends = (call for call in line.nodes(ast.Call) if line.method_of_medium(call) == "send")
+    sent = [origin for call in sends for first in call.args[:1] for origin in line.origins(first)]
     made = [origin for origin in sent if called_name(origin.node) == kind.__name__]
     match made:
         case [Origin(line, ast.Call(_, arguments))] if len(arguments) > position:
@@ -186,8 +188,3 @@ def _source_of_none(kind: type) -> str:
     if isinstance(node, ast.Call) and (function := definition_of(line.value(node.func))):
         return f"let {function.name}() in line {function.lineno} return an index: {where}"
     return f"see why it is None: {where}"
-
-
-def _first_argument(line: FailingLine, call: ast.Call) -> list[Origin]:
-    """Return the origins of the message, if a call sends one."""
-    return line.origins(call.args[0]) if line.method_of_medium(call) == "send" and call.args else []
