@@ -33,6 +33,7 @@ FORMER = {
     "check.order": "check.properties.order",
     "check.plain_snapshot": "check.snapshots.plain_snapshot",
     "check.published": "check.property",
+    "check.readers": "trace.readers compat.envelope_readers",
     "check.reception": "check.properties.reception",
     "check.reliable_multicast": "check.properties.reliable_multicast",
     "check.replication": "course.gfs_and_mapreduce_properties",
@@ -238,7 +239,9 @@ FORMER = {
 MOVED = {
     "browser.continuation": "",
     "EmulatorStub": "kernel.this_thread",
-    "check.property": "check.method_calls",
+    "check.property": "check.method_calls trace.readers base.cannot_tell check.mistakes "
+    "compat.envelope_readers",
+    "check.violation": "base.cannot_tell",
     "cli.commands": "cli.commands.table",
     "cli.commands.grade": "cli.commands.grade_class cli.commands.grade_mutants",
     "cli.terminal.stuck_run": "runs.stuck_code",

@@ -9,6 +9,7 @@ from functools import cached_property, partial
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
+from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import Unresponsive, UsageError, describe, listed
 from emulators.check.allowance import Allowance, Exhausted
 from emulators.check.judgement import (
@@ -22,19 +23,18 @@ from emulators.check.judgement import (
     Judgement,
 )
 from emulators.check.mistakes import RAISED, PropertyMistake, blamed, is_outside, mistake_in
+from emulators.check.property_interface import PropertyInterface
 from emulators.check.setbacks import Setbacks
 from emulators.check.snapshots.device_copies import (
     DeviceCopies,
     shown_devices,
     translation_into,
 )
-from emulators.check.violation import CannotTell
 from emulators.kernel.this_thread import in_this_thread
 from emulators.simulation.watchdog import Watchdog
-from emulators.trace.events import CALL, CHANGE, KINDS, QUIET, Event, Observer, RawEvent
+from emulators.trace.events import CALL, CHANGE, KINDS, QUIET, Observer, RawEvent, named
 
 if TYPE_CHECKING:  # what a run without properties does not need is imported where it is used
-    from emulators.check.property import Property
     from emulators.check.run_watcher import RunWatcher
     from emulators.simulation.simulation import Simulation
 
@@ -43,35 +43,36 @@ _HANDLERS = {
     kind: ("on_event", f"on_{kind}") if kind in KINDS else (f"on_{kind}",)
     for kind in (*KINDS, CALL, CHANGE, QUIET)
 }
+_EVENTS_ONLY = ("events_only", "raw_events")
 Listener = Callable[[Any], object]
 
 
-def handlers(judge: Property, kind: str) -> list[Callable[[RawEvent], Any]]:
+def handlers(judge: PropertyInterface, kind: str) -> list[Callable[[RawEvent], Any]]:
     """Return the methods of a property for a kind of event; `on_event` gets those of a trace."""
     names = _HANDLERS.get(kind) or (f"on_{kind}",)  # a search has kinds of its own
     return [method for name in names if (method := getattr(judge, name, None)) is not None]
 
 
-def takes_raw_events(judge: Property) -> bool:
-    """Return whether a property can be told the events of a run as they are."""
+def takes_raw_events(judge: PropertyInterface) -> bool:
+    """Return whether a property can be told the events of a run without copies."""
     kind = type(judge)
     of_its_file = (base for base in kind.__mro__ if base.__module__ == kind.__module__)
-    is_declared = any(vars(base).get("raw_events") for base in of_its_file)
+    is_declared = any(vars(base).get(name) for base in of_its_file for name in _EVENTS_ONLY)
     return not is_outside(judge) or (is_declared and not judge.sealed)
 
 
-def follows_devices(judge: Property) -> bool:
+def follows_devices(judge: PropertyInterface) -> bool:
     """Return whether a property wants to hear when a device changes, or the network is quiet."""
     return bool(handlers(judge, CHANGE) or handlers(judge, QUIET))
 
 
-def has_end(judge: Property) -> bool:
+def has_end(judge: PropertyInterface) -> bool:
     """Return whether a property has an `end` of its own."""
     return _has_own(judge, "end")
 
 
-def _has_own(judge: Property, name: str) -> bool:
-    return getattr(getattr(judge, name), "__qualname__", "") != f"Property.{name}"
+def _has_own(judge: PropertyInterface, name: str) -> bool:
+    return getattr(getattr(judge, name), "__qualname__", "") != f"PropertyInterface.{name}"
 
 
 class _RunWithCopies:
@@ -91,13 +92,16 @@ class _RunWithCopies:
         return getattr(self._run, name)
 
 
-def as_seen_by(judge: Property, run: object) -> object:
+def as_seen_by(judge: PropertyInterface, run: object) -> object:
     """Return what a property gets as the run that is over."""
     return _RunWithCopies(run) if judge.sealed else run
 
 
 def ask(
-    judge: Property, method: Callable[..., Any], devices: Mapping[int, Any], *arguments: object
+    judge: PropertyInterface,
+    method: Callable[..., Any],
+    devices: Mapping[int, Any],
+    *arguments: object,
 ) -> Any:
     """Call a method of a property, which sees `devices` and no run. Raises `PropertyMistake`."""
     before, in_this_thread.active = in_this_thread.active, (None, None, devices)
@@ -180,7 +184,7 @@ class SafeProperty(Observer):
 
     def __init__(
         self,
-        judge: Property,
+        judge: PropertyInterface,
         modules: Iterable[ModuleType] = (),
         raises: bool = False,
         patience: float | None = None,
@@ -195,6 +199,7 @@ class SafeProperty(Observer):
         self._raises = raises
         self._translate = translation_into(modules) if modules else None
         self._is_raw, follows = takes_raw_events(judge), follows_devices(judge)
+        self.wants_names = self._is_raw and self._is_outside  # `_asking` names its copies itself
         self._copies_events = judge.sealed or follows
         self._run: Simulation | None = None
         self._copies: DeviceCopies | None = None
@@ -231,7 +236,7 @@ class SafeProperty(Observer):
             if copies and event[3] is not None:
                 event = (*event[:3], private_subject(event[3], self._translate))
             before = judge.violation
-            ask(judge, method, self._devices(), tuple.__new__(Event, event))
+            ask(judge, method, self._devices(), named(event))
             if kind == CHANGE and judge.violation is not before and judge.violation is not None:
                 judge.violation = replace(judge.violation, changed=event[2])
 
@@ -356,7 +361,7 @@ class SafeProperty(Observer):
     # -- afterwards
 
     @classmethod
-    def afterwards(cls, judge: Property) -> SafeProperty:
+    def afterwards(cls, judge: PropertyInterface) -> SafeProperty:
         """Return a guard for a property that has seen a whole run without one."""
         awaits_quiet, guard = judge.awaits_quiet, cls(judge)
         judge.awaits_quiet, guard.is_over, guard._is_outside = awaits_quiet, True, False
@@ -420,7 +425,7 @@ def _counted(kind: str, number: int) -> str:
     return f"{number:,} {noun}{'' if number == 1 else 's'}{' of devices' * (kind == CHANGE)}"
 
 
-def own_kinds(judge: Property) -> list[str]:
+def own_kinds(judge: PropertyInterface) -> list[str]:
     """Return the kinds of events for which a property has a method of its own."""
     return [
         kind
@@ -432,7 +437,7 @@ def own_kinds(judge: Property) -> list[str]:
 _OF_ALL = "Property.on_round"
 
 
-def never_told(judge: Property) -> str:
+def never_told(judge: PropertyInterface) -> str:
     """Return in words that none of the events has happened that a property waits for."""
     kinds = own_kinds(judge)
     if not kinds:

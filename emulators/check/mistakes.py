@@ -8,6 +8,7 @@ from inspect import unwrap
 from traceback import walk_tb
 from types import CodeType
 
+from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import (
     Unresponsive,
     describe,
@@ -16,7 +17,6 @@ from emulators.base.errors import (
     shown_path,
 )
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.check.violation import CannotTell
 from emulators.Device import Device
 from emulators.trace.events import is_of_framework
 

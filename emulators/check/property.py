@@ -1,8 +1,7 @@
 """Base class of all properties: an observer that checks a run and says how it is violated.
 
 A property is a monitor in the sense of runtime verification (Leucker and Schallhart 2009): a
-function of the events so far, with a state of its own. It sees and never changes a run. All that
-the author of a property needs can be imported from here.
+function of the events so far, with a state of its own. It sees and never changes a run.
 """
 
 from __future__ import annotations
@@ -12,48 +11,18 @@ from collections.abc import Callable, Hashable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from emulators.check.guard import SafeProperty
-from emulators.check.mistakes import PropertyMistake, given_code, is_outside
-from emulators.check.readers import (
-    attribute,
-    carried,
-    field,
-    has_flag,
-    is_a,
-    parts,
-    required,
-    required_field,
-    table,
-)
+from emulators.check.mistakes import given_code, is_outside
+from emulators.check.property_interface import PropertyInterface
 from emulators.check.snapshots.device_copies import DeviceCopies, shown_devices
-from emulators.check.violation import CannotTell, Missing, Violation
 from emulators.inspection.attributes import variables_of
+from emulators.check.violation import Violation
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.time_units import seconds
 from emulators.trace.copies import IMMUTABLE, all_immutable
-from emulators.trace.events import CHANGE, QUIET, Observer, RawEvent
+from emulators.trace.events import CHANGE, QUIET, RawEvent, named
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
-
-__all__ = [
-    "CannotTell",
-    "Missing",
-    "Property",
-    "PropertyMistake",
-    "SafeProperty",
-    "Violation",
-    "attribute",
-    "carried",
-    "field",
-    "frozen",
-    "has_flag",
-    "is_a",
-    "parts",
-    "required",
-    "required_field",
-    "table",
-    "when_quiet",
-]
 
 _Value = TypeVar("_Value")
 _Function = TypeVar("_Function", bound=Callable[..., object])
@@ -69,7 +38,7 @@ class _Computed(Generic[_Value]):
         return self._compute()
 
 
-class Property(Observer):
+class Property(PropertyInterface):
     """Base class of a property: an observer that reports its first violation. A subclass has a
     `name`, a `sentence`, and ``on_<kind>(event)``.
 
@@ -83,45 +52,16 @@ class Property(Observer):
     into attributes that begin with an underscore, which are no part of the state.
     """
 
-    name = ""
-    """As on the command line: ``mutual_exclusion``."""
-    sentence = ""
-    """In English: ``At most one device is in the critical section.``"""
     calls: tuple[str, ...] = ()
     """Methods above or beside a device that the property wants to be told of: ``deliver`` …"""
     absent_calls: tuple[str, ...] = ()
     """Those of `calls` that no class of the program has."""
-    final = True
-    """Whether a violation remains one, whatever comes. If not, the property is told further."""
-    safety = False
-    """Whether a run shows a violation before its end already, although there is an `end`."""
-    prefix_closed = False
-    """Whether what `end` finds would stay wrong, however the run went on."""
-
     needs_clock = False
     """Whether it looks at the times of events. A search has none, and says that it left it out."""
     needs_pace = False
     """Whether it holds only if devices are about equally fast, so not with a clock for each."""
 
-    vacuous = ("", "")
-    """An attribute that stays empty where there was nothing to judge, and the words for that."""
-
-    sealed = False
-    """Whether it gets copies of all events, and a search compares all that it remembers."""
-
-    raw_events = False
-    """Whether its methods for events take plain tuples, and neither look at devices nor run code of
-    the program; `on_change` and `on_quiet` may. That is much faster.
-    Only subclasses in the same file inherit this."""
-
-    awaits_quiet = False
-    """Whether it has `on_quiet`, and the network of its run has not been quiet so far."""
-
-    number_of_devices = 0
-    violation: Violation | None = None
-    _blocked_because = ""
     _round = 0
-    _drifting_clocks: Mapping[int, DriftingClock] = {}
 
     device: _Computed[Mapping[int, Any]] = _Computed(shown_devices)
     """Copies of the devices that have not crashed, as they are now, by their indices."""
@@ -149,13 +89,14 @@ class Property(Observer):
         """
         return hasattr(self, f"on_{kind}") or hasattr(self, "on_event")
 
-    def ignores(self, kind: str) -> bool:
-        """Return whether, with `raw_events`, the method for a kind would do nothing in this run."""
-        return False
-
     def on_round(self, event: RawEvent) -> None:
         """Store the number of the round, to name it in a report."""
         self._round = event[3]
+
+    @property
+    def present_round(self) -> int:
+        """The number of the round that has begun last; 0 in a run without rounds."""
+        return self._round
 
     def when(self, event: RawEvent) -> str:
         """Return the present round or time in words."""
@@ -174,18 +115,6 @@ class Property(Observer):
         self.note_clocks(run)
         return self
 
-    def note_clocks(self, run: Simulation) -> None:
-        """Keep the clocks of a run for `clock_of`."""
-        if run.clocks:
-            self._drifting_clocks = run.clocks
-
-    def begin(self, number_of_devices: int) -> None:
-        """Prepare for a run with this number of devices, before its first event."""
-        self.number_of_devices = number_of_devices
-
-    def end(self, run: Simulation) -> None:
-        """Check what can only be decided at the end of a run, such as liveness."""
-
     def violated(
         self, reason: str, *events: RawEvent, hint: str = "", notes: Sequence[str] = ()
     ) -> None:
@@ -203,7 +132,7 @@ class Property(Observer):
                 self.name,
                 self.sentence,
                 str(reason),
-                tuple(events[at] for at in shown),
+                tuple(named(events[at]) for at in shown),
                 str(hint),
                 notes=tuple(str(notes[at]) for at in shown if at < len(notes)),
             )
@@ -212,29 +141,7 @@ class Property(Observer):
         """Say, in `end`, who waits for whom in a run that is blocked without being wrong."""
         self._blocked_because = str(reason)
 
-    def not_judged(self) -> str:
-        """Return why there was nothing to judge, as in ``nothing was delivered``, or an empty
-        text.
-        """
-        if self.awaits_quiet:
-            return "the network was never quiet"
-        name, reason = self.vacuous
-        return reason if name and not getattr(self, name) else ""
-
-    def looked_at(self) -> str:
-        """Return what was judged in a run that is over, as in ``10 of 10 arrived``."""
-        return ""
-
-    def exempt(self) -> Mapping[int, str]:
-        """Return the devices that were not judged, each with a reason such as ``it lies``."""
-        return {}
-
     # -- for a search
-
-    @classmethod
-    def is_of_the_end(cls) -> bool:
-        """Return whether only the end of a run can violate the property."""
-        return cls.end is not Property.end and not cls.safety
 
     def fork(self) -> Property:
         """Return an independent copy, for another continuation of the run."""

@@ -124,7 +124,7 @@ class RunWatcher:
             is_over = task.owner.ended or self._is_blocked(task)
             if not is_over and not self._rests[task.owner.index].all_poll([task]):
                 return False
-        return all(run.ports[envelope[3]].ended for envelope in run.in_transit())
+        return all(run.ports[envelope[3]].ended for envelope in run.raw_in_transit())
 
     def _is_blocked(self, task: Task) -> bool:
         """Return whether only a message, another task or a timeout lets a task go on."""

@@ -1,10 +1,10 @@
-"""What a property may find, other than that it holds: a violation, or that it cannot tell."""
+"""Violation of a property: the reason, and the events that show it."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 
-from emulators.trace.events import RawEvent
+from emulators.trace.events import Event
 
 
 @dataclass(frozen=True)
@@ -20,26 +20,8 @@ class Violation:
     property: str
     sentence: str
     reason: str
-    events: tuple[RawEvent, ...] = ()
+    events: tuple[Event, ...] = ()
     hint: str = ""
     at_end: bool = False
     notes: tuple[str, ...] = ()
     changed: int | None = None
-
-
-class CannotTell(Exception):
-    """Raised by a property that cannot decide; the text says why and what to try."""
-
-    def __init__(self, reason: str, hint: str) -> None:
-        super().__init__(reason)
-        self.hint = hint
-
-
-class Missing(CannotTell):
-    """Raised when a program lacks something that is read in order to judge it."""
-
-    def __init__(self, owner: str, name: str, what: str = "") -> None:
-        super().__init__(
-            f"{owner} has no {what or name}, which the grader reads",
-            f"keep the name {name}, and what it holds, as the template has it",
-        )

@@ -17,7 +17,7 @@ from emulators.check.judgement import (
     Judgement,
     exempt_in_words,
 )
-from emulators.check.property import Violation
+from emulators.check.violation import Violation
 from emulators.explore.counterexample.schedule_notation import Schedule
 from emulators.kernel.decisions import Decision
 from emulators.runs.run import RunConfig

@@ -12,6 +12,7 @@ from pathlib import Path
 from types import ModuleType
 
 from emulators.base.blame import FrameworkFault
+from emulators.base.cannot_tell import CannotTell, Missing
 from emulators.base.errors import (
     SourceLocation,
     describe,
@@ -21,8 +22,7 @@ from emulators.base.errors import (
     shown_path,
 )
 from emulators.base.usage_error import UsageError
-from emulators.check.property import CannotTell, Missing, PropertyMistake
-from emulators.check.readers import missing_in
+from emulators.check.mistakes import PropertyMistake
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
 from emulators.course.mistakes import located, mistake_in_course, part_of_course
@@ -31,6 +31,7 @@ from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Outcome, Verdict
 from emulators.MessageStub import MessageStub
+from emulators.trace.readers import missing_in
 
 REPORT = "this is a fault of the framework and not of the submission: please report it"
 _GRADING = Path(__file__).parent

@@ -17,9 +17,11 @@ from types import ModuleType
 from typing import Any
 
 from emulators.base.blame import raise_if_ours
+from emulators.base.cannot_tell import CannotTell, Missing
 from emulators.base.errors import Failure, Unresponsive
 from emulators.check.mistakes import mistakes_of
-from emulators.check.property import CannotTell, Missing, Property, Violation
+from emulators.check.property import Property
+from emulators.check.violation import Violation
 from emulators.Device import Device
 from emulators.grading.long_runs import work_of
 from emulators.grading.story_runner import STORY, StoryRunner
@@ -37,7 +39,7 @@ from emulators.simulation.simulation import Simulation
 from emulators.simulation.watchdog import strictly
 from emulators.start.file_locations import LENIENCY
 from emulators.stdlib.output_capture import TextCapture, capture_output
-from emulators.trace.events import Event, Observer, RawEvent, Trace
+from emulators.trace.events import Event, Observer, RawEvent, Trace, named
 from emulators.trace.statistics import Statistics
 
 MOST_BYTES = 10_000_000
@@ -128,8 +130,8 @@ class Effort(Observer):
 
     def _give_up(self, reason: str, hint: str, *events: RawEvent) -> None:
         if not self.reached:
-            self.reached = True
-            self.violation = Violation("effort", REASONABLE_EFFORT, reason, events, hint)
+            self.reached, shown = True, tuple(map(named, events))
+            self.violation = Violation("effort", REASONABLE_EFFORT, reason, shown, hint)
             self._stop("interrupted")  # what is not over is not judged
 
 
@@ -254,7 +256,7 @@ class GradedRun:
             raise Missing(exercise_file(self.config).name, of, f"class {of}")
         fits: dict[type, bool] = {}  # to ask each class once
         for event in self.trace.of(kind):
-            sent: type = event.subject[4]
+            sent = event.envelope.cls
             if sent not in fits:
                 fits[sent] = not of or of in (base.__name__ for base in sent.__mro__)
             if fits[sent]:
@@ -271,7 +273,7 @@ class GradedRun:
 
         `at_end`: something is missing in the end, and a device that has failed may be the cause.
         """
-        return Violation("", "", reason, tuple(map(tuple, events)), hint, at_end)
+        return Violation("", "", reason, tuple(map(named, events)), hint, at_end)
 
     def exempt(self, device: int, reason: str) -> None:
         """Note for the report that a device is not judged, and why: ``it lies``."""

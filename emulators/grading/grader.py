@@ -9,9 +9,9 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
 from functools import partial
 
+from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import Unresponsive, location_of_error
 from emulators.base.usage_error import UsageError
-from emulators.check.property import CannotTell
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import earlier_templates
 from emulators.course.template_choice import has_original

@@ -13,8 +13,10 @@ from itertools import count, groupby, islice
 from pathlib import Path
 from typing import NamedTuple
 
+from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import Failure, SourceLocation, UsageError, shown_path
-from emulators.check.property import CannotTell, PropertyMistake, Violation
+from emulators.check.mistakes import PropertyMistake
+from emulators.check.violation import Violation
 from emulators.course.catalog import current_course
 from emulators.course.given_templates import given_template
 from emulators.course.unfinished import UNTOUCHED, open_lines, with_line
@@ -440,7 +442,7 @@ def _gist_of(failure: Failure) -> str:
 
 
 def _as_violation(failure: Failure, run: GradedRun) -> Violation:
-    events = tuple(tuple(event) for event in run.trace.of("fail") if event.subject is failure)
+    events = tuple(event for event in run.trace.of("fail") if event.subject is failure)
     place = f", at {failure.place}" if failure.place else ""
     return Violation(
         FAILS,

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base.errors import UsageError
-from emulators.check.property import PropertyMistake
+from emulators.check.mistakes import PropertyMistake
 from emulators.explore.answer import HOLDS, Answer, Counterexample, Line
 from emulators.explore.explorer import explore
 from emulators.explore.search_options import SearchOptions

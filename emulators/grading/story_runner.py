@@ -18,7 +18,7 @@ from emulators.kernel.coroutines import GreenletBackend, Killed
 from emulators.kernel.this_thread import in_this_thread
 from emulators.kernel.time_units import seconds
 from emulators.simulation.faults.adversary import Adversary
-from emulators.trace.events import Event, RawEvent
+from emulators.trace.events import Event, RawEvent, named
 
 STORY = "story"
 """What a story is called among the judgements of its run."""
@@ -66,7 +66,7 @@ class StoryRunner(Adversary):
 
     def on_send(self, event: RawEvent) -> None:
         """Keep a message, and let the rules of the story decide on its fate."""
-        self.sent.append(Event(*event))
+        self.sent.append(named(event))
         if self.rules and not self._is_over:
             with self._apart():
                 for rule in self.rules:

@@ -10,7 +10,8 @@ from types import ModuleType
 from weakref import WeakKeyDictionary
 
 from emulators.check.factories import exempt_byzantine
-from emulators.check.property import Property, SafeProperty
+from emulators.check.guard import SafeProperty
+from emulators.check.property import Property
 from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE
 from emulators.page.html_page import page

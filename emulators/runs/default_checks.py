@@ -7,9 +7,11 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from types import ModuleType
 
+from emulators.base.cannot_tell import CannotTell
 from emulators.check.describe_violations import SourceLocations
 from emulators.check.factories import make_properties
-from emulators.check.property import CannotTell, Property, SafeProperty
+from emulators.check.guard import SafeProperty
+from emulators.check.property import Property
 from emulators.runs.config import UNASKED, RunConfig
 from emulators.trace.events import RawEvent
 

@@ -8,8 +8,9 @@ from typing import Any
 
 from emulators.check.describe_violations import SourceLocations
 from emulators.check.factories import exempt_byzantine, make_properties
+from emulators.check.guard import SafeProperty
 from emulators.check.method_calls import report_method_calls
-from emulators.check.property import Property, SafeProperty
+from emulators.check.property import Property
 from emulators.course.given_code import GivenCode
 from emulators.kernel.decisions import draw_seed
 from emulators.kernel.scheduler import Scheduler, active

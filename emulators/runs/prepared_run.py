@@ -13,7 +13,8 @@ from typing import TYPE_CHECKING
 from emulators.base.errors import Failure, UsageError
 from emulators.base.files import Replacement
 from emulators.check.describe_violations import SourceLocations
-from emulators.check.property import Property, Violation
+from emulators.check.property import Property
+from emulators.check.violation import Violation
 from emulators.Device import Device
 from emulators.kernel.decisions import DecisionSource, Recording, ReplayDiverged, Seeded
 from emulators.kernel.scheduler import Scheduler, active

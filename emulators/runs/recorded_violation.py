@@ -9,12 +9,13 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from emulators.base.errors import legible
-from emulators.check.property import Property, Violation
+from emulators.check.property import Property
+from emulators.check.violation import Violation
 from emulators.trace.events import MESSAGE_KINDS, RawEvent
 from emulators.trace.header_shape import EventKey, Finding
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.simulation.run_view import RunView
 
 _NAMELESS = "case"
 
@@ -49,7 +50,7 @@ class RecordedViolation(Property):
         if (key := identity(event)) in self._events:
             self._events[key] = event
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report the violation, if nobody has changed the run."""
         if run.is_altered:
             self._why_not = self._why_not or "you have changed the run"

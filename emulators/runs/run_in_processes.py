@@ -16,7 +16,7 @@ from typing import Any, BinaryIO
 from emulators.base import input_limits
 from emulators.base.errors import Failure, UsageError
 from emulators.base.files import Replacement, temporary_folder
-from emulators.check.property import SafeProperty
+from emulators.check.guard import SafeProperty
 from emulators.Device import Device
 from emulators.kernel.decisions import ReplayDiverged, Seeded, draw_seed
 from emulators.kernel.scheduler import Scheduler

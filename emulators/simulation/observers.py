@@ -2,15 +2,42 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable, Iterator
 from typing import Any
 
 from emulators.base.blame import fault_of_observer
 from emulators.base.errors import Failure
 from emulators.kernel.scheduler import Scheduler
-from emulators.trace.events import CALL, FAULT, KINDS, Event, Listeners, RawEvent, add_observer
+from emulators.trace.events import CALL, FAULT, KINDS, Listeners, RawEvent, is_of_framework, named
 
 Listener = Callable[[RawEvent], Any]
+_HANDLERS = [(kind, sys.intern(f"on_{kind}")) for kind in (*KINDS, CALL, FAULT)]
+
+
+class _Naming:
+    """Listener that names an event once, for some `listeners` that follow each other."""
+
+    __slots__ = ("_failed", "listeners")
+
+    def __init__(self, failed: Callable[[Listener, RawEvent, Exception], None]) -> None:
+        self.listeners: list[Listener] = []
+        self._failed = failed
+
+    def hear(self, raw: RawEvent) -> None:
+        """Tell all of them."""
+        event = named(raw)
+        try:
+            for hear in self.listeners:
+                hear(event)
+        except Exception as error:
+            self._failed(hear, event, error)
+
+
+def _named_by(listener: Listener) -> list[Listener] | None:
+    """Return the listeners behind that of a `_Naming`; None for any other."""
+    owner = getattr(listener, "__self__", None)
+    return owner.listeners if isinstance(owner, _Naming) else None
 
 
 class Observers:
@@ -31,9 +58,29 @@ class Observers:
         return iter(self._observers)
 
     def add(self, observer: object) -> None:
-        """Add an observer, which hears of every event from now on."""
+        """Add an observer, which hears of every event from now on.
+
+        One of the framework gets plain tuples, unless it `wants_names`.
+        """
         self._observers.append(observer)
-        add_observer(self.listeners, observer)
+        is_raw = is_of_framework(type(observer)) and not getattr(observer, "wants_names", False)
+        of_all = getattr(observer, "on_event", None)
+        methods = [] if of_all is None else [(kind, of_all) for kind in KINDS]
+        for kind, name in _HANDLERS:
+            if (method := getattr(observer, name, None)) is not None:
+                methods.append((kind, method))
+        for kind, method in methods:
+            (self.listeners[kind] if is_raw else self._last_named(kind)).append(method)
+
+    def _last_named(self, kind: str) -> list[Listener]:
+        """Return the list of named listeners with which those of a kind end."""
+        listeners = self.listeners[kind]
+        last = _named_by(listeners[-1]) if listeners else None
+        if last is None:
+            naming = _Naming(self.failed)
+            listeners.append(naming.hear)
+            last = naming.listeners
+        return last
 
     def clear(self) -> None:
         """Remove all observers, so that their memory is freed at once."""
@@ -59,9 +106,12 @@ class Observers:
         failure = fault_of_observer(method, error, self._when())
         if failure is None:
             raise error
-        listeners = self.listeners[Event(*event).kind]
+        listeners = next(some for some in self._lists(event[0]) if method in some)
         remaining = listeners[listeners.index(method) + 1 :]
-        for others in self.listeners.values():
+        for others in [some for kind in self.listeners for some in self._lists(kind)]:
             others[:] = [other for other in others if other != method]
         self.on_fault(failure)
         self._tell(remaining, event)
+
+    def _lists(self, kind: str) -> list[list[Listener]]:
+        return [self.listeners[kind], *filter(None, map(_named_by, self.listeners[kind]))]

@@ -27,10 +27,19 @@ from emulators.simulation.port import (
 from emulators.simulation.timing.interface import Timing
 from emulators.trace.console_and_log_files import log_line
 from emulators.trace.copies import copy_message_fields
-from emulators.trace.events import Envelope, RawEnvelope, copied_envelope, lost_envelope
+from emulators.trace.events import (
+    Envelope,
+    RawEnvelope,
+    copied_envelope,
+    lost_envelope,
+    named_envelope,
+)
 from emulators.trace.statistics import Statistics
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
+    from collections.abc import Mapping
+
+    from emulators.network.byzantine import Liar
     from emulators.simulation.faults.attack_injector import AttackInjector
 
 
@@ -80,6 +89,21 @@ class Transport(PortHost):
         lying = (index for index, liar in injector.liars.items() if not liar.is_truthful)
         return {*lying, *injector.places, *self._traitors}
 
+    @property
+    def behaviours(self) -> Mapping[int, Liar]:
+        """The `Liar` of each device to which the scenario gives one."""
+        return {} if self.fault_injector is None else self.fault_injector.liars
+
+    @property
+    def has_topology(self) -> bool:
+        """Whether the scenario says which devices have a channel."""
+        return self.graph is not None
+
+    @property
+    def time(self) -> int:
+        """The virtual time in ticks."""
+        return self.scheduler.now
+
     def device_at(self, index: int) -> Device | None:
         """Return the device with an index, or None if there is none yet."""
         port = self.ports.get(index)
@@ -125,8 +149,12 @@ class Transport(PortHost):
 
     # -- messages
 
-    def in_transit(self) -> list[RawEnvelope]:
+    def in_transit(self) -> list[Envelope]:
         """Return the messages that were sent and are neither received nor lost."""
+        return [*map(named_envelope, self.raw_in_transit())]
+
+    def raw_in_transit(self) -> list[RawEnvelope]:
+        """Return the same as plain tuples, for those who ask after every step."""
         ports = self.ports.values()
         held = [] if self.fault_injector is None else self.fault_injector.held()
         return [envelope for port in ports for envelope in (*port.inbox, *port.arriving)] + held

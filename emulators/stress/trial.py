@@ -8,9 +8,10 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.base.blame import raise_if_ours
+from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import DEADLOCK, Failure, Unresponsive
 from emulators.check.guard import handlers, has_end, raise_mistake
-from emulators.check.violation import CannotTell, Violation
+from emulators.check.violation import Violation
 from emulators.kernel.decisions import DecisionSource, Seeded
 from emulators.kernel.scheduler import Resumable, Task, active
 from emulators.network.attack import Attack

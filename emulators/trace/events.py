@@ -1,23 +1,25 @@
 """Events of a run, messages in transit, and the trace that keeps all events in memory.
 
-While a run is at work, events and envelopes are plain tuples, which is fast: `RawEvent` and
-`RawEnvelope`. A trace, and an observer from outside the framework, get the named tuples `Event` and
-`Envelope`. Messages are copied when they are sent and again when they are received: sender, trace
-and receiver never share an object that can change.
+On the fast path, events and envelopes are plain tuples: `RawEvent` and `RawEnvelope`. Only the
+framework's own observers get those. All others get the named tuples `Event` and `Envelope`, and so
+does whoever reads a trace. Messages are copied when they are sent and again when they are received:
+sender, trace and receiver never share an object that can change.
 """
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Callable, Iterator
 from itertools import compress, islice
 from typing import Any, NamedTuple
 
+from emulators.kernel.this_thread import in_this_thread
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
 from emulators.trace.copies import copy_fields, restore
+from emulators.trace.readers import DEEPEST, class_names, parts, required, value_of
 
-new = object.__new__
+new, new_tuple = object.__new__, tuple.__new__
+_ADDRESSES = ("_source", "_destination")
 
 
 # -- messages in transit
@@ -25,32 +27,6 @@ new = object.__new__
 
 RawEnvelope = tuple[int, int, int, Any, type[MessageStub], dict[str, Any], bool, int]
 """An `Envelope` as a plain tuple, which takes an eighth of the time to make."""
-
-
-class LostEnvelope(tuple[Any, ...]):  # noqa: SLOT001  (a tuple has no slots for the reason)
-    """Envelope of a message that was lost, with the `reason` in words."""
-
-    reason: str = ""
-
-
-def lost_envelope(envelope: RawEnvelope, reason: str) -> RawEnvelope:
-    """Return the envelope of a lost message, with the reason added."""
-    made: Any = LostEnvelope(envelope)
-    made.reason = reason
-    return made  # type: ignore[no-any-return]
-
-
-class CopiedEnvelope(tuple[Any, ...]):  # noqa: SLOT001  (a tuple has no slots for the number)
-    """Envelope of a duplicate; `original` is the number of the first message."""
-
-    original: int = 0
-
-
-def copied_envelope(envelope: RawEnvelope, serial: int) -> RawEnvelope:
-    """Return the envelope of a duplicate, with a number of its own."""
-    made: Any = CopiedEnvelope((envelope[0], serial, *envelope[2:]))
-    made.original = envelope[1]
-    return made  # type: ignore[no-any-return]
 
 
 class Envelope(NamedTuple):
@@ -73,6 +49,67 @@ class Envelope(NamedTuple):
     def open(self) -> MessageStub:
         """Return the message in this envelope as a new object of the student's class."""
         return open_envelope(self)
+
+    @property
+    def original(self) -> int:
+        """The `serial` of the message that this one is a duplicate of, or else its own."""
+        return self.serial
+
+    def is_a(self, *names: str) -> bool:
+        """Return whether the message is of a class with one of these names, or of a subclass."""
+        return not class_names(self.cls).isdisjoint(names)
+
+    def field(self, name: str) -> Any:
+        """Return a field of the message, or None. It may have an underscore, or be a method."""
+        fields = self.fields
+        return fields[name] if name in fields else self._find(name, value_of)
+
+    def required(self, name: str) -> Any:
+        """Return a field as `field` does, but raise `Missing` if the message has none."""
+        fields = self.fields
+        return fields[name] if name in fields else self._find(name, required)
+
+    def carried(self) -> Iterator[Any]:
+        """Return all values in the message, at any depth, without sender and destination."""
+        values = [value for name, value in self.fields.items() if name not in _ADDRESSES]
+        return islice(parts(values, DEEPEST + 1), 1, None)
+
+    def _find(self, name: str, read: Callable[[Any, str], Any]) -> Any:
+        """Return the field with an underscore, or what `read` finds, out of the run's reach."""
+        fields = self.fields
+        if (private := "_" + name) in fields:
+            return fields[private]
+        before, in_this_thread.active = in_this_thread.active, (None, None, {})
+        try:
+            return read(open_envelope(self), name)
+        finally:
+            in_this_thread.active = before
+
+
+class LostEnvelope(Envelope):
+    """Envelope of a message that was lost, with the `reason` in words."""
+
+    reason: str = ""
+
+
+def lost_envelope(envelope: RawEnvelope, reason: str) -> RawEnvelope:
+    """Return the envelope of a lost message, with the reason added."""
+    made = new_tuple(LostEnvelope, envelope)
+    made.reason = reason
+    return made
+
+
+class CopiedEnvelope(Envelope):
+    """Envelope of a duplicate, which has a `serial` of its own."""
+
+    original: int = 0
+
+
+def copied_envelope(envelope: RawEnvelope, serial: int) -> RawEnvelope:
+    """Return the envelope of a duplicate, with a number of its own."""
+    made = new_tuple(CopiedEnvelope, (envelope[0], serial, *envelope[2:]))
+    made.original = envelope[1]
+    return made
 
 
 def open_envelope(envelope: RawEnvelope) -> MessageStub:
@@ -138,7 +175,7 @@ class Event(NamedTuple):
 
     kind: str
     time: int
-    device: int | None
+    device: int | Any  # or None, but the kind says when: nobody has to ask
     subject: Any
 
     @property
@@ -147,14 +184,37 @@ class Event(NamedTuple):
         return seconds(self.time)
 
     @property
-    def envelope(self) -> Envelope | None:
+    def envelope(self) -> Envelope | Any:
         """The envelope of the message that was sent or received, or None."""
-        return Envelope(*self.subject) if self.kind in MESSAGE_KINDS else None
+        return named_envelope(self.subject) if self.kind in MESSAGE_KINDS else None
 
     @property
-    def message(self) -> MessageStub | None:
+    def message(self) -> MessageStub | Any:
         """A new copy of the message that was sent or received, or None."""
         return open_envelope(self.subject) if self.kind in MESSAGE_KINDS else None
+
+
+class _MessageEvent(Event):
+    """Event whose subject is an `Envelope` already, so that reading it costs no call."""
+
+    __slots__ = ()
+    envelope = vars(Event)["subject"]
+
+    def __repr__(self) -> str:
+        return repr(Event(*self))
+
+
+def named_envelope(envelope: RawEnvelope) -> Envelope:
+    """Return an envelope with named fields."""
+    return envelope if isinstance(envelope, Envelope) else new_tuple(Envelope, envelope)
+
+
+def named(event: RawEvent) -> Event:
+    """Return an event with named fields, and so its envelope, if it has one."""
+    kind, time, device, subject = event
+    if type(subject) is tuple and kind in MESSAGE_KINDS:
+        return new_tuple(_MessageEvent, (kind, time, device, new_tuple(Envelope, subject)))
+    return new_tuple(Event, event)
 
 
 class Observer:
@@ -176,37 +236,6 @@ def is_of_framework(kind: type) -> bool:
     return kind.__module__.startswith("emulators.")
 
 
-class _WithNames:
-    """Method of an observer that gets events with named fields."""
-
-    def __init__(self, method: Callable[[RawEvent], Any]) -> None:
-        self._method, self.__self__ = method, getattr(method, "__self__", method)
-
-    def __call__(self, event: RawEvent) -> None:
-        self._method(Event._make(event))
-
-    def __eq__(self, other: object) -> bool:
-        return isinstance(other, _WithNames) and other._method == self._method
-
-    def __hash__(self) -> int:
-        return hash(self._method)
-
-
-def add_observer(listeners: Listeners, observer: object) -> None:
-    """Register the methods of an observer for the kinds of events that they handle."""
-    is_ours = is_of_framework(type(observer))
-    of_all = getattr(observer, "on_event", None)
-    methods = [] if of_all is None else [(kind, of_all) for kind in KINDS]
-    for kind, name in _HANDLERS:
-        if (method := getattr(observer, name, None)) is not None:
-            methods.append((kind, method))
-    for kind, method in methods:
-        listeners[kind].append(method if is_ours else _WithNames(method))
-
-
-_HANDLERS = [(kind, sys.intern(f"on_{kind}")) for kind in (*KINDS, CALL, FAULT)]
-
-
 class Trace(Observer):
     """Sequence of all events of a run, kept in memory. As an observer it appends each new event.
 
@@ -226,15 +255,16 @@ class Trace(Observer):
             number += len(self)
         if not 0 <= number < len(self):
             raise IndexError(f"the trace has {len(self)} events")
-        return Event(*self._parts[4 * number : 4 * number + 4])
+        return named(tuple(self._parts[4 * number : 4 * number + 4]))
 
     def __iter__(self) -> Iterator[Event]:
-        parts = iter(self._parts)
-        return map(Event, parts, parts, parts, parts)
+        return map(named, self._raw())
+
+    def _raw(self) -> Iterator[RawEvent]:
+        flat = iter(self._parts)
+        return zip(flat, flat, flat, flat, strict=True)
 
     def of(self, *kinds: str) -> Iterator[Event]:
         """Return the events of the given kinds, in order."""
-        parts = iter(self._parts)
-        raw = zip(parts, parts, parts, parts, strict=True)
         wanted = map(frozenset(kinds).__contains__, islice(self._parts, 0, None, 4))
-        return map(Event._make, compress(raw, wanted))
+        return map(named, compress(self._raw(), wanted))

@@ -19,9 +19,9 @@ from emulators.check.property import (
     required_field,
     table,
 )
-from emulators.check.readers import class_names
 from emulators.kernel.time_units import seconds
 from emulators.trace.events import RawEnvelope, RawEvent
+from emulators.trace.readers import class_names
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation

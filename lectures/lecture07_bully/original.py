@@ -24,7 +24,7 @@ def _properties() -> Sequence[Declared]:
 
 def announcements(run: GradedRun) -> list[tuple[Event, object]]:
     """Return the votes that announce a leader, where the file has kept the given message."""
-    from emulators.check.readers import field, is_a
+    from emulators.trace.readers import field, is_a
 
     votes = (event for event in run.trace.of("send") if is_a(event.subject, "Vote"))
     decided = (event for event in votes if field(event.subject, "decided") is True)

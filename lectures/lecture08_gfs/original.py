@@ -10,8 +10,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from emulators.check.readers import attribute, is_a, table
 from emulators.course.earlier_templates import EarlierTemplates
+from emulators.trace.readers import attribute, is_a, table
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared

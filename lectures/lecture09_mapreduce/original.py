@@ -14,8 +14,8 @@ from collections.abc import Container, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from emulators.check.readers import attribute
 from emulators.course.earlier_templates import EarlierTemplates
+from emulators.trace.readers import attribute
 
 if TYPE_CHECKING:
     from emulators.check.factories import Declared

@@ -12,6 +12,8 @@ from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
+from emulators.base.cannot_tell import CannotTell
+from emulators.check.guard import SafeProperty
 from emulators.check.linearizability.describe_conflicts import explain
 from emulators.check.linearizability.search import relevant, search_for, values_of_operations
 from emulators.check.linearizability.sequential_objects import (
@@ -23,11 +25,12 @@ from emulators.check.linearizability.sequential_objects import (
     Specified,
     specification_of,
 )
-from emulators.check.property import CannotTell, Property, SafeProperty
+from emulators.check.property import Property
 from emulators.start.file_locations import LENIENCY
 from emulators.trace.events import RawEvent
 
 if TYPE_CHECKING:
+    from emulators.simulation.run_view import RunView
     from emulators.simulation.simulation import Simulation
 
 __all__ = ["Linearizable", "Linearization", "explain", "linearize"]
@@ -262,7 +265,7 @@ class Linearizable(Property):
             pending = (operation.start for operation in order if operation.end is None)
             self._ends[key] = state, frozenset(pending)
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Check the whole history of operations."""
         if self.violation is None and (len(self._history) > _MOST or self._early <= 0):
             self._judge(VERDICT)

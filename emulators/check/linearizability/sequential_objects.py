@@ -11,8 +11,8 @@ import copy
 from collections.abc import Hashable
 from typing import Any, NamedTuple
 
+from emulators.base.cannot_tell import CannotTell
 from emulators.check.mistakes import mistake_in, mistakes_of
-from emulators.check.violation import CannotTell
 from emulators.trace.events import Observer, RawEvent, is_of_framework
 
 

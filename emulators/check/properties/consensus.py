@@ -14,13 +14,13 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.check.describe_violations import devices, listed
 from emulators.check.property import Property, frozen
-from emulators.check.readers import is_a, required_field
 from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
-from emulators.trace.events import CALL, RawEvent
+from emulators.trace.events import CALL, RawEvent, named_envelope
+from emulators.trace.readers import class_names
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.simulation.run_view import RunView
 
 _MOST_LIES = 8
 """So many messages of liars are shown with a violation."""
@@ -145,7 +145,7 @@ class Consensus(Property):
     def judge(self, decided: list[tuple[int, Hashable]]) -> None:
         """Check all decisions of correct devices. Subclasses override this."""
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Read the decisions from attributes of the devices, where a program keeps them there."""
         for device in run.devices if self._decided else ():
             value = self._decided(device) if self._decided else None
@@ -308,13 +308,13 @@ class Decision(Consensus):
     safety = False
     vacuous = ("", "")
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report the devices that have not decided."""
         super().end(run)
         silent = set(run.ids) - self.decisions.keys() - self.faulty
         if silent:
             stood = run.standing.get(min(silent))
-            is_cut = getattr(run, "stopped_by", "") in Limits._fields and not run.standstill
+            is_cut = run.stopped_by in Limits._fields and not run.standstill
             question = "Does it need longer?" if is_cut else "For which message did it wait?"
             self.violated(
                 f"{devices(silent)} had not decided when the run was over",
@@ -344,10 +344,10 @@ class OneChosen(Property):
 
     def on_send(self, event: RawEvent) -> None:
         """Note which acceptor accepts which proposal; a majority chooses the value."""
-        if not is_a(event[3], "AcceptMessage"):
+        if "AcceptMessage" not in class_names(event[3][4]):
             return
-        number = frozen(required_field(event[3], "uid"))
-        value = frozen(required_field(event[3], "value"))
+        accept = named_envelope(event[3])
+        number, value = frozen(accept.required("uid")), frozen(accept.required("value"))
         said = self.accepted.setdefault((number, value), set())
         if event[2] in said:
             return
@@ -397,9 +397,9 @@ class OwnNumbers(Property):
 
     def on_send(self, event: RawEvent) -> None:
         """Report a violation if two devices use the same proposal number."""
-        if not is_a(event[3], "PrepareMessage"):
+        if "PrepareMessage" not in class_names(event[3][4]):
             return
-        number, device = frozen(required_field(event[3], "uid")), event[2]
+        number, device = frozen(named_envelope(event[3]).required("uid")), event[2]
         owner = self.owners.setdefault(number, device)
         self._events.setdefault(number, event)
         if owner != device:

@@ -12,7 +12,7 @@ from emulators.kernel.time_units import ROUND
 from emulators.trace.events import RawEvent
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.simulation.run_view import RunView
 
 QUIET = 50
 """Rounds of 0.1 virtual seconds without an event after which nothing is expected any more."""
@@ -77,9 +77,9 @@ class Deadlock(Property):
 
     on_lose = on_receive
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report a deadlock if devices still wait and no message is in transit."""
-        quiet = (run.scheduler.now - self._last) // ROUND
+        quiet = (run.time - self._last) // ROUND
         self._seen = _how_far(run, bool(self._asked))
         if self.waiting and not self.inside and self.in_flight <= 0 and quiet >= QUIET:
             self._report(quiet)
@@ -112,7 +112,7 @@ _FOR_WHICH = "For which message did it wait?"
 _IDLE = "no device sent a message or asked for anything"
 
 
-def _how_far(run: Simulation, has_asked: bool) -> str:
+def _how_far(run: RunView, has_asked: bool) -> str:
     """Return in words up to where the devices went on; nothing if they did nothing."""
     if not (has_asked or getattr(run, "sent", True)):  # the end of a search counts no messages
         return ""
@@ -145,7 +145,7 @@ class Termination(Property):
         """Include a restarted device again: it has to end."""
         self.crashed.discard(event[2])
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report the devices that have not ended."""
         self._is_silent = not getattr(run, "sent", True)
         self._servers = {device._id for device in run.devices if serves(device)}
@@ -154,7 +154,7 @@ class Termination(Property):
         lasting = [device for device in run.standing if device not in self.crashed]
         if lasting:
             stood = run.standing[lasting[0]]
-            is_cut = getattr(run, "stopped_by", "") in _LIMITS and not run.standstill
+            is_cut = run.stopped_by in _LIMITS and not run.standstill
             question = "Does it need longer, or never end?" if is_cut else _FOR_WHICH
             self.violated(
                 f"{devices(lasting)} had not ended when the run was over",

@@ -9,14 +9,15 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import TYPE_CHECKING, Any
 
+from emulators.base.cannot_tell import Missing
 from emulators.check.describe_violations import devices
-from emulators.check.property import Missing, Property, required
-from emulators.check.readers import attribute
+from emulators.check.property import Property
 from emulators.kernel.time_units import ROUND
 from emulators.trace.events import RawEvent
+from emulators.trace.readers import attribute, required
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.simulation.run_view import RunView
 
 _LATELY = 10 * ROUND
 """A message that has been in an inbox for longer is one that nobody reads."""
@@ -73,7 +74,7 @@ class Election(Property):
         if self._failed is None and event[2] not in self.active:
             self.gone.setdefault(event[2], "it ends without a word")
 
-    def leaders(self, run: Simulation) -> dict[int, Any]:
+    def leaders(self, run: RunView) -> dict[int, Any]:
         """Return for each device that takes part the leader that it knows, or None.
 
         Raises `Missing` if no device has the attribute that says so.
@@ -86,7 +87,7 @@ class Election(Property):
         self._following = sum(leader is not None for leader in known.values())
         return known
 
-    def present_leaders(self, run: Simulation) -> dict[int, Any]:
+    def present_leaders(self, run: RunView) -> dict[int, Any]:
         """Return the `leaders` but for the devices that follow a larger one which won and crashed.
 
         It may have told only some. These have yet to notice, while the others elect the next.
@@ -125,7 +126,7 @@ class EveryoneKnows(Election):
     sentence = "Every device learns who the leader is."
     _is_cut_off = False
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report the devices that know no leader, unless a limit has cut the election off."""
         leaders = self.leaders(run)
         ignorant = [device for device, leader in leaders.items() if leader is None]
@@ -144,10 +145,10 @@ class EveryoneKnows(Election):
         return "the election was still going on" if self._is_cut_off else super().not_judged()
 
 
-def _goes_on(run: Simulation) -> bool:
+def _goes_on(run: RunView) -> bool:
     """Return whether a message is on its way to a device that has not ended."""
-    lately, standing = run.scheduler.now - _LATELY, run.standing
-    coming = (envelope[3] for envelope in run.in_transit() if envelope[0] >= lately)
+    lately, standing = run.time - _LATELY, run.standing
+    coming = (envelope.destination for envelope in run.in_transit() if envelope.arrives >= lately)
     return not run.deadlocked and any(device in standing for device in coming)
 
 
@@ -157,7 +158,7 @@ class OneLeader(Election):
     name = "one_leader"
     sentence = "All devices that know a leader know the same one."
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report two devices that know different leaders."""
         known = [pair for pair in self.present_leaders(run).items() if pair[1] is not None]
         for device, leader in known:
@@ -179,7 +180,7 @@ class RightLeader(Election):
     name = "largest_leads"
     sentence = "The leader is the largest device that has not failed."
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report a leader that is not the largest of the devices that take part."""
         leaders = self.present_leaders(run)
         largest = max(leaders, default=-1)

@@ -15,7 +15,7 @@ from emulators.kernel.time_units import ROUND
 from emulators.trace.events import RawEvent
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.simulation.run_view import RunView
 
 
 def _entries(number: int) -> str:
@@ -145,14 +145,14 @@ class EveryoneEnters(Waiting):
             self._judge(asked, event[1], "enters it only", event)
         super().on_enter(event)
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report a device that still waits, for too long."""
         self._slowest = longest_way(run.in_transit(), self._slowest)
         for asked in self._asked.values():
             if run.deadlocked:
                 reason = f"device {asked[2]} asks for the critical section and waits for ever"
                 self.violated(reason, asked, hint="see the report of the deadlock")
-            self._judge(asked, run.scheduler.now, "is not inside when the run ends,")
+            self._judge(asked, run.time, "is not inside when the run ends,")
 
     def looked_at(self) -> str:
         """Return how many requests were granted, and how many may still be."""

@@ -11,12 +11,13 @@ from collections.abc import Collection, Hashable
 from itertools import combinations, pairwise, permutations
 from typing import TYPE_CHECKING, Any, Protocol
 
-from emulators.check.property import Missing, Property, frozen
-from emulators.check.readers import parts
+from emulators.base.cannot_tell import Missing
+from emulators.check.property import Property, frozen
 from emulators.trace.events import CALL, RawEvent
+from emulators.trace.readers import parts
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.simulation.run_view import RunView
 
 Seen = tuple[str, int, Hashable]
 _STEPS = {"send": "send", "receive": "deliver"}
@@ -408,7 +409,7 @@ class TotalOrder(Ordered):
         lists = sum(len(places) > 1 for places in self.places.values())
         return super().not_judged() or ("" if lists > 1 else "only one device has an order")
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report two devices whose deliveries are in different orders at the end of the run."""
         repeated = max(self.times.values(), default=0) > 1
         for device, other in combinations(self.complete, 2) if repeated else ():

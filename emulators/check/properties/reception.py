@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from emulators.check.property import Property, is_a
+from emulators.check.property import Property
 from emulators.trace.events import RawEvent
+from emulators.trace.readers import class_names
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.simulation.run_view import RunView
 
 
 class AllReceived(Property):
@@ -27,7 +28,7 @@ class AllReceived(Property):
 
     def on_send(self, event: RawEvent) -> None:
         """Note a message that its destination has to receive."""
-        if is_a(event[3], self._of):
+        if self._of in class_names(event[3][4]):
             way = (event[3][3], event[3][2])
             self.unread[way] = self.unread.get(way, 0) + 1
             self._latest[way] = event
@@ -36,7 +37,7 @@ class AllReceived(Property):
     def on_receive(self, event: RawEvent) -> None:
         """Note that a message is read. A second copy stands for none."""
         way = (event[3][3], event[3][2])
-        if way in self.unread and is_a(event[3], self._of):
+        if way in self.unread and self._of in class_names(event[3][4]):
             self._received += 1
             self.unread[way] -= 1
             if not self.unread[way]:
@@ -46,7 +47,7 @@ class AllReceived(Property):
         """Leave a crashed device out: it need not receive."""
         self.crashed.add(event[2])
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report a device that has ended too early. One that has not ended may still receive."""
         for device, sender in sorted(self.unread):
             if device not in self.crashed and device not in run.standing:

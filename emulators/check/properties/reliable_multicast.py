@@ -16,13 +16,12 @@ from typing import TYPE_CHECKING
 from emulators.check.describe_violations import devices
 from emulators.check.properties.order import CONTENTS, SENDING, View, require_calls, seen_among
 from emulators.check.property import Property, frozen
-from emulators.check.readers import carried
 from emulators.check.slowest_message import longest_way
 from emulators.kernel.time_units import ROUND
-from emulators.trace.events import CALL, RawEvent
+from emulators.trace.events import CALL, RawEvent, named_envelope
 
 if TYPE_CHECKING:
-    from emulators.simulation.simulation import Simulation
+    from emulators.simulation.run_view import RunView
 
 
 Members = Callable[[Hashable], Collection[int]]
@@ -101,11 +100,11 @@ class Multicast(Property):
 
     def _note_addressed(self, event: RawEvent) -> None:
         """Note which devices a content is sent to."""
-        for part in map(frozen, carried(event[3])):
+        for part in map(frozen, named_envelope(event[3]).carried()):
             if self.times.get(part) == 1:
                 self.addressed.setdefault(part, set()).add(event[3][3])
 
-    def members(self, run: Simulation, content: Hashable) -> Collection[int]:
+    def members(self, run: RunView, content: Hashable) -> Collection[int]:
         """Return the devices that have to deliver a content."""
         if callable(self._members):
             return self._members(content)
@@ -120,22 +119,22 @@ class Multicast(Property):
     def delivered(self, device: int, content: Hashable, event: RawEvent) -> None:
         """Check a delivery; `given` are the earlier deliveries. Subclasses override this."""
 
-    def missing(self, run: Simulation, content: Hashable) -> list[int]:
+    def missing(self, run: RunView, content: Hashable) -> list[int]:
         """Return the running devices of a content's group that have not delivered it."""
         members = set(self.members(run, content))
         return sorted(members - set(self.given.get(content, ())) - self.crashed)
 
-    def is_old(self, run: Simulation, event: RawEvent) -> bool:
+    def is_old(self, run: RunView, event: RawEvent) -> bool:
         """Return whether an event was so long ago that its message should have arrived."""
         patience = self._patience * ROUND
         while_slow = event[1] + patience * self._slowest / _QUICK
-        return run.scheduler.now >= min(while_slow, max(event[1], self._slow_until) + patience)
+        return run.time >= min(while_slow, max(event[1], self._slow_until) + patience)
 
-    def is_busy(self, run: Simulation) -> bool:
+    def is_busy(self, run: RunView) -> bool:
         """Return whether a device still handles old messages: then it is slow, not wrong."""
-        lately = run.scheduler.now - LATELY * ROUND
+        lately = run.time - LATELY * ROUND
         self._is_busy = any(
-            envelope[0] < lately <= self._heard.get(envelope[3], -1)
+            envelope.arrives < lately <= self._heard.get(envelope.destination, -1)
             for envelope in run.in_transit()
         )
         return self._is_busy
@@ -210,7 +209,7 @@ class Validity(Multicast):
     sentence = "What a correct device sends, it delivers itself in the end."
     vacuous = ("given", "nothing was delivered")
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report a content that its own sender has not delivered."""
         for content, sender in self.senders.items() if not self.is_busy(run) else ():
             sent = self._events[content, -1]
@@ -233,11 +232,11 @@ class Validity(Multicast):
         if not self._heard:
             return f"was it sent to device {sender} itself, received, or is it held back?"
         got = (one for one in self._received if one[2] == sender)
-        if any(part == content for one in got for part in map(frozen, carried(one[3]))):
+        if any(frozen(part) == content for one in got for part in named_envelope(one[3]).carried()):
             return f"device {sender} has received it: why does it not hand it up?"
         return "a device belongs to its own group: it sends to itself, too"
 
-    def is_queued(self, run: Simulation, content: Hashable, sender: int) -> bool:
+    def is_queued(self, run: RunView, content: Hashable, sender: int) -> bool:
         """Return whether a sender still delivers earlier contents, before this one."""
         own = [one for one, device in self.senders.items() if device == sender]
         last = max((n for n, one in enumerate(own) if (one, sender) in self._events), default=None)
@@ -258,7 +257,7 @@ class Agreement(Multicast):
         """Return how many of the delivered contents the whole group has."""
         return _so_far(self._complete, self._begun, "the whole group")
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report a content that some devices have delivered and others have not."""
         for content, given in self.given.items() if not self.is_busy(run) else ():
             correct = [device for device in given if device not in self.crashed]
@@ -285,7 +284,7 @@ class Delivered(Multicast):
     name = "something_delivered"
     sentence = "The contents reach the applications."
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report a violation if no application has sent or delivered anything."""
         if not self.senders:
             self.violated("no application sends anything")
@@ -300,7 +299,7 @@ class Grouped(Multicast):
     sentence = "There are groups: not every content goes to all devices."
     vacuous = ("given", "nothing was delivered")
 
-    def end(self, run: Simulation) -> None:
+    def end(self, run: RunView) -> None:
         """Report a violation if every content was delivered by all devices."""
         told_apart = [given for content, given in self.given.items() if self.times[content] == 1]
         if told_apart and all(set(run.ids) <= set(given) for given in told_apart):

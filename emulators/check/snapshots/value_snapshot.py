@@ -14,8 +14,8 @@ from functools import lru_cache
 from types import BuiltinFunctionType, FunctionType, MethodType, ModuleType
 from typing import Any, NamedTuple, NoReturn
 
+from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import StudentError, describe
-from emulators.check.violation import CannotTell
 from emulators.EmulatorStub import EmulatorStub
 from emulators.inspection.attributes import (
     attributes_of,

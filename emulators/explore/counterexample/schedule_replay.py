@@ -16,8 +16,8 @@ from emulators.base.blame import raise_if_ours
 from emulators.base.errors import SourceLocation, UsageError, location_of_method
 from emulators.check.describe_violations import describe_event
 from emulators.check.guard import raise_mistake
-from emulators.check.property import Violation
 from emulators.check.run_watcher import FAULTS_OF_CHANNELS
+from emulators.check.violation import Violation
 from emulators.course.given_code import GivenCode
 from emulators.explore.answer import Counterexample, Line
 from emulators.explore.counterexample.schedule_notation import START, Position, Schedule, step_text

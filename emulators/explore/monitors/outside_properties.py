@@ -7,13 +7,14 @@ from functools import partial
 from types import CodeType, FunctionType, ModuleType
 from typing import Any, NoReturn
 
+from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import describe
-from emulators.check.guard import ask, follows_devices
+from emulators.check.guard import ask, follows_devices, takes_raw_events
 from emulators.check.mistakes import codes_of, is_outside, mistake_in
-from emulators.check.property import CannotTell, Property, frozen
+from emulators.check.property import Property, frozen
 from emulators.check.snapshots.value_snapshot import Snapshot, private_subject
 from emulators.explore import transition
-from emulators.trace.events import Event, RawEvent
+from emulators.trace.events import MESSAGE_KINDS, Event, RawEvent, named, named_envelope
 
 
 class _Blind(Mapping[int, Any]):
@@ -65,6 +66,7 @@ class Caller:
         self.looks = abstraction.looks or any(map(follows_devices, properties))
         self.calls, self.at_work = 0, False
         self._doubts: dict[str, None] = {}
+        self._events_only = {type(judge) for judge in properties if takes_raw_events(judge)}
         sealed = filter(self.is_sealed, properties)
         self._elsewhere = [(judge, _kept_elsewhere(judge)) for judge in sealed]
 
@@ -83,8 +85,13 @@ class Caller:
         if is_outside(judge):
             kind, time, device, subject = event
             subject = private_subject(subject) if self.is_sealed(judge) else subject
-            event = _TimelessEvent(kind, time, None if kind in _OF_ALL else device, subject)
-            event.note = partial(self._doubt, judge)
+            device = None if kind in _OF_ALL else device
+            if type(judge) in self._events_only:
+                event = named((kind, time, device, subject))
+            else:
+                subject = named_envelope(subject) if kind in MESSAGE_KINDS else subject
+                event = _TimelessEvent(kind, time, device, subject)
+                event.note = partial(self._doubt, judge)
         self.call(judge, method, devices, event)
 
     def _doubt(self, judge: Property, what: str) -> None:

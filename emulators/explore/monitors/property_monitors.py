@@ -15,8 +15,9 @@ from emulators.base.errors import Failure, Unresponsive, UsageError, describe, s
 from emulators.base.usage_error import closest_match
 from emulators.check.guard import as_seen_by, handlers, without_endless_loop
 from emulators.check.mistakes import is_outside
-from emulators.check.property import Property, Violation
+from emulators.check.property import Property
 from emulators.check.snapshots.device_copies import DeviceCopies
+from emulators.check.violation import Violation
 from emulators.Device import Device
 from emulators.explore.device.fingerprint import Encoder
 from emulators.explore.device.isolated_device import Failed, MessageTable

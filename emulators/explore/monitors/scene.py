@@ -11,10 +11,10 @@ from collections import Counter
 from collections.abc import Collection, Hashable, Iterator
 from typing import Any
 
+from emulators.base.cannot_tell import CannotTell
 from emulators.check.rest import Rest
 from emulators.check.run_watcher import FAULTS_OF_CHANNELS
 from emulators.check.snapshots.value_snapshot import Snapshot, snapshot_of
-from emulators.check.violation import CannotTell
 from emulators.explore.transition import Numbering, Output, Unsupported
 from emulators.kernel.scheduler import Task
 from emulators.trace.events import CHANGE, QUIET, RawEvent

@@ -6,9 +6,10 @@ import contextlib
 from collections.abc import Mapping
 from typing import Any
 
+from emulators.base.cannot_tell import CannotTell
 from emulators.check.guard import ask, has_end, never_told, own_kinds
-from emulators.check.mistakes import is_outside
-from emulators.check.property import CannotTell, Property, PropertyMistake
+from emulators.check.mistakes import PropertyMistake, is_outside
+from emulators.check.property import Property
 
 
 class Vacuity:

@@ -15,7 +15,7 @@ from types import SimpleNamespace
 from typing import Any, NoReturn
 
 from emulators.check.describe_violations import devices, wait
-from emulators.check.property import Violation
+from emulators.check.violation import Violation
 from emulators.Device import Device, serves
 from emulators.explore.device.process_automaton import ABSENT, DeviceState
 from emulators.explore.search.global_states import Edge, TransitionSystem
@@ -187,6 +187,7 @@ class _FinalRun:
             for automaton in system.automata
         )
         self.standstill = False
+        self.time, self.stopped_by = _LATE, ""
         self.scheduler = SimpleNamespace(now=_LATE)
         self.failures: list[Any] = []
         self.closed = True

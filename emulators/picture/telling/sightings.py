@@ -6,8 +6,10 @@ from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from emulators.base.errors import safe_str
-from emulators.check.property import Property, SafeProperty, Violation
+from emulators.check.guard import SafeProperty
+from emulators.check.property import Property
 from emulators.check.setbacks import Setbacks
+from emulators.check.violation import Violation
 from emulators.picture.description import EventRow, Failure
 from emulators.simulation.simulation import Simulation
 from emulators.trace.events import Observer, RawEvent

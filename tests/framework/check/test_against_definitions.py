@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.check.property import SafeProperty
+from emulators.check.guard import SafeProperty
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
 from emulators.network.scenario import Network

@@ -4,7 +4,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from emulators.check.property import Property, SafeProperty
+from emulators.check.guard import SafeProperty
+from emulators.check.property import Property
 
 
 @pytest.fixture

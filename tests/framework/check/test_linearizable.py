@@ -8,6 +8,7 @@ from hypothesis import strategies as st
 
 from benchmarks import linearizable as long
 from emulators.AsyncEmulator import AsyncEmulator
+from emulators.base.cannot_tell import CannotTell
 from emulators.check.linearizability.linearizable import Linearizable, explain, linearize
 from emulators.check.linearizability.sequential_objects import (
     Counter,
@@ -18,7 +19,6 @@ from emulators.check.linearizability.sequential_objects import (
     Stack,
     Store,
 )
-from emulators.check.property import CannotTell
 from emulators.Device import Device
 from emulators.operations import invoke, respond
 

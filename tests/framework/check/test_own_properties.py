@@ -8,7 +8,8 @@ from emulators.AsyncEmulator import AsyncEmulator
 from emulators.check.factories import by_name, make_properties
 from emulators.check.linearizability.linearizable import Linearizable
 from emulators.check.linearizability.sequential_objects import Queue, SequentialSpecification
-from emulators.check.property import Property, PropertyMistake
+from emulators.check.mistakes import PropertyMistake
+from emulators.check.property import Property
 from emulators.explore.search_options import split_checks
 from emulators.SyncEmulator import SyncEmulator
 from exercises.demo import PingPong

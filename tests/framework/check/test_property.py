@@ -2,7 +2,8 @@
 
 import pytest
 
-from emulators.check.property import Property, SafeProperty
+from emulators.check.guard import SafeProperty
+from emulators.check.property import Property
 from emulators.trace.events import Event
 from tests.framework.check.histories import event, told
 

@@ -8,8 +8,9 @@ from types import SimpleNamespace
 
 import pytest
 
+from emulators.check.guard import SafeProperty
 from emulators.check.properties.reliable_multicast import Delivered, Grouped
-from emulators.check.property import Property, SafeProperty
+from emulators.check.property import Property
 from emulators.course.property_registry import properties_of
 from emulators.kernel.time_units import ROUND
 from tests.framework.check.histories import asked, device, event, guilty, reason, steps_of, verdict

@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from emulators.check.property import Missing
+from emulators.base.cannot_tell import Missing
 from emulators.MessageStub import MessageStub
 from exercises.exercise10 import Block, Blockchain
 from lectures.lecture10_blockchain import original

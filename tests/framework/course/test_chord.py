@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from emulators.check.property import Missing
+from emulators.base.cannot_tell import Missing
 from emulators.MessageStub import MessageStub
 from emulators.trace.events import copied_envelope
 from lectures.lecture11_chord import original

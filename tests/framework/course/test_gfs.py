@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.check.property import Missing
+from emulators.base.cannot_tell import Missing
 from emulators.course.property_registry import properties_of
 from emulators.MessageStub import MessageStub
 from tests.framework.check.histories import asked, device, event, guilty, reason, verdict

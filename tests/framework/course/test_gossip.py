@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.check.property import Missing
+from emulators.base.cannot_tell import Missing
 from emulators.MessageStub import MessageStub
 from tests.framework.check.histories import asked, device, guilty, reason, verdict
 from tests.running import run

@@ -4,7 +4,7 @@ import os
 
 import pytest
 
-from emulators.check.property import Missing
+from emulators.base.cannot_tell import Missing
 from emulators.course.property_registry import properties_of
 from emulators.MessageStub import MessageStub
 from tests.framework.check.histories import Step, asked, device, verdict

@@ -1,32 +1,24 @@
-"""Readers of the fields of messages and the attributes of devices, for programs of other people.
+"""Readers of the attributes of devices and messages, for programs of other people.
 
 A name may have an underscore before it; an accessor may be an attribute, a property or a method.
-`required` and `table` raise `Missing` for what is not there. `field` and `attribute` are for what
-a program may lack, and return None.
+`required` and `table` raise `Missing` for what is not there. `attribute` is for what a program
+may lack, and returns None.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache
-from itertools import islice
 from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from emulators.check.violation import Missing
 from emulators.inspection.attributes import variables_of
-from emulators.kernel.this_thread import in_this_thread
+from emulators.base.cannot_tell import Missing
 from emulators.trace.copies import IMMUTABLE
-from emulators.trace.events import RawEnvelope, open_envelope
 
-_DEEPEST = 6
-_ADDRESSES = ("_source", "_destination")
-
-
-def is_a(envelope: RawEnvelope, *names: str) -> bool:
-    """Return whether a message is of a class with one of these names, or of a subclass."""
-    return not class_names(envelope[4]).isdisjoint(names)
+DEEPEST = 6
+"""How far `parts` looks into a value."""
 
 
 class_names: Callable[[type], frozenset[str]] = lru_cache(maxsize=64)(
@@ -35,16 +27,15 @@ class_names: Callable[[type], frozenset[str]] = lru_cache(maxsize=64)(
 """Returns the names of a class and of its base classes."""
 
 
-def field(envelope: RawEnvelope, name: str) -> Any:
-    """Return the value of a message field with one of these names, or None."""
-    fields = envelope[5]
-    return fields[name] if name in fields else _field(envelope, name, _read)
-
-
 def attribute(owner: Any, name: str) -> Any:
-    """Return the value of a device attribute with one of these names, or None."""
-    found = _read(owner, name)
-    return _read(owner, f"_{name}") if found is None else found
+    """Return an attribute of a device, a message or another object, or None if it has none."""
+    found = value_of(owner, name)
+    return value_of(owner, f"_{name}") if found is None else found
+
+
+def index_of(device: Any) -> int:
+    """Return the index of a device, even if its class uses the name `index` for something else."""
+    return device._id  # type: ignore[no-any-return]
 
 
 def required(owner: Any, name: str) -> Any:
@@ -53,24 +44,6 @@ def required(owner: Any, name: str) -> Any:
     if not known:
         raise missing_in(owner, name)
     return attribute(owner, name)
-
-
-def required_field(envelope: RawEnvelope, name: str) -> Any:
-    """Return a field of a message. Raises `Missing`."""
-    fields = envelope[5]
-    return fields[name] if name in fields else _field(envelope, name, required)
-
-
-def _field(envelope: RawEnvelope, name: str, read: Callable[[Any, str], Any]) -> Any:
-    """Return the field with an underscore, or else what `read` finds, out of the run's reach."""
-    fields = envelope[5]
-    if (private := "_" + name) in fields:
-        return fields[private]
-    before, in_this_thread.active = in_this_thread.active, (None, None, {})
-    try:
-        return read(open_envelope(envelope), name)
-    finally:
-        in_this_thread.active = before
 
 
 def missing_in(owner: Any, name: str) -> Missing:
@@ -98,7 +71,8 @@ def has_flag(owner: Any, words: str, value: bool = True) -> bool:
     return any(name.lower().replace("_", "").removeprefix("is") in words.split() for name in flags)
 
 
-def _read(owner: Any, name: str) -> Any:
+def value_of(owner: Any, name: str) -> Any:
+    """Return the attribute, or the result of the method, with exactly this name; else None."""
     try:
         found = getattr(owner, name, None)
         return found() if callable(found) and not isinstance(found, type) else found
@@ -114,7 +88,7 @@ def table(owner: Any, name: str) -> dict[Any, Any]:
     return found
 
 
-def parts(value: Any, depth: int = _DEEPEST) -> Iterator[Any]:
+def parts(value: Any, depth: int = DEEPEST) -> Iterator[Any]:
     """Return a value and all objects inside it, at any depth."""
     yield value
     if depth == 0 or isinstance(value, (str, bytes, int, float, type(None), type)):
@@ -130,9 +104,3 @@ def parts(value: Any, depth: int = _DEEPEST) -> Iterator[Any]:
             yield part
         else:
             yield from parts(part, depth - 1)
-
-
-def carried(envelope: RawEnvelope) -> Iterator[Any]:
-    """Return all values in a message, at any depth, without sender and destination."""
-    values = [value for name, value in envelope[5].items() if name not in _ADDRESSES]
-    return islice(parts(values, _DEEPEST + 1), 1, None)
