@@ -92,6 +92,11 @@ def reply(server: Device, message: MessageStub | int, answer: MessageStub) -> No
     server._medium.send(answer)
 
 
+def uses_request(device: Device) -> bool:
+    """Return whether a device has sent a message with `request`."""
+    return LAST_REQUEST in vars(device)
+
+
 def _check_message(function: str, message: object) -> None:
     if not isinstance(message, MessageStub):
         raise StudentError(

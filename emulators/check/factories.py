@@ -40,10 +40,10 @@ class PropertyFactory(NamedTuple):
     needed: bool = False
 
 
-def plain(
+def configured(
     kind: type[Property], *given: Any, numbered: bool = False, needed: bool = False
 ) -> PropertyFactory:
-    """Return a factory for a property that needs no constant of the exercise."""
+    """Return a factory that makes a property with these arguments, for each run anew."""
     _complete(kind)
     return PropertyFactory(kind, lambda constants, *number: kind(*given, *number), numbered, needed)
 
@@ -67,10 +67,10 @@ def factory_of(declared: Declared) -> PropertyFactory:
     if not _can_be_property(declared):
         raise mistake_in(f"{declared!r:.60} is {_NO_PROPERTY}", declared)
     if isinstance(declared, type):
-        return plain(declared)
+        return configured(declared)
     from emulators.check.properties.invariant import invariant
 
-    return plain(invariant(declared))
+    return configured(invariant(declared))
 
 
 _NO_PROPERTY = "neither a class that extends Property nor a function of the list of devices"
@@ -99,17 +99,17 @@ class _Derived(str):
 
 
 GENERAL_PROPERTIES: dict[str, PropertyFactory] = by_name(
-    plain(MutualExclusion),
-    plain(Deadlock),
-    plain(EveryoneEnters, numbered=True),
-    plain(Fairness, numbered=True),
-    plain(EntryOrder),
-    plain(Fifo),
-    plain(Causal),
-    plain(TotalOrder),
-    plain(Termination),
-    plain(MessageBudget, numbered=True, needed=True),
-    plain(Linearizable),
+    configured(MutualExclusion),
+    configured(Deadlock),
+    configured(EveryoneEnters, numbered=True),
+    configured(Fairness, numbered=True),
+    configured(EntryOrder),
+    configured(Fifo),
+    configured(Causal),
+    configured(TotalOrder),
+    configured(Termination),
+    configured(MessageBudget, numbered=True, needed=True),
+    configured(Linearizable),
 )
 """Properties that need to know no algorithm: they can be asked of any program."""
 
@@ -149,7 +149,7 @@ def _linearizable(text: str) -> PropertyFactory:
     from emulators.check.property_files import reference_in
 
     if text in SPECIFICATIONS:
-        return plain(Linearizable, text)
+        return configured(Linearizable, text)
     reference = reference_in(text)
     if reference is None:
         names = ", ".join(SPECIFICATIONS)

@@ -22,6 +22,7 @@ from emulators.base.errors import Failure, Unresponsive
 from emulators.check.mistakes import mistakes_of
 from emulators.check.property import Property
 from emulators.check.violation import Violation
+from emulators.course.earlier_templates import ORIGINAL
 from emulators.Device import Device
 from emulators.grading.long_runs import work_of
 from emulators.grading.story_runner import STORY, StoryRunner
@@ -235,6 +236,11 @@ class GradedRun:
     def clock_of(self, device: int) -> DriftingClock:
         """Return the clock that a device had in this run."""
         return self.clocks.get(device, DriftingClock())
+
+    @property
+    def is_original(self) -> bool:
+        """Whether the file is on the template of the original course."""
+        return self.config.template == ORIGINAL
 
     @property
     def work(self) -> int:

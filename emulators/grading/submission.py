@@ -12,6 +12,8 @@ from typing import TYPE_CHECKING, Any
 from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course, default_exercises
 from emulators.course.earlier_templates import ORIGINAL
+from emulators.course.property_registry import promised
+from emulators.course.unfinished import UNTOUCHED
 from emulators.course.template_choice import template_of_file
 from emulators.course.unfinished import adds_nothing_to, is_given, is_open, open_parts
 from emulators.grading.coverage import Coverage
@@ -155,8 +157,24 @@ class Submission(FormerMethods):
 
     def constant(self, name: str, usual: int) -> int:
         """Return the whole number that a constant of the program has, or else the `usual` one."""
-        value = constant_of(RunConfig(self.lecture, "", exercises=self.folder), name)
+        value = self._constant(name)
         return value if isinstance(value, int) else usual
+
+    def has_constant(self, name: str) -> bool:
+        """Return whether the program can be loaded, and has a constant that is not None."""
+        return self._constant(name) is not None
+
+    def _constant(self, name: str) -> object:
+        return constant_of(RunConfig(self.lecture, "", exercises=self.folder), name)
+
+    @property
+    def promises(self) -> tuple[str, ...]:
+        """The names of the properties that the lecture declares for the algorithm of the case."""
+        return promised(self.lecture, self.algorithm)
+
+    def aside(self) -> Submission:
+        """Return the submission for runs that only find something out: no report counts them."""
+        return replace(self, coverage=Coverage())
 
     def needs_devices(self, usual: int, few: int) -> bool:
         """Return whether the class names a device that is among `usual` but not among `few`."""
@@ -345,6 +363,12 @@ class Submission(FormerMethods):
         """Return whether the class of the case has a method that is empty, or marked `todo`."""
         name = self.name_of(self.algorithm)
         return is_open(self.file, name) or bool(open_parts(self.file, name, self.template))
+
+    def require_work(self, untouched: int = 0) -> None:
+        """Raise `NotYetImplemented` if more than so many open methods are as in the template."""
+        parts = open_parts(self.file, self.name_of(self.algorithm))
+        if sum(UNTOUCHED in part for part in parts) > untouched:
+            raise NotYetImplemented("; ".join(parts))
 
     def name_of(self, algorithm: str) -> str:
         """Return the name of the student's class for a published algorithm."""

@@ -176,3 +176,8 @@ def _inherited(
         bases = (base.id for base in classes[name].bases if isinstance(base, ast.Name))
         family += [base for base in bases if base in classes and base not in family]
     return frozenset().union(*(methods[name] for name in family))
+
+
+def index_for(kind: type, index: int) -> int:
+    """Return an index as an object of a class keeps it: callable, if its file writes `index()`."""
+    return CallableInt(index) if class_uses_calls(kind) else index

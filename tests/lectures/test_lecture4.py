@@ -394,41 +394,6 @@ def test_a_new_device_joins_the_ring(submission):
 # -- extracurricular: work that goes on beside
 
 
-class WorkBeside:
-    """Observer of who is at work in a run: `run` of a device, or another thread of it."""
-
-    def __init__(self):
-        self.in_thread = self.goes_on = False
-        self.run = None
-        self.inside = {}  # `run` of a device -> when the device has entered
-
-    def attach_to(self, devices):
-        """Follow the steps of a run that is about to begin."""
-        self.run = devices[0]._medium._emulator
-        self.run.scheduler.after_step.append(self.after_step)
-
-    def on_enter(self, event):
-        """Begin to watch `run` of a device that enters."""
-        self.inside[self.run.ports[event.device].main] = event.time
-        self.note_thread(event)
-
-    def on_leave(self, event):
-        """Note whether `run` listens while the work ends."""
-        main = self.run.ports[event.device].main
-        self.goes_on |= main is not None and main.waiting == "a message"
-        self.inside.pop(main, None)
-        if not self.run.scheduler.stopped:
-            self.note_thread(event)
-
-    def note_thread(self, event):
-        """Note whether the thread that enters or leaves is another one than that of `run`."""
-        self.in_thread |= self.run.scheduler.task() is not self.run.ports[event.device].main
-
-    def after_step(self, task):
-        """Note that `run` has had a turn during the work."""
-        self.goes_on |= task in self.inside and self.run.scheduler.now > self.inside[task]
-
-
 def why_not_beside(submission):
     """In words, why the work does not go on beside `run`; or an empty text."""
     watcher = WorkBeside()

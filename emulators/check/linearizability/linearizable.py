@@ -202,6 +202,9 @@ _MOST_GUILTY = 8
 """Operations of a conflict whose events a violation has: those that have begun last."""
 
 
+HINT = "find out, along the messages, who answered the last operation and what it did not know"
+
+
 class Linearizable(Property):
     """Property that the operations of all clients are linearizable.
 
@@ -211,6 +214,8 @@ class Linearizable(Property):
     name = "linearizable"
     sentence = "The operations of the clients fit one order, each between its call and its answer."
     safety = prefix_closed = True
+    hint = HINT
+    """What every violation says to try."""
     vacuous = ("_history", "no client has called anything")
 
     def __init__(self, specification: Specified = Register) -> None:
@@ -283,7 +288,7 @@ class Linearizable(Property):
         self.violated(
             explain(conflict, self._specification, in_rounds=self._round > 0),
             *(self._events[place - 1] for place in places),
-            hint=HINT,
+            hint=self.hint,
             notes=[*[""] * (len(places) - 1), "fits no order"],
         )
 
@@ -314,6 +319,3 @@ class Linearizable(Property):
     def state(self) -> Hashable:
         """Return the operations in their order, without times, to compare states."""
         return tuple(one._replace(invoked=0, returned=None) for one in self._history.operations)
-
-
-HINT = "find out, along the messages, who answered the last operation and what it did not know"

@@ -268,6 +268,11 @@ class History(Observer):
     def __len__(self) -> int:
         return len(self._operations)
 
+    @property
+    def steps(self) -> int:
+        """The number of invocations and responses so far."""
+        return self._places
+
     def copy(self) -> History:
         """Return an independent history with the same past."""
         made = History()

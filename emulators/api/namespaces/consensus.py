@@ -1,0 +1,12 @@
+"""Properties of consensus, and their base class."""
+
+from typing import TYPE_CHECKING
+
+from emulators.api.lazy_exports import lazy_exports
+
+if TYPE_CHECKING:
+    from emulators.check.properties.consensus import Agreement, ByzantineIntegrity, Consensus, Decision, OneChosen, OwnNumbers, Validity
+else:
+    __getattr__, __dir__ = lazy_exports()
+
+__all__ = ['Agreement', 'ByzantineIntegrity', 'Consensus', 'Decision', 'OneChosen', 'OwnNumbers', 'Validity']

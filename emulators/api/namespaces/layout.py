@@ -1,0 +1,13 @@
+"""Places of the devices in a picture, for `Picture.places`."""
+
+from typing import TYPE_CHECKING
+
+from emulators.api.lazy_exports import lazy_exports
+
+if TYPE_CHECKING:
+    from emulators.course.layout import column, matrix, row
+    from emulators.network.topology import circle
+else:
+    __getattr__, __dir__ = lazy_exports()
+
+__all__ = ['circle', 'column', 'matrix', 'row']

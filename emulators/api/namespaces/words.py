@@ -1,0 +1,13 @@
+"""Parts of the sentences in reports, worded as the framework words them."""
+
+from typing import TYPE_CHECKING
+
+from emulators.api.lazy_exports import lazy_exports
+
+if TYPE_CHECKING:
+    from emulators.base.errors import describe, devices, listed
+    from emulators.base.usage_error import closest_match
+else:
+    __getattr__, __dir__ = lazy_exports()
+
+__all__ = ['closest_match', 'describe', 'devices', 'listed']

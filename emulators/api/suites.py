@@ -1,0 +1,22 @@
+"""For the author of a suite: cases, runs, stories, searches and their outcomes."""
+
+from typing import TYPE_CHECKING
+
+from emulators.api.lazy_exports import lazy_exports
+
+if TYPE_CHECKING:
+    from emulators.api.namespaces import byzantine
+    from emulators.grading.graded_run import Answer, GradedRun, Judgement, graded_run, result_in
+    from emulators.grading.runs import Runs
+    from emulators.grading.stage import Stage
+    from emulators.grading.submission import Submission
+    from emulators.grading.suites import case
+    from emulators.grading.verdict import CouldNotRun, Failed, NotAsked, NotPassed, NotYetImplemented
+    from emulators.grading.work_beside import WorkBeside
+    from emulators.requests import uses_request
+    from emulators.simulation.faults.adversary import Adversary
+    from emulators.simulation.timing.untimed import Bounds
+else:
+    __getattr__, __dir__ = lazy_exports()
+
+__all__ = ['Adversary', 'Answer', 'Bounds', 'CouldNotRun', 'Failed', 'GradedRun', 'Judgement', 'NotAsked', 'NotPassed', 'NotYetImplemented', 'Runs', 'Stage', 'Submission', 'WorkBeside', 'byzantine', 'case', 'graded_run', 'result_in', 'uses_request']

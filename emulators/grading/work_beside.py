@@ -1,0 +1,49 @@
+"""Observer of the threads of a device while it is in the critical section."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from emulators.trace.events import Observer
+
+if TYPE_CHECKING:
+    from emulators.Device import Device
+    from emulators.trace.events import RawEvent
+
+
+class WorkBeside(Observer):
+    """Observer of who is in the critical section: `run` of a device, or another thread of it.
+
+    Give it to `graded_run` among the `observers`, and its `attach_to` as the `repair`. Afterwards
+    `in_thread` says whether another thread has done the work, and `goes_on` whether `run` has had a
+    turn or has listened meanwhile.
+    """
+
+    def __init__(self) -> None:
+        self.in_thread = self.goes_on = False
+        self._run: Any = None
+        self._entered: dict[object, int] = {}  # by the task of `run`
+
+    def attach_to(self, devices: list[Device]) -> None:
+        """Follow the steps of a run that is about to begin."""
+        self._run = devices[0]._medium._emulator
+        self._run.scheduler.after_step.append(self._after_step)
+
+    def on_enter(self, event: RawEvent) -> None:
+        """Begin to watch `run` of a device that enters."""
+        _, time, device, _ = event
+        main = self._run.ports[device].main
+        self._entered[main] = time
+        self.in_thread |= self._run.scheduler.task() is not main
+
+    def on_leave(self, event: RawEvent) -> None:
+        """Note whether `run` listens while the work ends."""
+        _, _, device, _ = event
+        main = self._run.ports[device].main
+        self.goes_on |= main is not None and main.waiting == "a message"
+        self._entered.pop(main, None)
+        if not self._run.scheduler.stopped:
+            self.in_thread |= self._run.scheduler.task() is not main
+
+    def _after_step(self, task: object) -> None:
+        self.goes_on |= task in self._entered and self._run.time > self._entered[task]
